@@ -65,7 +65,9 @@ struct HTTP2HeadIntake {
             swap(&current, &last)
             self.head = head
         } else {
+            // `isSame` refers to the preceding block, so an older one must not match later.
             current = Block()
+            last = Block()
         }
         return (head, false)
     }
