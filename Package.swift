@@ -52,8 +52,10 @@ let arguments: Target.Dependency = .product(
     name: "ArgumentParser", package: "swift-argument-parser")
 
 /// One library target of a floor; a target imports only lower floors (docs/ARCHITECTURE.md).
-func floor(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .target(name: name, dependencies: dependencies, swiftSettings: house)
+func floor(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
+    .target(
+        name: String(path.split(separator: "/")[1]), dependencies: dependencies,
+        path: "Sources/" + path, swiftSettings: house)
 }
 
 /// The tests of one target.
@@ -84,62 +86,75 @@ let package = Package(
     ],
     targets: [
         // Floor 0
-        .systemLibrary(name: "CLMDB", pkgConfig: "lmdb", providers: [.apt(["liblmdb-dev"])]),
-        .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
-        .systemLibrary(name: "CZstd", pkgConfig: "libzstd", providers: [.apt(["libzstd-dev"])]),
         .systemLibrary(
-            name: "CNGHTTP2", pkgConfig: "libnghttp2", providers: [.apt(["libnghttp2-dev"])]),
+            name: "CLMDB", path: "Sources/Support/CLMDB", pkgConfig: "lmdb",
+            providers: [.apt(["liblmdb-dev"])]),
+        .systemLibrary(
+            name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib",
+            providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(
+            name: "CZstd", path: "Sources/Support/CZstd", pkgConfig: "libzstd",
+            providers: [.apt(["libzstd-dev"])]),
+        .systemLibrary(
+            name: "CNGHTTP2", path: "Sources/Support/CNGHTTP2", pkgConfig: "libnghttp2",
+            providers: [.apt(["libnghttp2-dev"])]),
         // Linked, and so in place of the C library's allocator: docs/decisions/0010-allocator.md.
         .systemLibrary(
-            name: "CJemalloc", pkgConfig: "jemalloc", providers: [.apt(["libjemalloc-dev"])]),
+            name: "CJemalloc", path: "Sources/Support/CJemalloc", pkgConfig: "jemalloc",
+            providers: [.apt(["libjemalloc-dev"])]),
         // Of glibc's development files: `libcrypt-dev` comes with `libc6-dev`.
-        .systemLibrary(name: "CCrypt"),
-        .target(name: "CMartlet"),
-        floor("Basics", ["CMartlet"]),
+        .systemLibrary(name: "CCrypt", path: "Sources/Support/CCrypt"),
+        .target(name: "CMartlet", path: "Sources/Support/CMartlet"),
+        floor("Support/Basics", ["CMartlet"]),
         // Floor 1
-        floor("Raft", ["Basics"]),
-        floor("LMDB", ["CLMDB", "CMartlet", "Basics"]),
-        floor("Documents", ["Basics"]),
-        floor("Bolt", ["Basics"]),
+        floor("Storage/Raft", ["Basics"]),
+        floor("Storage/LMDB", ["CLMDB", "CMartlet", "Basics"]),
+        floor("Support/Documents", ["Basics"]),
+        floor("Etcd/Bolt", ["Basics"]),
         // Floor 2
-        floor("WriteAheadLog", ["CMartlet", "Basics", "Raft"]),
-        floor("Keyspace", ["CMartlet", "CZlib", "CZstd", "Basics", "LMDB"]),
+        floor("Storage/WriteAheadLog", ["CMartlet", "Basics", "Raft"]),
+        floor("Storage/Keyspace", ["CMartlet", "CZlib", "CZstd", "Basics", "LMDB"]),
         // Floor 2.5
-        floor("ReplicaCore", ["Basics", "Raft", "WriteAheadLog", "Keyspace"]),
-        floor("Backup", ["Basics", "Raft", "WriteAheadLog", "Keyspace"]),
+        floor("Storage/ReplicaCore", ["Basics", "Raft", "WriteAheadLog", "Keyspace"]),
+        floor("Storage/Backup", ["Basics", "Raft", "WriteAheadLog", "Keyspace"]),
         // Floor 3
         floor(
-            "HTTP",
+            "Support/HTTP",
             ["CNGHTTP2", "CZlib", "Basics", nioCore, nioPosix, nioHTTP1, nioTLS, nioSSL]),
-        floor("EtcdMessages", ["Basics", "Keyspace"]),
+        floor("Etcd/EtcdMessages", ["Basics", "Keyspace"]),
         floor(
-            "Replica",
+            "Storage/Replica",
             [
                 "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "ReplicaCore",
                 "HTTP", nioCore, nioPosix, nioTLS, nioSSL,
             ]),
         // Floor 4
         floor(
-            "Store",
+            "Storage/Store",
             ["Basics", "Keyspace", "ReplicaCore", "HTTP", "EtcdMessages", "Replica", nioCore]),
         // Floor 5
         floor(
-            "EtcdAPI",
+            "Etcd/EtcdAPI",
             [
                 "CCrypt", "Basics", "Documents", "Keyspace", "ReplicaCore", "HTTP", "EtcdMessages",
                 "Store", "Bolt", nioCore, nioPosix, crypto, cryptoExtras,
             ]),
-        floor("PKI", ["Basics", x509, asn1, crypto]),
-        floor("Objects", ["Documents", "Basics", "Keyspace", "Store", yams]),
+        floor("Support/PKI", ["Basics", x509, asn1, crypto]),
+        floor("Kubernetes/Objects", ["Documents", "Basics", "Keyspace", "Store", yams]),
         // Floor 6
         floor(
-            "APIServer", ["Basics", "HTTP", "Keyspace", "Store", "Documents", "Objects", nioCore]),
-        floor("Informers", ["Basics", "Keyspace", "Store", "Documents", "Objects"]),
+            "Plugins/APIServer",
+            ["Basics", "HTTP", "Keyspace", "Store", "Documents", "Objects", nioCore]),
+        floor("Kubernetes/Informers", ["Basics", "Keyspace", "Store", "Documents", "Objects"]),
         // Floor 7
-        floor("Controllers", ["Basics", "Keyspace", "Store", "Documents", "Objects", "Informers"]),
-        floor("Scheduler", ["Basics", "Keyspace", "Store", "Documents", "Objects", "Informers"]),
         floor(
-            "NodeAgent",
+            "Plugins/Controllers",
+            ["Basics", "Keyspace", "Store", "Documents", "Objects", "Informers"]),
+        floor(
+            "Plugins/Scheduler",
+            ["Basics", "Keyspace", "Store", "Documents", "Objects", "Informers"]),
+        floor(
+            "Plugins/NodeAgent",
             [
                 "CMartlet", "Basics", "HTTP", "Keyspace", "Store", "Documents", "Objects",
                 "Informers", nioCore,
@@ -147,11 +162,11 @@ let package = Package(
             ]),
         // C only: otherwise every pod's shim would load the Swift runtime.
         .executableTarget(
-            name: "martlet-shim",
+            name: "martlet-shim", path: "Sources/Programs/martlet-shim",
             linkerSettings: [.unsafeFlags(["-static-stdlib", "-nostartfiles"])]),
         // Floor 8
         floor(
-            "CLI",
+            "Programs/CLI",
             [
                 "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "HTTP",
                 "ReplicaCore", "Replica", "EtcdMessages", "Store", "EtcdAPI", "PKI", "Documents",
@@ -160,7 +175,8 @@ let package = Package(
                 "Controllers", "Scheduler", "NodeAgent", arguments, nioCore, nioPosix, nioSSL,
             ]),
         .executableTarget(
-            name: "martlet", dependencies: ["CLI", "CJemalloc"], swiftSettings: house,
+            name: "martlet", dependencies: ["CLI", "CJemalloc"], path: "Sources/Programs/martlet",
+            swiftSettings: house,
             linkerSettings: standalone),
         .executableTarget(
             name: "martlet-dump",
