@@ -11,7 +11,11 @@ let isFast =
     Context.environment["MARTLET_MUTANTS"] != "1" && Context.environment["MARTLET_CHECKED"] != "1"
 let fast: [SwiftSetting] =
     isFast
-    ? [.unsafeFlags(["-cross-module-optimization", "-enforce-exclusivity=unchecked"])] : []
+    ? [
+        .unsafeFlags(
+            ["-cross-module-optimization", "-enforce-exclusivity=unchecked"],
+            .when(configuration: .release))
+    ] : []
 
 /// Settings of every Swift target: Swift 6 mode, and warnings are errors.
 let house: [SwiftSetting] =
@@ -47,6 +51,7 @@ let x509: Target.Dependency = .product(name: "X509", package: "swift-certificate
 let asn1: Target.Dependency = .product(name: "SwiftASN1", package: "swift-asn1")
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let cryptoExtras: Target.Dependency = .product(name: "CryptoExtras", package: "swift-crypto")
+let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
 let arguments: Target.Dependency = .product(
     name: "ArgumentParser", package: "swift-argument-parser")
@@ -81,6 +86,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-certificates.git", from: "1.21.0"),
         .package(url: "https://github.com/apple/swift-asn1.git", from: "1.7.0"),
         .package(url: "https://github.com/apple/swift-crypto.git", from: "4.5.0"),
+        .package(url: "https://github.com/apple/swift-protobuf.git", from: "1.39.0"),
         .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.0"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.0"),
     ],
@@ -156,6 +162,7 @@ let package = Package(
         floor(
             "Plugins/NodeAgent",
             [
+                protobuf,
                 "CMartlet", "Basics", "HTTP", "Keyspace", "Store", "Documents", "Objects",
                 "Informers", nioCore,
                 nioPosix, nioSSL,
@@ -296,3 +303,18 @@ let package = Package(
             ]),
     ]
 )
+
+// MARTLET_TESTS=Objects,Scheduler builds only those test targets and what they import.
+if let selection: String = Context.environment["MARTLET_TESTS"] {
+    var pending: [String] = selection.split(separator: ",").map { $0 + "Tests" }
+    var needed: Set<String> = []
+    while let name: String = pending.popLast() {
+        guard needed.insert(name).inserted else { continue }
+        for case .byNameItem(let dependency, _) in package.targets.first(where: { $0.name == name }
+        )?.dependencies ?? [] {
+            pending.append(dependency)
+        }
+    }
+    package.targets.removeAll { !needed.contains($0.name) }
+    package.products = []
+}
