@@ -21,7 +21,8 @@ public struct MonotonicTime: Sendable, Hashable, Comparable {
     }
 
     public func advanced(milliseconds: UInt64) -> MonotonicTime {
-        MonotonicTime(nanoseconds: nanoseconds + milliseconds * 1_000_000)
+        MonotonicTime(
+            nanoseconds: nanoseconds.saturatingAdd(milliseconds.saturatingMultiply(1_000_000)))
     }
 
     /// Whole milliseconds since `earlier`; zero if `earlier` is later.
@@ -35,12 +36,18 @@ public struct WallTime: Sendable, Hashable, Comparable {
     /// Microseconds since 1970-01-01T00:00:00Z.
     public var microseconds: Int64
 
+    /// The years 0 to 9999, which RFC 3339 can express. Computed times saturate at these limits,
+    /// so the difference of two times never overflows.
+    private static func clamped(_ microseconds: Int64) -> Int64 {
+        min(max(microseconds, -62_167_219_200_000_000), 253_402_300_799_999_999)
+    }
+
     public init(microseconds: Int64) {
         self.microseconds = microseconds
     }
 
     public init(seconds: Int64) {
-        microseconds = seconds * 1_000_000
+        microseconds = Self.clamped(seconds.saturatingMultiply(1_000_000))
     }
 
     public static func now() -> WallTime {
@@ -51,7 +58,7 @@ public struct WallTime: Sendable, Hashable, Comparable {
     }
 
     public var seconds: Int64 {
-        microseconds >= 0 ? microseconds / 1_000_000 : (microseconds - 999_999) / 1_000_000
+        microseconds >= 0 ? microseconds / 1_000_000 : (microseconds + 1) / 1_000_000 - 1
     }
 
     public static func < (left: WallTime, right: WallTime) -> Bool {
@@ -59,7 +66,9 @@ public struct WallTime: Sendable, Hashable, Comparable {
     }
 
     public func adding(seconds: Int64) -> WallTime {
-        WallTime(microseconds: microseconds + seconds * 1_000_000)
+        WallTime(
+            microseconds: Self.clamped(
+                microseconds.saturatingAdd(seconds.saturatingMultiply(1_000_000))))
     }
 
     /// `2006-01-02T15:04:05Z`, the form of `metav1.Time`.
@@ -77,7 +86,7 @@ public struct WallTime: Sendable, Hashable, Comparable {
             padded(year, 4) + "-" + padded(month, 2) + "-" + padded(day, 2) + "T"
             + padded(second / 3600, 2) + ":" + padded(second / 60 % 60, 2) + ":"
             + padded(second % 60, 2)
-        if fraction { text += "." + padded(microseconds - total * 1_000_000, 6) }
+        if fraction { text += "." + padded(microseconds &- total &* 1_000_000, 6) }
         return text + "Z"
     }
 
@@ -104,8 +113,9 @@ public struct WallTime: Sendable, Hashable, Comparable {
         }
         guard let offset = zoneOffset(bytes[position...]) else { return nil }
         let days = daysFromCivil(year, month, day)
+        guard civil(fromDays: days).2 == day else { return nil }
         let total = days * 86_400 + hour * 3600 + minute * 60 + second - offset
-        self.init(microseconds: total * 1_000_000 + micro)
+        self.init(microseconds: Self.clamped(total * 1_000_000 + micro))
     }
 }
 

@@ -113,7 +113,7 @@ struct JSONParser {
         defer { depth -= 1 }
         var members: [JSONObject.Member] = []
         // Hashing pays only where an object is large.
-        var seen: [String: Int] = [:]
+        var seen: [ExactString: Int] = [:]
         if bytes[position] == UInt8(ascii: "}") {
             position += 1
             return JSONObject()
@@ -150,14 +150,16 @@ struct JSONParser {
     }
 
     private static func duplicate(
-        of key: String, in members: [JSONObject.Member], _ seen: inout [String: Int]
+        of key: String, in members: [JSONObject.Member], _ seen: inout [ExactString: Int]
     ) -> Int? {
-        guard members.count >= 24 else { return members.firstIndex { $0.key == key } }
-        if seen.isEmpty {
-            for (index, member) in members.enumerated() { seen[member.key] = index }
+        guard members.count >= 24 else {
+            return members.firstIndex { $0.key.hasSameBytes(as: key) }
         }
-        if let index = seen[key] { return index }
-        seen[key] = members.count
+        if seen.isEmpty {
+            for (index, member) in members.enumerated() { seen[ExactString(member.key)] = index }
+        }
+        if let index = seen[ExactString(key)] { return index }
+        seen[ExactString(key)] = members.count
         return nil
     }
 

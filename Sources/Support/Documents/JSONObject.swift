@@ -53,7 +53,7 @@ public struct JSONObject: Sendable {
         get {
             switch storage {
             case .small(let members):
-                for member in members where member.key == key { return member.value }
+                for member in members where member.key.hasSameBytes(as: key) { return member.value }
                 return nil
             case .large(let large): return large[key]
             }
@@ -77,7 +77,7 @@ public struct JSONObject: Sendable {
         }
         // The array is ours alone while it changes.
         storage = .small([])
-        if let index = members.firstIndex(where: { $0.key == key }) {
+        if let index = members.firstIndex(where: { $0.key.hasSameBytes(as: key) }) {
             members[index].value = value
         } else {
             members.append(Member(key: key, value: value))
@@ -95,7 +95,9 @@ public struct JSONObject: Sendable {
             changeLarge { $0.remove(key) }
             return
         }
-        guard let index = members.firstIndex(where: { $0.key == key }) else { return }
+        guard let index = members.firstIndex(where: { $0.key.hasSameBytes(as: key) }) else {
+            return
+        }
         storage = .small([])
         members.remove(at: index)
         storage = .small(members)
@@ -129,7 +131,7 @@ extension JSONObject: Hashable {
         guard left.count == right.count else { return false }
         let (leftMembers, rightMembers) = (left.members, right.members)
         for (member, other) in zip(leftMembers, rightMembers) {
-            let partner = member.key == other.key ? other.value : right[member.key]
+            let partner = member.key.hasSameBytes(as: other.key) ? other.value : right[member.key]
             guard member.value == partner else { return false }
         }
         return true

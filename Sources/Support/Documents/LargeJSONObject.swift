@@ -8,7 +8,7 @@ final class LargeJSONObject: @unchecked Sendable {
 
     private var places: [JSONObject.Member?]
     /// For lookups only; never iterated.
-    private var indexByKey: [String: Int] = [:]
+    private var indexByKey: [ExactString: Int] = [:]
 
     init(_ members: [JSONObject.Member]) {
         places = members
@@ -19,7 +19,7 @@ final class LargeJSONObject: @unchecked Sendable {
         indexByKey.removeAll(keepingCapacity: true)
         indexByKey.reserveCapacity(places.count)
         for (index, member) in places.enumerated() {
-            if let member { indexByKey[member.key] = index }
+            if let member { indexByKey[ExactString(member.key)] = index }
         }
     }
 
@@ -27,20 +27,20 @@ final class LargeJSONObject: @unchecked Sendable {
     var members: [JSONObject.Member] { places.compactMap { $0 } }
 
     subscript(key: String) -> JSON? {
-        indexByKey[key].flatMap { places[$0]?.value }
+        indexByKey[ExactString(key)].flatMap { places[$0]?.value }
     }
 
     func replace(_ key: String, with value: JSON) {
-        if let index = indexByKey[key] {
+        if let index = indexByKey[ExactString(key)] {
             places[index]?.value = value
         } else {
-            indexByKey[key] = places.count
+            indexByKey[ExactString(key)] = places.count
             places.append(JSONObject.Member(key: key, value: value))
         }
     }
 
     func remove(_ key: String) {
-        guard let index = indexByKey.removeValue(forKey: key) else { return }
+        guard let index = indexByKey.removeValue(forKey: ExactString(key)) else { return }
         places[index] = nil
         if places.count > 2 * (count + Self.threshold) {
             places = members
