@@ -56,6 +56,12 @@ let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
 let arguments: Target.Dependency = .product(
     name: "ArgumentParser", package: "swift-argument-parser")
 
+// Dependencies that many targets share.
+let objects: [Target.Dependency] = ["Basics", "Keyspace", "Store", "Documents", "Views", "Objects"]
+let plugin: [Target.Dependency] =
+    objects + ["Host", "Kinds", "ObjectCache", "Admission", "Informers"]
+let network: [Target.Dependency] = ["HTTP", nioCore, nioPosix, nioHTTP1, nioTLS, nioSSL]
+
 /// One library target of a floor; a target imports only lower floors (docs/ARCHITECTURE.md).
 func floor(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
     .target(
@@ -146,27 +152,34 @@ let package = Package(
                 "Store", "Bolt", nioCore, nioPosix, crypto, cryptoExtras,
             ]),
         floor("Support/PKI", ["Basics", x509, asn1, crypto]),
-        floor("Kubernetes/Objects", ["Documents", "Basics", "Keyspace", "Store", yams]),
-        // Floor 6
+        floor("Support/Host", ["CMartlet", "Basics"]),
+        // Kubernetes libraries
+        floor("Kubernetes/Views", ["Basics", "Documents"]),
+        floor("Kubernetes/Objects", ["Basics", "Documents", "Keyspace", "Store", "Views", yams]),
+        floor("Kubernetes/Kinds", objects),
+        floor("Kubernetes/FieldManagement", objects),
+        floor("Kubernetes/ObjectCache", objects + ["Kinds"]),
+        floor("Kubernetes/Admission", objects + ["Kinds", "FieldManagement", "ObjectCache"]),
+        floor(
+            "Kubernetes/Access",
+            objects + ["Kinds", "ObjectCache", "Admission", "PKI", crypto, cryptoExtras]),
+        floor("Kubernetes/NodeGate", objects + ["Kinds", "ObjectCache", "Admission"]),
+        floor(
+            "Kubernetes/Informers",
+            objects + ["CMartlet", "Host", "Kinds", "ObjectCache", "Admission"]),
+        // Plugins
         floor(
             "Plugins/APIServer",
-            ["Basics", "HTTP", "Keyspace", "Store", "Documents", "Objects", nioCore]),
-        floor("Kubernetes/Informers", ["Basics", "Keyspace", "Store", "Documents", "Objects"]),
-        // Floor 7
-        floor(
-            "Plugins/Controllers",
-            ["Basics", "Keyspace", "Store", "Documents", "Objects", "Informers"]),
-        floor(
-            "Plugins/Scheduler",
-            ["Basics", "Keyspace", "Store", "Documents", "Objects", "Informers"]),
-        floor(
-            "Plugins/NodeAgent",
-            [
-                protobuf,
-                "CMartlet", "Basics", "HTTP", "Keyspace", "Store", "Documents", "Objects",
-                "Informers", nioCore,
-                nioPosix, nioSSL,
+            objects + [
+                "Kinds", "ObjectCache", "Admission", "Access", "FieldManagement", "HTTP", nioCore,
             ]),
+        floor("Plugins/Controllers", plugin + ["PKI"]),
+        floor("Plugins/Scheduler", plugin + network),
+        floor("Plugins/CRI", ["Basics", "HTTP", nioCore, protobuf]),
+        floor("Plugins/NodeAgent", plugin + network + ["CMartlet", "CRI", crypto]),
+        floor("Plugins/ServiceProxy", plugin + network),
+        floor("Plugins/ClusterDNS", plugin + [nioCore, nioPosix]),
+        floor("Plugins/Ingress", plugin + network),
         // C only: otherwise every pod's shim would load the Swift runtime.
         .executableTarget(
             name: "martlet-shim", path: "Sources/Programs/martlet-shim",
@@ -179,7 +192,8 @@ let package = Package(
                 "ReplicaCore", "Replica", "EtcdMessages", "Store", "EtcdAPI", "PKI", "Documents",
                 "Objects",
                 "APIServer", "Informers", "Backup",
-                "Controllers", "Scheduler", "NodeAgent", arguments, nioCore, nioPosix, nioSSL,
+                "Controllers", "Scheduler", "NodeAgent", "NodeGate", "ServiceProxy", "ClusterDNS",
+                "Ingress", arguments, nioCore, nioPosix, nioSSL,
             ]),
         .executableTarget(
             name: "martlet", dependencies: ["CLI", "CJemalloc"], path: "Sources/Programs/martlet",
@@ -189,7 +203,7 @@ let package = Package(
             name: "martlet-dump",
             dependencies: [
                 "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "Backup",
-                "Store", "Documents", "Objects", arguments,
+                "Store", "Documents", "Objects", "Kinds", arguments,
             ], path: "tools/martlet-dump", swiftSettings: house, linkerSettings: standalone),
         .executableTarget(
             name: "store-load",
@@ -267,7 +281,7 @@ let package = Package(
         tests("PKI", ["PKI", "Basics"]),
         .testTarget(
             name: "ObjectsTests",
-            dependencies: ["Documents", "Objects", "Basics", "Keyspace", "Store"],
+            dependencies: objects + ["Kinds"],
             exclude: ["Golden"], swiftSettings: house),
         tests(
             "APIServer",

@@ -11,7 +11,7 @@ import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-BINARIES = ROOT / ".build" / "release"
+BINARIES = pathlib.Path(os.environ.get("MARTLET_TEST_BINARIES", ROOT / ".build" / "release"))
 MARTLET = str(BINARIES / "martlet")
 DUMP = str(BINARIES / "martlet-dump")
 KUBECTL = os.environ.get("MARTLET_TEST_KUBECTL", "kubectl")

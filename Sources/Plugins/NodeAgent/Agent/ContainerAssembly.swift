@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Host
 import Objects
 
 /// Puts together what the runtime is told of a container. Pure but for the resolution of paths.

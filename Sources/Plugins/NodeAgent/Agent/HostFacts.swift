@@ -1,6 +1,7 @@
 import Basics
 import CMartlet
 import Glibc
+import Host
 import Objects
 
 /// What the node says of itself.

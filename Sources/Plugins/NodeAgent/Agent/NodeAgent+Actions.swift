@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Host
 import Keyspace
 import Objects
 

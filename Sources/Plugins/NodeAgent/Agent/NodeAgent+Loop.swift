@@ -1,4 +1,5 @@
 import Basics
+import Host
 import Objects
 
 /// The loop's own state; only `NodeAgent.loop` touches it.

@@ -1,5 +1,6 @@
 import Basics
 import Glibc
+import Host
 
 /// Reads a container's log, its rotated files first. Blocking.
 final class LogFile: Sendable {

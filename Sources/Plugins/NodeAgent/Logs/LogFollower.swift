@@ -1,5 +1,6 @@
 import Basics
 import CMartlet
+import Host
 import NIOCore
 import NIOPosix
 

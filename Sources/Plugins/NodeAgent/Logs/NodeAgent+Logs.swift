@@ -1,6 +1,7 @@
 import Basics
 import Documents
 public import HTTP
+import Host
 import Objects
 
 extension NodeAgent {

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Host
 import Objects
 
 /// The files of one pod on this node. See docs/formats/pod-state.md.

@@ -1,6 +1,7 @@
 import Basics
 import CMartlet
 import Glibc
+import Host
 
 extension ProcessRuntime {
     private static let defaultPath =

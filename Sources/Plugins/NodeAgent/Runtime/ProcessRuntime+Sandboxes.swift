@@ -1,5 +1,6 @@
 import Basics
 import CMartlet
+import Host
 
 extension ProcessRuntime {
     /// Finds what an earlier agent left and connects to the shims that still live.

@@ -1,5 +1,6 @@
 import Basics
 import CMartlet
+import Host
 public import NIOCore
 import NIOPosix
 

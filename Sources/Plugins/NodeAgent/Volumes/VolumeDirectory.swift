@@ -1,6 +1,7 @@
 import Basics
 import CMartlet
 import Documents
+import Host
 import Objects
 
 /// Lays volumes out as directories. Blocking.

@@ -1,34 +1,41 @@
-import Basics
-import Glibc
+public import Basics
+public import Glibc
 
 /// What the kernel said when a file operation failed.
-struct FileError: Error, CustomStringConvertible {
-    var operation: String
-    var path: String
-    var code: Int32
+public struct FileError: Error, CustomStringConvertible {
+    public var operation: String
+    public var path: String
+    public var code: Int32
 
-    var description: String { "\(operation) \(path): \(errnoText(code))" }
+    public init(operation: String, path: String, code: Int32) {
+        self.operation = operation
+        self.path = path
+        self.code = code
+    }
+
+    public var description: String { "\(operation) \(path): \(errnoText(code))" }
 }
 
-func errnoText(_ code: Int32) -> String {
-    var buffer = [CChar](repeating: 0, count: 128)
+public func errnoText(_ code: Int32) -> String {
+    public var buffer = [CChar](repeating: 0, count: 128)
     guard unsafe strerror_r(code, &buffer, buffer.count) == 0 else { return "error \(code)" }
-    return String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init), as: UTF8.self)
+    return String(
+        decoding: buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
 }
 
 /// Blocking file operations; called on the agent's own threads, never on an event loop.
-enum Files {
-    static func exists(_ path: String) -> Bool {
+public enum Files {
+    public static func exists(_ path: String) -> Bool {
         unsafe access(path, F_OK) == 0
     }
 
-    static func isDirectory(_ path: String) -> Bool {
+    public static func isDirectory(_ path: String) -> Bool {
         var status = stat()
         return unsafe stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
     }
 
     /// Makes the directory and those above it.
-    static func makeDirectories(_ path: String, mode: mode_t = 0o700) throws(FileError) {
+    public static func makeDirectories(_ path: String, mode: mode_t = 0o700) throws(FileError) {
         if isDirectory(path) { return }
         if let slash = path.lastIndex(of: "/"), slash != path.startIndex {
             try makeDirectories(String(path[..<slash]), mode: mode)
@@ -38,7 +45,7 @@ enum Files {
         }
     }
 
-    static func read(_ path: String, bytesMax: Int = 16 << 20) throws(FileError) -> Bytes {
+    public static func read(_ path: String, bytesMax: Int = 16 << 20) throws(FileError) -> Bytes {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else {
             throw FileError(operation: "open", path: path, code: errno)
@@ -56,11 +63,11 @@ enum Files {
         return bytes
     }
 
-    static func readText(_ path: String) -> String? {
+    public static func readText(_ path: String) -> String? {
         (try? read(path)).map { String(decoding: $0, as: UTF8.self) }
     }
 
-    static func write(
+    public static func write(
         _ bytes: Bytes, to path: String, mode: mode_t = 0o600
     ) throws(FileError) {
         let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
@@ -82,26 +89,26 @@ enum Files {
     }
 
     /// A reader sees the old content or the new one, never a part.
-    static func replace(
+    public static func replace(
         _ path: String, with bytes: Bytes, mode: mode_t = 0o600
     ) throws(FileError) {
         try write(bytes, to: path + ".new", mode: mode)
         try rename(path + ".new", to: path)
     }
 
-    static func rename(_ path: String, to target: String) throws(FileError) {
+    public static func rename(_ path: String, to target: String) throws(FileError) {
         guard unsafe Glibc.rename(path, target) == 0 else {
             throw FileError(operation: "rename", path: path, code: errno)
         }
     }
 
-    static func symbolicLink(_ path: String, to target: String) throws(FileError) {
+    public static func symbolicLink(_ path: String, to target: String) throws(FileError) {
         guard unsafe symlink(target, path) == 0 else {
             throw FileError(operation: "symlink", path: path, code: errno)
         }
     }
 
-    static func linkTarget(_ path: String) -> String? {
+    public static func linkTarget(_ path: String) -> String? {
         var buffer = Bytes(repeating: 0, count: 4096)
         let count = unsafe buffer.withUnsafeMutableBytes { raw in
             guard let base = raw.baseAddress else { return -1 }
@@ -111,14 +118,14 @@ enum Files {
     }
 
     /// The path without symbolic links; nil if it does not exist.
-    static func resolved(_ path: String) -> String? {
+    public static func resolved(_ path: String) -> String? {
         guard let text = unsafe realpath(path, nil) else { return nil }
         defer { unsafe free(text) }
         return unsafe String(cString: text)
     }
 
     /// Names in the directory, sorted, without `.` and `..`; empty if there is no directory.
-    static func list(_ path: String) -> [String] {
+    public static func list(_ path: String) -> [String] {
         guard let directory = unsafe opendir(path) else { return [] }
         defer { unsafe closedir(directory) }
         var names: [String] = []
@@ -134,7 +141,7 @@ enum Files {
     }
 
     /// Removes the file, or the directory with everything in it; symbolic links are not followed.
-    static func remove(_ path: String) {
+    public static func remove(_ path: String) {
         var status = stat()
         guard unsafe lstat(path, &status) == 0 else { return }
         if status.st_mode & S_IFMT == S_IFDIR {
@@ -145,11 +152,11 @@ enum Files {
         }
     }
 
-    static func setMode(_ path: String, _ mode: mode_t) {
+    public static func setMode(_ path: String, _ mode: mode_t) {
         unsafe chmod(path, mode)
     }
 
-    static func setGroup(_ path: String, _ group: UInt32) {
+    public static func setGroup(_ path: String, _ group: UInt32) {
         unsafe lchown(path, uid_t.max, group)
     }
 }

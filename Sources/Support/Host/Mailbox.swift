@@ -2,7 +2,7 @@ import Basics
 
 /// Messages for one reader, taken in batches. Its senders bound themselves: each pod has a few
 /// actions under way at most, and a store watch waits for its batch to be posted.
-final class Mailbox<Message: Sendable>: Sendable {
+public final class Mailbox<Message: Sendable>: Sendable {
     private struct State {
         var messages: [Message] = []
         var waiter: CheckedContinuation<[Message], Never>?
@@ -10,7 +10,9 @@ final class Mailbox<Message: Sendable>: Sendable {
 
     private let state = Locked(State())
 
-    func post(_ message: Message) {
+    public init() {}
+
+    public func post(_ message: Message) {
         let waiter = state.withLock { state in
             guard let waiter = state.waiter else {
                 state.messages.append(message)
@@ -23,7 +25,7 @@ final class Mailbox<Message: Sendable>: Sendable {
     }
 
     /// Everything posted since the last call, waiting for the first message.
-    func next() async -> [Message] {
+    public func next() async -> [Message] {
         await withCheckedContinuation { continuation in
             let ready = state.withLock { state in
                 guard !state.messages.isEmpty else {
