@@ -39,7 +39,7 @@ def read(path: Path) -> Table:
     for package, message, name, number, cardinality, written_type, facts in rows:
         if name == "=gvk":
             table.kinds.append(f"{package}.{message}")
-        if name.startswith("="):
+        if not number:
             continue
         element = re.sub(r"^map<string, (.*)>$", r"\1", written_type).lstrip(".")
         if f"{package}.{element}" in table.messages:
