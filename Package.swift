@@ -152,7 +152,8 @@ let package = Package(
                 "Store", "Bolt", nioCore, nioPosix, crypto, cryptoExtras,
             ]),
         floor("Support/PKI", ["Basics", x509, asn1, crypto]),
-        floor("Support/Host", ["CMartlet", "Basics"]),
+        .target(name: "CHost", path: "Sources/Support/CHost"),
+        floor("Support/Host", ["CHost", "Basics"]),
         // Kubernetes libraries
         floor("Kubernetes/Views", ["Basics", "Documents"]),
         floor("Kubernetes/Objects", ["Basics", "Documents", "Keyspace", "Store", "Views", yams]),

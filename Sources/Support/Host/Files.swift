@@ -17,7 +17,7 @@ public struct FileError: Error, CustomStringConvertible {
 }
 
 public func errnoText(_ code: Int32) -> String {
-    public var buffer = [CChar](repeating: 0, count: 128)
+    var buffer = [CChar](repeating: 0, count: 128)
     guard unsafe strerror_r(code, &buffer, buffer.count) == 0 else { return "error \(code)" }
     return String(
         decoding: buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
