@@ -319,6 +319,16 @@ let package = Package(
     ]
 )
 
+// Optimizing test code takes longer than running it, except where tests generate heavy load.
+// The modules under test are optimized either way.
+let loadTests: Set<String> = [
+    "RaftTests", "LMDBTests", "WriteAheadLogTests", "KeyspaceTests", "ReplicaCoreTests",
+    "BackupTests", "ReplicaTests", "HTTPTests", "EtcdAPITests", "SimulatorTests",
+]
+for target in package.targets where target.isTest && !loadTests.contains(target.name) {
+    target.swiftSettings?.append(.unsafeFlags(["-Onone"], .when(configuration: .release)))
+}
+
 // MARTLET_TESTS=Objects,Scheduler builds only those test targets and what they import.
 if let selection: String = Context.environment["MARTLET_TESTS"] {
     var pending: [String] = selection.split(separator: ",").map { $0 + "Tests" }

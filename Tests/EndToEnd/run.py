@@ -1,16 +1,26 @@
-"""Runs the end-to-end tests and closes with one line: `N passed, N failed`.
+"""Runs the end-to-end tests and ends with one line: `N passed, N failed`.
 
-run.py [PART OF A NAME]
-    Numbered tests build on one another: with one of them go those of its class before it.
+Each module runs in its own network, mount and PID namespaces (tools/isolated). Modules run in
+parallel, except those that set `RUN_ALONE = True`. Numbered tests build on one another, so
+selecting one also selects the earlier ones of its class.
 """
 
+import argparse
+import importlib
+import json
+import os
 import pathlib
 import re
+import subprocess
 import sys
+import tempfile
+import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 
-here = pathlib.Path(__file__).parent
-sys.path.insert(0, str(here))
+HERE = pathlib.Path(__file__).resolve().parent
+ISOLATED = HERE.parents[1] / "tools" / "isolated"
 
 
 class Loader(unittest.TestLoader):
@@ -24,11 +34,101 @@ class Loader(unittest.TestLoader):
                 if name in chosen or re.match(r"test_\d", name) and name < last]
 
 
-loader = Loader()
-if len(sys.argv) > 1:
-    loader.testNamePatterns = [f"*{sys.argv[1]}*"]
-suite = loader.discover(str(here))
-result = unittest.TextTestRunner(verbosity=2).run(suite)
-failed = len(result.failures) + len(result.errors)
-print(f"{result.testsRun - failed} passed, {failed} failed")
-sys.exit(1 if failed or result.testsRun == 0 else 0)
+class CountingResult(unittest.TextTestResult):
+    passed = 0
+
+    def addSuccess(self, test):
+        super().addSuccess(test)
+        self.passed += 1
+
+
+@dataclass
+class Outcome:
+    module: str
+    seconds: float
+    passed: int
+    failed: int
+    skipped: int
+
+    def __str__(self):
+        skipped = f", {self.skipped} skipped" if self.skipped else ""
+        failed = f", {self.failed} FAILED" if self.failed else ""
+        return f"{self.seconds:5.0f} s  {self.module}: {self.passed} ok{skipped}{failed}"
+
+
+def load(module, part):
+    loader = Loader()
+    loader.testNamePatterns = [f"*{part}*"]
+    return loader.loadTestsFromModule(importlib.import_module(module))
+
+
+def select(part):
+    """The modules with matching tests: those to run in parallel, and those to run alone."""
+    parallel, alone = [], []
+    # Large modules first, so that the last ones to finish are short.
+    for path in sorted(HERE.glob("test_*.py"), key=lambda path: -path.stat().st_size):
+        try:
+            if load(path.stem, part).countTestCases() == 0:
+                continue
+        except Exception:
+            pass  # The module's own run reports the import error.
+        is_alone = getattr(sys.modules.get(path.stem), "RUN_ALONE", False)
+        (alone if is_alone else parallel).append(path.stem)
+    return parallel, alone
+
+
+def work(module, report, part):
+    runner = unittest.TextTestRunner(verbosity=2, resultclass=CountingResult)
+    result = runner.run(load(module, part))
+    failed = len(result.failures) + len(result.errors) + len(result.unexpectedSuccesses)
+    pathlib.Path(report).write_text(json.dumps([result.passed, failed, len(result.skipped)]))
+
+
+def run_isolated(module, arguments):
+    start = time.monotonic()
+    with tempfile.NamedTemporaryFile() as report, tempfile.TemporaryFile() as log:
+        try:
+            code = subprocess.run(
+                [ISOLATED, sys.executable, "-u", __file__, "--worker", module, report.name,
+                 arguments.filter],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, timeout=arguments.timeout
+            ).returncode
+            problem = f"exited with code {code}" if code else ""
+        except subprocess.TimeoutExpired:
+            problem = f"timed out after {arguments.timeout:g} s"
+        counts = report.read()
+        outcome = Outcome(module, time.monotonic() - start,
+                          *(json.loads(counts) if counts and not problem else (0, 1, 0)))
+        log.seek(0)
+        print(f"-- {module}\n{log.read().decode(errors='replace')}{problem}", flush=True)
+    return outcome
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("filter", nargs="?", default="", help="part of module.Class.test")
+    # Most modules spend much of their time waiting.
+    parser.add_argument("--jobs", type=int, default=min(8, len(os.sched_getaffinity(0)) + 1),
+                        help="modules to run at once (default: %(default)s)")
+    parser.add_argument("--timeout", type=float, default=600,
+                        help="seconds allowed per module (default: %(default)s)")
+    parser.add_argument("--allow-empty", action="store_true", help="succeed if no test matches")
+    parser.add_argument("--worker", nargs=2, help=argparse.SUPPRESS)
+    arguments = parser.parse_args()
+    if arguments.worker:
+        work(*arguments.worker, arguments.filter)
+        return 0
+
+    parallel, alone = select(arguments.filter)
+    with ThreadPoolExecutor(arguments.jobs) as pool:
+        outcomes = list(pool.map(lambda module: run_isolated(module, arguments), parallel))
+    outcomes += [run_isolated(module, arguments) for module in alone]
+    for outcome in sorted(outcomes, key=lambda outcome: (outcome.failed, outcome.seconds)):
+        print(outcome)
+    failed = sum(outcome.failed for outcome in outcomes)
+    print(f"{sum(outcome.passed for outcome in outcomes)} passed, {failed} failed")
+    return 1 if failed or not (outcomes or arguments.allow_empty) else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -12,6 +12,9 @@ import unittest
 
 from cluster import Cluster, wait_for
 
+# Measures failover gaps.
+RUN_ALONE = True
+
 
 class Writer:
     """Puts numbered keys through one replica after another and keeps what was acknowledged."""

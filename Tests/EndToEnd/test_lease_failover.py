@@ -15,6 +15,9 @@ TOLD = TTL // 2
 # What a new leader gives on top: two election timeouts of 300 to 600 ms, and seconds are rounded up.
 EXTENSION = 2.2
 
+# Compares lease deadlines with the clock.
+RUN_ALONE = True
+
 
 class LeaseFailoverTests(unittest.TestCase):
     def setUp(self):

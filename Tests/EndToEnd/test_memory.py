@@ -9,9 +9,12 @@ import unittest
 from cluster import ROOT, run
 from wire import Broken, Connection, field, put
 
-sys.path.insert(0, str(ROOT / "tools"))
+sys.path.insert(0, str(ROOT / "tools" / "benchmarks"))
 from bench_flood import control_groups, flood, small_members  # noqa: E402
 from bench_store import KV, everything  # noqa: E402
+
+# Saturates CPU and memory.
+RUN_ALONE = True
 
 
 class MemoryTests(unittest.TestCase):

@@ -13,6 +13,9 @@ from cluster import DUMP, Cluster, run, wait_for
 
 MEGABYTES = 120
 
+# Must interrupt transfers in flight.
+RUN_ALONE = True
+
 
 class TransferTests(unittest.TestCase):
     def setUp(self):

@@ -7,6 +7,9 @@ import unittest
 from cluster import BINARIES, ETCDCTL, Cluster, run, wait_for
 from wire import Connection, field, put
 
+# Counts elections under load.
+RUN_ALONE = True
+
 
 class WatcherTests(unittest.TestCase):
     def setUp(self):

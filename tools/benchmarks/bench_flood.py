@@ -9,7 +9,7 @@ import sys
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests" / "EndToEnd"))
 import bench_histogram  # noqa: E402
 from bench_store import KV, everything, fill, private_mb, say, verdict  # noqa: E402

@@ -14,7 +14,7 @@ import tempfile
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests" / "EndToEnd"))
 from bench_store import cpu_seconds  # noqa: E402
 from cluster import free_ports  # noqa: E402

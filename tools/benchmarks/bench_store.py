@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 
-ROOT = pathlib.Path(__file__).resolve().parents[1]
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests" / "EndToEnd"))
 from cluster import Cluster  # noqa: E402
 from wire import Connection, field, put, transaction  # noqa: E402

@@ -10,7 +10,7 @@ import shutil
 import statistics
 import subprocess
 
-FOLDER = pathlib.Path(__file__).resolve().parents[1] / "docs" / "performance"
+FOLDER = pathlib.Path(__file__).resolve().parents[2] / "docs" / "performance"
 KINDS = ("martlet", "etcd")
 # In the order of the record.
 SECTIONS = ("throughput", "watch", "list", "heat", "leases", "gap", "memory", "start")

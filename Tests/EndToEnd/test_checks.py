@@ -1,0 +1,72 @@
+"""The static checks and the test runner, on a scratch project with deliberate faults."""
+
+import pathlib
+import shutil
+import sys
+import tempfile
+import unittest
+
+from cluster import ROOT, run
+
+FAULTS = [
+    ("tools/unused.py", "import os\n", "F401"),
+    ("Tests/test_unused.py", "import os\n", "F401"),
+    ("tools/untyped", "#!/usr/bin/env python3\ndef f(x):\n    return x\n", "no-untyped-def"),
+    ("tools/unquoted", "#!/bin/bash\necho $1\n", "SC2086"),
+    ("Sources/Support/CNew/new.c", "int f(int x) { return 0; }\n", "unused-parameter"),
+    ("tools/new/New.swift", "let  x = 1\n", "Spacing"),
+    ("Sources/Plugins/Ingress/New.swift", "public import Scheduler\n", "not in a lower layer"),
+    ("Sources/Plugins/Unknown/New.swift", "import Basics\n", "Unknown is not listed"),
+    ("docs/file.md", "[a](missing.md)\n", "no such file"),
+    ("docs/heading.md", "# One\n[a](#two)\n", "no such heading"),
+]
+
+
+class CheckTests(unittest.TestCase):
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(ROOT / "tools/checks", self.root / "tools/checks")
+        for name in ("tools/lint", "tools/isolated", "ruff.toml", "mypy.ini", ".swift-format",
+                     "Tests/EndToEnd/run.py"):
+            self.write(name, (ROOT / name).read_text()).chmod(0o755)
+
+    def write(self, name, text):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def lint(self, path):
+        return run([str(self.root / "tools/lint"), str(path)], check=False, timeout=180)
+
+    def test_faults_in_untracked_files_fail(self):
+        run(["git", "init", "--quiet", str(self.root)])
+        for name, text, message in FAULTS:
+            with self.subTest(name):
+                done = self.lint(self.write(name, text))
+                self.assertEqual(done.code, 1, done)
+                self.assertIn(message, done.out + done.err)
+
+    def test_a_moved_file_stays_exempt_but_a_namesake_is_checked(self):
+        moved = self.write("Tests/Moved/wire.py", "import os\n")
+        self.assertEqual(self.lint(moved).code, 0)
+        self.assertEqual(self.lint(self.write("Tests/EndToEnd/wire.py", "import os\n")).code, 0)
+        self.assertEqual(self.lint(moved).code, 1)
+
+    def run_modules(self, *flags, **bodies):
+        for name, body in bodies.items():
+            self.write(f"Tests/EndToEnd/test_{name}.py",
+                       "import os, signal, unittest\n"
+                       f"class Tests(unittest.TestCase):\n    def test(self):\n        {body}\n")
+        return run([sys.executable, str(self.root / "Tests/EndToEnd/run.py"), *flags], check=False)
+
+    def test_runner_counts_every_kind_of_failure(self):
+        done = self.run_modules(
+            no_route="self.assertEqual(open('/proc/net/route').readlines()[1:], [])",
+            fails="self.fail()", exits="os._exit(0)", broken="(", skips="self.skipTest('')")
+        self.assertEqual((done.code, done.out.splitlines()[-1]), (1, "1 passed, 3 failed"), done)
+
+    def test_runner_stops_a_module_that_hangs(self):
+        done = self.run_modules("--timeout", "1", hangs="signal.pause()")
+        self.assertEqual(done.code, 1)
+        self.assertIn("timed out after 1 s", done.out)

@@ -1,0 +1,42 @@
+"""Checks that every module under Sources imports only modules of lower layers."""
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+# From the bottom up. C modules contain no Swift, so they are below all of these.
+LAYERS = [
+    "Basics",
+    "Raft LMDB Documents Bolt Host",
+    "WriteAheadLog Keyspace",
+    "ReplicaCore Backup",
+    "HTTP EtcdMessages",
+    "Replica",
+    "Store",
+    "EtcdAPI PKI Views CRI",
+    "Objects",
+    "Kinds FieldManagement",
+    "ObjectCache",
+    "Admission",
+    "Access NodeGate Informers",
+    # Plugins share one layer, so none can import another.
+    "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress",
+    "Cluster",
+    "CLI",
+    "martlet",
+]
+LAYER = {module: number for number, line in enumerate(LAYERS) for module in line.split()}
+IMPORT = re.compile(
+    r"(?m)^ *(?:@\S+ )*(?:(?:public|package|internal|fileprivate|private) )?"
+    r"import (?:[a-z]+ )?(\w+)")
+
+
+def layer_violations(source: Path) -> Iterator[str]:
+    """`source` is a Swift file at Sources/GROUP/MODULE/..."""
+    module = source.parts[:3][-1]
+    if module not in LAYER:
+        yield f"{source}: module {module} is not listed in tools/checks/layers.py"
+        return
+    for imported in IMPORT.findall(source.read_text()):
+        if LAYER.get(imported, -1) >= LAYER[module]:
+            yield f"{source}: {module} imports {imported}, which is not in a lower layer"
