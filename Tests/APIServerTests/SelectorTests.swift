@@ -1,4 +1,5 @@
 import Documents
+import Kinds
 import Objects
 import Testing
 

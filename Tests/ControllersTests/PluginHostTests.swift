@@ -3,6 +3,7 @@ import Controllers
 import Documents
 import Informers
 import Keyspace
+import Kinds
 import Objects
 import Store
 import Testing

@@ -2,6 +2,7 @@ import Basics
 import Controllers
 import Documents
 import Informers
+import Kinds
 import Objects
 import Testing
 

@@ -2,6 +2,7 @@ import Basics
 import Controllers
 import Documents
 import Keyspace
+import Kinds
 import Objects
 import Scheduler
 import Store

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Glibc
 import Keyspace
+import Kinds
 import NIOPosix
 import NodeAgent
 import Objects

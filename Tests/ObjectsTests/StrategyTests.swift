@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Kinds
 import Objects
 import Testing
 

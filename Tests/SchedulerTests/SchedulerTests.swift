@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Informers
 import Keyspace
+import Kinds
 import Objects
 import Scheduler
 import Testing

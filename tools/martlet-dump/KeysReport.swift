@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Keyspace
+import Kinds
 import Objects
 
 /// `keys`: how many keys of which size stand where; with a prefix, which.

@@ -1,5 +1,6 @@
 import Documents
 public import Keyspace
+import Kinds
 public import Objects
 
 /// The objects of some kinds, all as they stood at one revision of the store.

@@ -1,5 +1,6 @@
 public import Basics
 import Documents
+import Kinds
 public import Objects
 
 /// Turns records into Event objects; the same record again raises the count of the one before.

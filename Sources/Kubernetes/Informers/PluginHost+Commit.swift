@@ -1,5 +1,6 @@
 import Basics
 import Keyspace
+import Kinds
 import Objects
 import Store
 

@@ -1,4 +1,5 @@
 public import Informers
+import Kinds
 import Objects
 public import Store
 

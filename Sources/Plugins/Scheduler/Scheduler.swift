@@ -1,6 +1,7 @@
 public import Basics
 import Documents
 public import Informers
+import Kinds
 import Objects
 
 /// Gives pods to nodes, many in one commit.

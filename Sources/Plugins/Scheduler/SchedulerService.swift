@@ -1,4 +1,5 @@
 import Informers
+import Kinds
 import Objects
 public import Store
 

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Informers
+import Kinds
 import Objects
 
 extension TestCluster {

@@ -48,7 +48,8 @@ extension APIError {
                 ]
             })
         var texts: [String] = []
-        for error in errors where !texts.contains(error.description) {
+        var seen: Set<String> = []
+        for error in errors where seen.insert(error.description).inserted {
             texts.append(error.description)
         }
         let list = texts.count == 1 ? texts[0] : "[" + texts.joined(separator: ", ") + "]"

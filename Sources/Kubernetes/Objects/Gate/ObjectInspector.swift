@@ -10,12 +10,13 @@ public struct ObjectInspector: GateInspector {
     public func boundPod(_ keyValue: KeyValue, node: String) -> GatedPod? {
         // Nearly all pods are other nodes': look for the text before parsing.
         let text = Bytes("\"nodeName\":\"\(node)\"".utf8)
-        guard contains(keyValue.value, text), let pod = try? Object.decode(keyValue),
-            pod.kind == .pod, pod.spec["nodeName"]?.stringValue == node
+        guard contains(keyValue.value, text), let pod = try? StoredValue(keyValue.value).decode(),
+            pod["kind"] == "Pod", let spec = pod["spec"], spec["nodeName"]?.stringValue == node
         else { return nil }
         var gated = GatedPod(
-            isTerminating: pod.deletionTimestamp != nil, configMaps: [], secrets: [])
-        collectNames(pod.spec, &gated)
+            isTerminating: pod.path("metadata", "deletionTimestamp") != nil, configMaps: [],
+            secrets: [])
+        collectNames(spec, &gated)
         return gated
     }
 

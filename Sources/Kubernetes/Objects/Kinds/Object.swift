@@ -19,14 +19,6 @@ public struct Object: Sendable, Hashable {
         }
     }
 
-    /// Decodes what the store holds under a key of a known kind.
-    public static func decode(_ keyValue: KeyValue) throws(ObjectError) -> Object {
-        guard let place = ResourceKind.parse(key: keyValue.key) else {
-            throw ObjectError(key: keyValue.key, reason: "the key names no object of a known kind")
-        }
-        return try decode(keyValue, as: place.kind)
-    }
-
     /// Decodes what the store holds under a key of this kind.
     public static func decode(
         _ keyValue: KeyValue, as kind: ResourceKind
@@ -57,6 +49,11 @@ public struct Object: Sendable, Hashable {
 public struct ObjectError: Error, Sendable, Hashable, CustomStringConvertible {
     public let key: Bytes
     public let reason: String
+
+    public init(key: Bytes, reason: String) {
+        self.key = key
+        self.reason = reason
+    }
 
     public var description: String { "\(key.readable): \(reason)" }
 }

@@ -1,10 +1,21 @@
 public import Basics
+public import Documents
 public import Keyspace
 
-/// One kind of API object as discovery shows it, and where the store keeps it.
+/// One kind of API object with its names, its place in the store and its rules.
 ///
 /// Kinds are singletons: identity is equality.
 public final class ResourceKind: Sendable, Hashable {
+    public enum Storage: Sendable {
+        case stored
+        /// The API server answers without the store, as for a TokenReview.
+        case computed
+        /// Another version of a stored kind. The functions need not set `apiVersion`.
+        case converted(
+            ResourceKind, toStorage: @Sendable (JSON) -> JSON,
+            fromStorage: @Sendable (JSON) -> JSON)
+    }
+
     /// Empty for the core group.
     public let group: String
     public let version: String
@@ -21,37 +32,51 @@ public final class ResourceKind: Sendable, Hashable {
     public let storagePath: String
     /// The message of the schema tables, such as `api.core.v1.Pod`.
     public let message: String
+    public let storage: Storage
+    public let rules: KindRules
+    /// `v1` or `apps/v1`.
+    public let apiVersion: String
 
     public static let allVerbs = [
         "create", "delete", "deletecollection", "get", "list", "patch", "update", "watch",
     ]
 
-    init(
-        group: String, version: String, kind: String, plural: String, shortNames: [String] = [],
+    public init(
+        group: String, version: String, kind: String, plural: String, singular: String? = nil,
+        shortNames: [String] = [],
         categories: [String] = [], isNamespaced: Bool = true, verbs: [String] = allVerbs,
-        subresources: [Subresource] = [], storagePath: String? = nil
+        subresources: [Subresource] = [], storagePath: String? = nil, storage: Storage = .stored,
+        configure: (inout KindRules) -> Void = { _ in }
     ) {
         self.group = group
         self.version = version
         self.kind = kind
         self.plural = plural
-        self.singular = kind.lowercased()
+        self.singular = singular ?? kind.lowercased()
         self.shortNames = shortNames
         self.categories = categories
         self.isNamespaced = isNamespaced
         self.verbs = verbs
         self.subresources = subresources
-        self.storagePath = storagePath ?? plural
+        self.storage = storage
+        apiVersion = group.isEmpty ? version : "\(group)/\(version)"
+        var rules = KindRules()
+        if case .converted(let target, _, _) = storage {
+            self.storagePath = target.storagePath
+            rules.table = target.rules.table
+        } else {
+            self.storagePath = storagePath ?? plural
+        }
+        configure(&rules)
+        self.rules = rules
         let package =
             group.isEmpty ? "core" : String(group.prefix { $0 != "." })
         message = "api.\(package).\(version).\(kind)"
         prefixBytes = Bytes("/registry/\(self.storagePath)/".utf8)
     }
 
-    private let prefixBytes: Bytes
+    let prefixBytes: Bytes
 
-    /// `v1` or `apps/v1`.
-    public var apiVersion: String { group.isEmpty ? version : "\(group)/\(version)" }
     public var listKind: String { kind + "List" }
     /// `pods` or `deployments.apps`, as errors name resources.
     public var qualifiedPlural: String { group.isEmpty ? plural : "\(plural).\(group)" }
@@ -59,10 +84,10 @@ public final class ResourceKind: Sendable, Hashable {
     public var qualifiedKind: String { group.isEmpty ? kind : "\(kind).\(group)" }
 
     /// A PUT of an object that is not there creates it.
-    public var createsOnUpdate: Bool { self == .lease || self == .event || self == .service }
+    public var createsOnUpdate: Bool { rules.createsOnUpdate }
 
     /// A PUT without resource version overwrites whatever is there.
-    public var allowsUnconditionalUpdate: Bool { self != .lease }
+    public var allowsUnconditionalUpdate: Bool { rules.allowsUnconditionalUpdate }
 
     public func hasSubresource(_ subresource: Subresource) -> Bool {
         subresources.contains(subresource)
@@ -85,21 +110,28 @@ public final class ResourceKind: Sendable, Hashable {
         return .prefix(key(namespace: namespace, name: ""))
     }
 
-    /// What a key of the store names; nil for keys that hold no object of a known kind. The
-    /// namespace is empty for kinds without.
-    public static func parse(
-        key: Bytes
-    ) -> (kind: ResourceKind, namespace: String, name: String)? {
-        for kind in Kinds.all where key.hasPrefix(kind.prefixBytes) {
-            let rest = key[kind.prefixBytes.count...]
-            let parts = rest.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-            let texts = parts.compactMap { String(validating: $0, as: UTF8.self) }
-            guard texts.count == parts.count, texts.count == (kind.isNamespaced ? 2 : 1),
-                !texts.contains("")
-            else { continue }
-            return (kind, kind.isNamespaced ? texts[0] : "", texts[texts.count - 1])
-        }
-        return nil
+    /// Whether objects of this kind are kept in the store, in this version or another.
+    public var isStored: Bool { if case .computed = storage { false } else { true } }
+    var ownsKeys: Bool { if case .stored = storage { true } else { false } }
+    var hasGeneration: Bool { !rules.generationFields.isEmpty }
+
+    /// The version that the store holds.
+    public var storageKind: ResourceKind {
+        if case .converted(let kind, _, _) = storage { kind } else { self }
+    }
+
+    public func toStorage(_ json: JSON) -> JSON {
+        guard case .converted(let kind, let convert, _) = storage else { return json }
+        var result: JSON = convert(json)
+        result["apiVersion"] = .string(kind.apiVersion)
+        return result
+    }
+
+    public func fromStorage(_ json: JSON) -> JSON {
+        guard case .converted(_, _, let convert) = storage else { return json }
+        var result: JSON = convert(json)
+        result["apiVersion"] = .string(apiVersion)
+        return result
     }
 
     public static func == (left: ResourceKind, right: ResourceKind) -> Bool { left === right }

@@ -10,4 +10,9 @@ public enum Subresource: String, Sendable, Hashable {
     case eviction
     case ephemeralContainers = "ephemeralcontainers"
     case resize
+    case token
+    case approval
+
+    /// Whether an update through it changes the status and leaves the spec alone.
+    public var writesStatus: Bool { self == .status || self == .approval }
 }

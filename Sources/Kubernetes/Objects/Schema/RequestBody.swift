@@ -109,13 +109,13 @@ public enum RequestBody {
         let version = givenVersion.isEmpty ? apiVersion : givenVersion
         let name = givenKind.isEmpty ? kind : givenKind
         if version == apiVersion, name == kind { return }
-        if name == kind, Kinds.all.contains(where: { $0.apiVersion == version }) {
+        if name == kind, Schema.has(apiVersion: version) {
             throw .badRequest(
                 "the API version in the data (\(version)) does not match the expected API version "
                     + "(\(apiVersion))")
         }
         let short = version.split(separator: "/").last.map(String.init) ?? ""
-        let known = Kinds.find(apiVersion: version, kind: name) != nil
+        let known = Schema.message(apiVersion: version, kind: name) != nil
         let reason =
             known
             ? "converting (\(short).\(name)) to (\(kind)): unknown conversion"

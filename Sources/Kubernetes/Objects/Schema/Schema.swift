@@ -24,6 +24,13 @@ public enum Schema {
             ?? message("apimachinery.pkg.apis.meta.v1.\(kind)")
     }
 
+    static func has(apiVersion: String) -> Bool {
+        let parts = apiVersion.split(separator: "/")
+        let group = parts.count > 1 ? String(parts[0].prefix { $0 != "." }) : "core"
+        let package = "api.\(group).\(parts.last ?? "")."
+        return messages.contains { $0.name.hasPrefix(package) }
+    }
+
     public static func message(of kind: ResourceKind) -> SchemaMessage {
         guard let message = message(kind.message) else {
             preconditionFailure("no schema for \(kind.message)")

@@ -1,51 +1,67 @@
 public import Documents
 
-/// Which fields of which kinds can be selected on, and how their values read.
-extension FieldSelector {
-    private static let metadataFields = ["metadata.name", "metadata.namespace"]
+/// A name that field selectors may use, and where its value is in the stored object.
+public struct SelectableField: Sendable, Hashable, ExpressibleByStringLiteral {
+    public let name: String
+    /// Dotted paths. The first that has a value counts; in a list, any item may match.
+    public let paths: [String]
+    /// The text of an absent value, such as `false` or `0`.
+    public let absent: String
+    private let steps: [[String]]
 
-    /// Fields of a kind beyond those of the metadata; nil for a kind without any.
-    private static func fields(of kind: String) -> [String]? {
-        switch kind {
-        case "Pod":
-            [
-                "spec.nodeName", "spec.restartPolicy", "spec.schedulerName",
-                "spec.serviceAccountName", "spec.hostNetwork", "status.phase", "status.podIP",
-                "status.podIPs", "status.nominatedNodeName",
-            ]
-        case "Node": ["spec.unschedulable"]
-        case "Namespace": ["status.phase"]
-        case "Secret": ["type"]
-        case "Service": ["spec.clusterIP", "spec.type"]
-        case "ReplicaSet": ["status.replicas"]
-        case "Event":
-            [
-                "involvedObject.kind", "involvedObject.namespace", "involvedObject.name",
-                "involvedObject.uid", "involvedObject.apiVersion",
-                "involvedObject.resourceVersion", "involvedObject.fieldPath", "reason",
-                "reportingComponent", "source", "type",
-            ]
-        default: nil
-        }
+    public init(_ name: String, paths: [String]? = nil, absent: String = "") {
+        self.name = name
+        self.paths = paths ?? [name]
+        self.absent = absent
+        steps = self.paths.map { $0.split(separator: ".").map(String.init) }
     }
 
-    /// Refuses fields that the kind cannot be selected on, and settles aliases.
-    public func checked(for kind: String) throws(SelectorError) -> FieldSelector {
-        var checked = self
-        let own = Self.fields(of: kind)
+    public init(stringLiteral name: String) { self.init(name, paths: nil) }
+
+    func has(_ value: String, in object: JSON) -> Bool {
+        for path in steps {
+            let found: [String] = Self.texts(object, path[...])
+            if !found.isEmpty { return found.contains(value) }
+        }
+        return value == absent
+    }
+
+    private static func texts(_ json: JSON?, _ path: ArraySlice<String>) -> [String] {
+        if case .array(let items)? = json { return items.flatMap { texts($0, path) } }
+        if let key: String = path.first { return texts(json?[key], path.dropFirst()) }
+        switch json {
+        case .string(let text)?: return text.isEmpty ? [] : [text]
+        case .bool(let flag)?: return [String(flag)]
+        case .integer(let number)?: return [String(number)]
+        default: return []
+        }
+    }
+}
+
+extension FieldSelector {
+    private static let metadataFields: [SelectableField] = ["metadata.name", "metadata.namespace"]
+
+    /// Rejects fields that the kind cannot be selected on, and resolves aliases.
+    public func checked(for kind: ResourceKind) throws(SelectorError) -> FieldSelector {
+        try checked(against: kind.rules.selectableFields)
+    }
+
+    public func checked(against own: [SelectableField]) throws(SelectorError) -> FieldSelector {
+        var checked: FieldSelector = self
+        let fields: [SelectableField] = Self.metadataFields + own
         for (index, requirement) in requirements.enumerated() {
-            if kind == "Pod", requirement.field == "spec.host" {
-                checked.requirements[index].field = "spec.nodeName"
-                continue
+            guard let field = fields.first(where: { $0.name == requirement.field }) else {
+                guard own.isEmpty else {
+                    throw SelectorError("field label not supported: \(requirement.field)")
+                }
+                throw SelectorError(
+                    "\"\(requirement.field)\" is not a known field selector: only "
+                        + "\"metadata.name\", \"metadata.namespace\"")
             }
-            if Self.metadataFields.contains(requirement.field) { continue }
-            if own?.contains(requirement.field) == true { continue }
-            guard own == nil else {
-                throw SelectorError("field label not supported: \(requirement.field)")
+            checked.requirements[index].source = field
+            if let target = fields.first(where: { [$0.name] == field.paths }) {
+                checked.requirements[index].field = target.name
             }
-            throw SelectorError(
-                "\"\(requirement.field)\" is not a known field selector: only "
-                    + "\"metadata.name\", \"metadata.namespace\"")
         }
         return checked
     }
@@ -53,39 +69,8 @@ extension FieldSelector {
     /// Precondition: `checked(for:)` let the selector through for the object's kind.
     public func matches(object: JSON) -> Bool {
         requirements.allSatisfy { requirement in
-            if requirement.field == "status.podIPs" {
-                let addresses = (object["status"]?["podIPs"]?.arrayValue ?? [])
-                    .compactMap { $0["ip"]?.stringValue }
-                return addresses.contains(requirement.value) == requirement.isEqual
-            }
-            return (Self.value(of: requirement.field, in: object) == requirement.value)
-                == requirement.isEqual
-        }
-    }
-
-    private static func value(of field: String, in object: JSON) -> String {
-        switch field {
-        case "source":
-            let source = object["source"]?["component"]?.stringValue ?? ""
-            return source.isEmpty ? object["reportingComponent"]?.stringValue ?? "" : source
-        case "spec.unschedulable", "spec.hostNetwork":
-            return text(at: field, in: object) == "true" ? "true" : "false"
-        case "status.replicas":
-            let replicas = text(at: field, in: object)
-            return replicas.isEmpty ? "0" : replicas
-        default:
-            return text(at: field, in: object)
-        }
-    }
-
-    private static func text(at field: String, in object: JSON) -> String {
-        var value: JSON? = object
-        for part in field.split(separator: ".") { value = value?[String(part)] }
-        switch value {
-        case .string(let text)?: return text
-        case .bool(let flag)?: return flag ? "true" : "false"
-        case .integer(let number)?: return String(number)
-        default: return ""
+            let source: SelectableField = requirement.source ?? SelectableField(requirement.field)
+            return source.has(requirement.value, in: object) == requirement.isEqual
         }
     }
 }

@@ -4,6 +4,8 @@ public struct FieldSelector: Sendable, Hashable {
         public var field: String
         public var isEqual: Bool
         public var value: String
+        /// Set by `checked(for:)`.
+        var source: SelectableField?
 
         public init(field: String, isEqual: Bool, value: String) {
             self.field = field
@@ -30,6 +32,7 @@ public struct FieldSelector: Sendable, Hashable {
 
     /// Reads `a=b,c==d,e!=f`; a backslash takes the next `,`, `=` or backslash as itself.
     public init(parsing text: String) throws(SelectorError) {
+        try SelectorLimits.check(text)
         var requirements: [Requirement] = []
         for term in Self.terms(text) where !term.isEmpty {
             guard let split = Self.split(term) else {
@@ -40,6 +43,7 @@ public struct FieldSelector: Sendable, Hashable {
                     field: split.field, isEqual: split.isEqual,
                     value: try Self.unescape(split.value)))
         }
+        try SelectorLimits.check(requirements: requirements.count)
         self.init(requirements)
     }
 

@@ -1,10 +1,12 @@
 extension LabelSelector {
     /// Reads the query form: `a=b,c!=d,e in (f,g),h notin (i),j,!k,l>1`.
     public init(parsing text: String) throws(SelectorError) {
+        try SelectorLimits.check(text)
         var parser = LabelSelectorParser(text)
         var requirements = try parser.parse()
         // Upstream sorts, so that equal selectors print alike.
         requirements.sort { $0.key < $1.key }
+        try SelectorLimits.check(requirements: requirements.count)
         self.init(requirements)
     }
 }

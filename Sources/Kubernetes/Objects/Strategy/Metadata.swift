@@ -19,9 +19,8 @@ enum Metadata {
         metadata["creationTimestamp"] = .string(now.rfc3339)
         for key in [
             "resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink",
-            "managedFields",
         ] { metadata[key] = nil }
-        metadata["generation"] = Strategy.hasGeneration(kind) ? 1 : nil
+        metadata["generation"] = kind.hasGeneration ? 1 : nil
         json["metadata"] = metadata
     }
 
@@ -45,9 +44,9 @@ enum Metadata {
         // What clients send for these is ignored, as upstream does.
         for key in [
             "uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds",
-            "generation", "generateName",
+            "generation",
         ] { metadata[key] = old.metadata[key] }
-        for key in ["resourceVersion", "selfLink", "managedFields"] { metadata[key] = nil }
+        for key in ["resourceVersion", "selfLink"] { metadata[key] = nil }
         json["metadata"] = metadata
     }
 
@@ -67,12 +66,6 @@ enum Metadata {
     ) throws(APIError) {
         let given = metadata["namespace"]?.stringValue ?? ""
         guard kind.isNamespaced else {
-            if !given.isEmpty {
-                let name = metadata["name"]?.stringValue ?? ""
-                throw .invalid(
-                    kind, name,
-                    [.forbidden("metadata.namespace", "not allowed on this type")])
-            }
             metadata["namespace"] = nil
             return
         }

@@ -13,10 +13,12 @@ extension Strategy {
         try checkPreconditions(kind, old: old, options: options)
         var object = old
         object.finalizers = finalizers(of: old, options: options)
-        let grace = gracePeriod(kind, old: old, options: options)
-        if kind == .namespace { return deleteNamespace(object, old: old, now: now) }
-        if object.finalizers.isEmpty, grace == 0 { return .remove }
+        let grace = kind.rules.gracePeriod(old, options.gracePeriodSeconds)
+        if object.finalizers.isEmpty, grace == 0, !kind.rules.delaysRemoval(old.json) {
+            return .remove
+        }
         mark(&object, grace: grace, now: now)
+        kind.rules.prepareDelete(&object.json)
         return object.json == old.json ? .unchanged : .update(object.json)
     }
 
@@ -25,9 +27,7 @@ extension Strategy {
         guard json.path("metadata", "deletionTimestamp") != nil,
             json.path("metadata", "finalizers")?.elements.isEmpty ?? true
         else { return false }
-        if kind == .namespace {
-            return json.path("spec", "finalizers")?.elements.isEmpty ?? true
-        }
+        if kind.rules.delaysRemoval(json) { return false }
         return (json.path("metadata", "deletionGracePeriodSeconds")?.intValue ?? 0) == 0
     }
 
@@ -63,7 +63,13 @@ extension Strategy {
 
     /// Propagation is written into the finalizers; the garbage collector acts on them.
     private static func finalizers(of old: Object, options: DeleteOptions) -> [String] {
-        guard let propagation = options.propagation else { return old.finalizers }
+        guard let propagation = options.propagation else {
+            let isDecided =
+                old.isBeingDeleted
+                || old.finalizers.contains { $0 == orphanFinalizer || $0 == foregroundFinalizer }
+            let orphans = old.kind.rules.orphansByDefault && !isDecided
+            return orphans ? old.finalizers + [orphanFinalizer] : old.finalizers
+        }
         var finalizers = old.finalizers.filter {
             $0 != orphanFinalizer && $0 != foregroundFinalizer
         }
@@ -75,49 +81,19 @@ extension Strategy {
         return Set(finalizers) == Set(old.finalizers) ? old.finalizers : finalizers
     }
 
-    /// Only pods have one: what the request says, else the pod's own. A pod that no node has, or
-    /// that has ended, waits for nobody.
-    private static func gracePeriod(
-        _ kind: ResourceKind, old: Object, options: DeleteOptions
-    ) -> Int64 {
-        guard kind == .pod else { return 0 }
-        // A second request without a period waits for what the first one set.
-        let current = old.isBeingDeleted ? old.deletionGracePeriodSeconds ?? 0 : nil
-        if current == 0 { return 0 }
-        var grace =
-            options.gracePeriodSeconds ?? current
-            ?? old.spec["terminationGracePeriodSeconds"]?.intValue ?? 30
-        if grace < 0 { grace = 1 }
-        if current != nil { return grace }
-        let phase = old.status["phase"]?.stringValue
-        if (old.spec["nodeName"]?.stringValue ?? "").isEmpty || phase == "Failed"
-            || phase == "Succeeded"
-        {
-            grace = 0
-        }
-        return grace
-    }
-
-    private static func deleteNamespace(
-        _ marked: Object, old: Object, now: WallTime
-    ) -> DeleteDecision {
-        var object = marked
-        let specFinalizers = old.spec["finalizers"]?.elements ?? []
-        if object.finalizers.isEmpty, specFinalizers.isEmpty { return .remove }
-        if !old.isBeingDeleted {
-            object.json.set(.string(now.rfc3339), at: "metadata", "deletionTimestamp")
-        }
-        object.json.set("Terminating", at: "status", "phase")
-        return object.json == old.json ? .unchanged : .update(object.json)
-    }
-
     /// A second delete can only shorten the grace period of the first.
     private static func mark(_ object: inout Object, grace: Int64, now: WallTime) {
         if object.isBeingDeleted {
             let current = object.deletionGracePeriodSeconds ?? 0
-            guard grace < current, let until = object.deletionTimestamp else { return }
-            // The deletion time counts from when the first request came.
-            let moved = until.adding(seconds: grace - current)
+            guard grace < current else { return }
+            // The period counts from the first request. A saturated or unreadable deletion time
+            // does not tell when that was, so it counts from now.
+            var start = now
+            if let until = object.deletionTimestamp, until.seconds < WallTime(seconds: .max).seconds
+            {
+                start = until.adding(seconds: -current)
+            }
+            let moved = start.adding(seconds: grace)
             object.json.set(.string(moved.rfc3339), at: "metadata", "deletionTimestamp")
             object.json.set(.integer(grace), at: "metadata", "deletionGracePeriodSeconds")
             return
@@ -125,8 +101,9 @@ extension Strategy {
         object.json.set(
             .string(now.adding(seconds: grace).rfc3339), at: "metadata", "deletionTimestamp")
         object.json.set(.integer(grace), at: "metadata", "deletionGracePeriodSeconds")
-        if hasGeneration(object.kind) {
-            object.json.set(.integer(object.generation + 1), at: "metadata", "generation")
+        if object.kind.hasGeneration {
+            object.json.set(
+                .integer(object.generation.saturatingAdd(1)), at: "metadata", "generation")
         }
     }
 }

@@ -9,7 +9,7 @@ public struct TableColumn: Sendable, Hashable {
     /// 0 is always shown, 1 only with `-o wide`.
     public var priority: Int
 
-    init(
+    public init(
         _ name: String, _ description: String, type: String = "string", format: String = "",
         wide: Bool = false
     ) {
@@ -27,13 +27,13 @@ public struct TableColumn: Sendable, Hashable {
         ]
     }
 
-    static let name = TableColumn(
+    public static let name = TableColumn(
         "Name", "Name of the object, unique within its namespace.", format: "name")
-    static let age = TableColumn("Age", "Time since the object was created.")
-    static let containers = TableColumn(
+    public static let age = TableColumn("Age", "Time since the object was created.")
+    public static let containers = TableColumn(
         "Containers", "Names of the containers in the pod template.", wide: true)
-    static let images = TableColumn(
+    public static let images = TableColumn(
         "Images", "Images of the containers in the pod template.", wide: true)
-    static let selector = TableColumn(
+    public static let selector = TableColumn(
         "Selector", "Label selector of the pods that belong to it.", wide: true)
 }

@@ -128,6 +128,15 @@ public enum NameRules {
         return faults
     }
 
+    /// The least that every name must meet, because it is part of a URL and of a store key.
+    public static func pathSegment(_ text: String) -> [String] {
+        if text == "." || text == ".." { return ["may not be '\(text)'"] }
+        var faults: [String] = []
+        if text.utf8.contains(UInt8(ascii: "/")) { faults.append("may not contain '/'") }
+        if text.utf8.contains(UInt8(ascii: "%")) { faults.append("may not contain '%'") }
+        return faults
+    }
+
     /// Keys of ConfigMaps and Secrets.
     public static func configKey(_ text: String) -> [String] {
         var faults: [String] = []

@@ -1,3 +1,5 @@
+import Basics
+
 /// `resource.Quantity`: an exact amount in units of 10^-9, and the notation it came in.
 public struct Quantity: Sendable, Hashable {
     public enum Notation: Sendable, Hashable {
@@ -53,23 +55,21 @@ extension Quantity: Comparable {
     /// The sum in the notation of the left side, unless that is zero.
     public static func + (left: Quantity, right: Quantity) -> Quantity {
         Quantity(
-            nanos: saturate(left.nanos.addingReportingOverflow(right.nanos), left.nanos > 0),
+            nanos: left.nanos.saturatingAdd(right.nanos),
             notation: left.isZero ? right.notation : left.notation)
     }
 
     public static func - (left: Quantity, right: Quantity) -> Quantity {
         Quantity(
-            nanos: saturate(left.nanos.subtractingReportingOverflow(right.nanos), left.nanos > 0),
+            nanos: left.nanos.saturatingSubtract(right.nanos),
             notation: left.isZero ? right.notation : left.notation)
     }
 
     public static func += (left: inout Quantity, right: Quantity) { left = left + right }
     public static func -= (left: inout Quantity, right: Quantity) { left = left - right }
 
-    private static func saturate(
-        _ result: (partialValue: Int128, overflow: Bool), _ isPositive: Bool
-    ) -> Int128 {
-        guard result.overflow else { return result.partialValue }
-        return isPositive ? nanosMax : -nanosMax
+    /// Saturates, like sums and differences.
+    public static func * (left: Quantity, factor: Int64) -> Quantity {
+        Quantity(nanos: left.nanos.saturatingMultiply(Int128(factor)), notation: left.notation)
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import HTTP
+import Kinds
 import Objects
 
 extension ResourceService {

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import HTTP
 import Keyspace
+import Kinds
 import Objects
 import Store
 

@@ -1,5 +1,6 @@
 import Documents
 import Keyspace
+import Kinds
 import Objects
 
 /// Which objects of a kind a list, watch or collection delete is about.

@@ -1,5 +1,6 @@
 import Basics
 public import HTTP
+import Kinds
 import NIOCore
 public import Objects
 public import Store

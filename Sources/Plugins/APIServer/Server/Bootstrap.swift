@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Keyspace
+import Kinds
 import Objects
 
 /// The objects that every cluster has from the start.

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Keyspace
+import Kinds
 import Objects
 
 /// Gives Services their cluster addresses and node ports. Uniqueness holds by a guard of the same

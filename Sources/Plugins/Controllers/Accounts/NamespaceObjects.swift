@@ -1,6 +1,7 @@
 public import Basics
 import Documents
 public import Informers
+import Kinds
 import Objects
 
 /// Keeps one object of a fixed name in every namespace that is not going: the `default`

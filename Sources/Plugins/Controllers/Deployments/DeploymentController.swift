@@ -1,6 +1,7 @@
 public import Basics
 import Documents
 public import Informers
+import Kinds
 import Objects
 
 /// Rolls the pods of a Deployment from one ReplicaSet to the next.

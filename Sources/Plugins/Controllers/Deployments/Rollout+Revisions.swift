@@ -1,5 +1,6 @@
 import Documents
 import Informers
+import Kinds
 import Objects
 
 extension Rollout {

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Informers
+import Kinds
 import Objects
 
 /// One reconcile of a Deployment: working copies of its ReplicaSets and its status.

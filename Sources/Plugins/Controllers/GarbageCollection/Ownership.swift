@@ -1,4 +1,5 @@
 import Informers
+import Kinds
 import Objects
 
 /// The owners that an object names, sorted by what holds of them at the view's revision.

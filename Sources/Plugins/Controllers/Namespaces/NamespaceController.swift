@@ -1,6 +1,7 @@
 public import Basics
 import Documents
 public import Informers
+import Kinds
 import Objects
 
 /// Empties a namespace that is being deleted, pods first, and then lets it go.

@@ -1,6 +1,7 @@
 public import Basics
 import Documents
 public import Informers
+import Kinds
 import Objects
 
 /// Tells dead nodes by their silence, and marks nodes with the taints of their conditions.

@@ -1,6 +1,7 @@
 public import Basics
 import Documents
 public import Informers
+import Kinds
 import Objects
 
 /// Removes pods that nothing else will: of nodes that are gone, and terminating ones that no node

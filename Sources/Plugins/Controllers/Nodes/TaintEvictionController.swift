@@ -1,6 +1,7 @@
 public import Basics
 import Documents
 public import Informers
+import Kinds
 import Objects
 
 /// Deletes pods from nodes whose NoExecute taints they do not tolerate, or no longer.

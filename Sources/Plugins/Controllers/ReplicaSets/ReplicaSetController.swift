@@ -1,6 +1,7 @@
 public import Basics
 import Documents
 public import Informers
+import Kinds
 import Objects
 
 /// Keeps as many pods of a template as a ReplicaSet asks for.

@@ -1,5 +1,6 @@
 public import Basics
 import Documents
+import Kinds
 public import Objects
 
 /// The ConfigMaps and Secrets that a pod names, as they were fetched.

@@ -1,5 +1,6 @@
 import Basics
 public import Documents
+import Kinds
 import Objects
 
 /// Computes a container's variables: `envFrom`, then `env` in order, with references expanded.

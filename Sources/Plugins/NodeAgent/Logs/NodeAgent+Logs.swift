@@ -2,6 +2,7 @@ import Basics
 import Documents
 public import HTTP
 import Host
+import Kinds
 import Objects
 
 extension NodeAgent {

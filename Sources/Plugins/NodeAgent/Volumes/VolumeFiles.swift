@@ -1,5 +1,6 @@
 public import Basics
 public import Documents
+import Kinds
 import Objects
 
 /// One file of a volume that is made of API data.

@@ -1,0 +1,11 @@
+public import Objects
+
+extension ResourceKind {
+    public static let clusterRole: ResourceKind = ResourceKind(
+        group: "rbac.authorization.k8s.io", version: "v1", kind: "ClusterRole",
+        plural: "clusterroles", isNamespaced: false
+    ) { rules in
+        rules.createsOnUpdate = true
+        rules.name = NameRules.pathSegment
+    }
+}
