@@ -187,15 +187,18 @@ let package = Package(
             linkerSettings: [.unsafeFlags(["-static-stdlib", "-nostartfiles"])]),
         // Floor 8
         floor(
-            "Programs/CLI",
+            "Programs/Cluster",
             [
                 "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "HTTP",
                 "ReplicaCore", "Replica", "EtcdMessages", "Store", "EtcdAPI", "PKI", "Documents",
                 "Objects",
                 "APIServer", "Informers", "Backup",
                 "Controllers", "Scheduler", "NodeAgent", "NodeGate", "ServiceProxy", "ClusterDNS",
-                "Ingress", arguments, nioCore, nioPosix, nioSSL,
+                "Ingress", nioCore, nioPosix, nioSSL,
             ]),
+        floor(
+            "Programs/CLI",
+            objects + network + ["Cluster", "Backup", "EtcdAPI", "Replica", arguments]),
         .executableTarget(
             name: "martlet", dependencies: ["CLI", "CJemalloc"], path: "Sources/Programs/martlet",
             swiftSettings: house,

@@ -13,6 +13,8 @@ struct AgentCommand: AsyncParsableCommand {
     @Option(help: "Name of the node.")
     var node = "node-1"
 
+    @OptionGroup var kubernetes: KubernetesFlags
+
     func run() async throws {
         let link = SupervisorLink()
         try await reportingErrors(to: link) {
@@ -29,7 +31,8 @@ struct AgentCommand: AsyncParsableCommand {
             }
             link?.whenSupervisorEnds { stop.raise() }
             let process = AgentProcess(
-                directory: directory, layout: layout, node: node, log: ProcessLog(), link: link)
+                directory: directory, layout: layout, node: node, log: ProcessLog(), link: link,
+                kubernetes: kubernetes.options)
             try await process.run(until: stop) {
                 wasSignalled.withLock { $0 } ? .signal : .supervisorGone
             }

@@ -35,6 +35,8 @@ struct ServerCommand: AsyncParsableCommand {
 
     @OptionGroup var external: ExternalStoreOptions
 
+    @OptionGroup var kubernetes: KubernetesFlags
+
     @Flag(help: .hidden)
     var describeEtcdFlags = false
 
@@ -86,7 +88,8 @@ struct ServerCommand: AsyncParsableCommand {
         guard let store = external.store ?? layout.externalStore else { return nil }
         return ExternalServerProcess(
             directory: directory, replica: try layout.replica(replica ?? 1), external: store,
-            compactionSeconds: external.compactionSeconds, log: ProcessLog(), link: link)
+            compactionSeconds: external.compactionSeconds, log: ProcessLog(), link: link,
+            kubernetes: kubernetes.options)
     }
 
     /// The folder of one server over a foreign etcd, where there is none yet. Of one that is there
@@ -114,6 +117,7 @@ struct ServerCommand: AsyncParsableCommand {
         let directory = DataDirectory(dataDir ?? ".martlet")
         let layout = try directory.readLayout()
         var options = ServerOptions()
+        options.kubernetes = kubernetes.options
         options.hasReadLeases = readLeases
         options.hashCheckMilliseconds = checks.corruptCheckMilliseconds ?? 0
         return ServerProcess(

@@ -43,8 +43,7 @@ struct StoreConnection {
         let external = try Self.external(options)
         endpoints = try external.addresses()
         guard !endpoints.isEmpty else { throw CommandError("--endpoints is empty") }
-        tls = try external.tls(
-            .init(endpoints: "--endpoints", authority: "--cacert", pair: "--cert and --key"))
+        tls = try external.tls(.client)
         group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         token = try await StoreLogin.token(
             options.user, GRPCChannel(endpoints: endpoints, tls: tls, group: group))

@@ -1,25 +1,25 @@
 import Basics
-import Documents
+package import Documents
 
 /// What `DATA-DIR/cluster.json` says: who belongs to the cluster, at which addresses and ports.
-struct ClusterLayout: Sendable, Hashable {
-    struct Replica: Sendable, Hashable {
+package struct ClusterLayout: Sendable, Hashable {
+    package struct Replica: Sendable, Hashable {
         /// 1-based, as in `replica-1`.
-        var number: Int
-        var memberID: UInt64
+        package var number: Int
+        package var memberID: UInt64
         /// IPv4 address that all ports of the replica listen on.
-        var host = Self.loopback
-        var storePort: Int
-        var apiPort: Int
-        var name: String
-        var peerPort: Int
+        package var host = Self.loopback
+        package var storePort: Int
+        package var apiPort: Int
+        package var name: String
+        package var peerPort: Int
         /// What clients are told, where etcd's flags say it; else it follows from host and port.
-        var clientURLs: [String] = []
+        package var clientURLs: [String] = []
 
-        static let loopback = "127.0.0.1"
+        package static let loopback = "127.0.0.1"
 
         /// As `martlet up` lays replicas out.
-        init(
+        package init(
             number: Int, memberID: UInt64, host: String = Self.loopback, storePort: Int,
             apiPort: Int
         ) {
@@ -35,19 +35,19 @@ struct ClusterLayout: Sendable, Hashable {
 
     static let formatVersion: Int64 = 1
 
-    var clusterID: UInt64
-    var replicas: [Replica]
-    var nodes: [String]
-    var isStoreOnly: Bool
-    var isPlaintext: Bool
+    package var clusterID: UInt64
+    package var replicas: [Replica]
+    package var nodes: [String]
+    package var isStoreOnly: Bool
+    package var isPlaintext: Bool
     /// Where the state lies, if the servers have no replicas.
-    var externalStore: ExternalStore?
+    package var externalStore: ExternalStore?
     /// Set once every replica has answered: from then on an empty replica directory has lost
     /// data, and its replica must not vote.
-    var isBootstrapped: Bool
+    package var isBootstrapped: Bool
 
     /// A new cluster; `random` makes the ids.
-    static func new(
+    package static func new(
         _ shape: ClusterShape, random: inout some RandomNumberGenerator
     ) -> ClusterLayout {
         var layout = ClusterLayout(
@@ -65,7 +65,7 @@ struct ClusterLayout: Sendable, Hashable {
     }
 
     /// Takes over what may change between two runs: addresses, ports, nodes and modes.
-    mutating func apply(_ shape: ClusterShape) {
+    package mutating func apply(_ shape: ClusterShape) {
         for index in replicas.indices {
             replicas[index].host = shape.host(index)
             replicas[index].storePort = shape.storePort + 10 * index
@@ -80,9 +80,9 @@ struct ClusterLayout: Sendable, Hashable {
 
     /// Whether `martlet up` laid it out, with every replica's folder beside it. Members that etcd's
     /// flags describe have a data directory each.
-    var holdsAllReplicas: Bool { replicas.allSatisfy { $0.storePort != 0 } }
+    package var holdsAllReplicas: Bool { replicas.allSatisfy { $0.storePort != 0 } }
 
-    var storeEndpoints: [String] {
+    package var storeEndpoints: [String] {
         replicas.flatMap { $0.clientURLs.isEmpty ? [url(of: $0)] : $0.clientURLs }
     }
 
@@ -90,33 +90,61 @@ struct ClusterLayout: Sendable, Hashable {
         (isPlaintext ? "http" : "https") + "://\(replica.host):\(replica.storePort)"
     }
 
-    func replica(_ number: Int) throws(CommandError) -> Replica {
+    package func replica(_ number: Int) throws(CommandError) -> Replica {
         guard let found = replicas.first(where: { $0.number == number }) else {
             throw CommandError("there is no replica \(number): the cluster has \(replicas.count)")
         }
         return found
     }
+
+    package init(
+        clusterID: UInt64, replicas: [Replica], nodes: [String], isStoreOnly: Bool,
+        isPlaintext: Bool, externalStore: ExternalStore? = nil, isBootstrapped: Bool
+    ) {
+        self.clusterID = clusterID
+        self.replicas = replicas
+        self.nodes = nodes
+        self.isStoreOnly = isStoreOnly
+        self.isPlaintext = isPlaintext
+        self.externalStore = externalStore
+        self.isBootstrapped = isBootstrapped
+    }
 }
 
 /// What the flags of `martlet up` ask for.
-struct ClusterShape: Sendable, Hashable {
-    var replicaCount = 3
+package struct ClusterShape: Sendable, Hashable {
+    package var replicaCount = 3
     /// One address a replica; none: loopback.
-    var hosts: [String] = []
-    var nodeCount = 1
-    var storePort = 2379
-    var apiPort = 6443
-    var isStoreOnly = false
-    var isPlaintext = false
-    var externalStore: ExternalStore?
+    package var hosts: [String] = []
+    package var nodeCount = 1
+    package var storePort = 2379
+    package var apiPort = 6443
+    package var isStoreOnly = false
+    package var isPlaintext = false
+    package var externalStore: ExternalStore?
 
-    func host(_ index: Int) -> String {
+    package func host(_ index: Int) -> String {
         hosts.isEmpty ? ClusterLayout.Replica.loopback : hosts[index]
+    }
+
+    package init(
+        replicaCount: Int = 3, hosts: [String] = [], nodeCount: Int = 1, storePort: Int = 2379,
+        apiPort: Int = 6443, isStoreOnly: Bool = false, isPlaintext: Bool = false,
+        externalStore: ExternalStore? = nil
+    ) {
+        self.replicaCount = replicaCount
+        self.hosts = hosts
+        self.nodeCount = nodeCount
+        self.storePort = storePort
+        self.apiPort = apiPort
+        self.isStoreOnly = isStoreOnly
+        self.isPlaintext = isPlaintext
+        self.externalStore = externalStore
     }
 }
 
 extension ClusterLayout {
-    var json: JSON {
+    package var json: JSON {
         var members: [JSON] = []
         for replica in replicas {
             members.append([
@@ -138,7 +166,7 @@ extension ClusterLayout {
         return json
     }
 
-    init(json: JSON, path: String) throws(CommandError) {
+    package init(json: JSON, path: String) throws(CommandError) {
         func fail(_ field: String) -> CommandError { CommandError("\(path): bad \(field)") }
         guard let format = json["format"]?.intValue else { throw fail("format") }
         guard format <= Self.formatVersion else {
@@ -176,7 +204,7 @@ extension ClusterLayout {
 }
 
 /// Sixteen lower-case digits.
-func hexadecimal(_ value: UInt64) -> String {
+package func hexadecimal(_ value: UInt64) -> String {
     let digits = String(value, radix: 16)
     return String(repeating: "0", count: 16 - digits.count) + digits
 }

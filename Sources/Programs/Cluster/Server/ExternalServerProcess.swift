@@ -7,20 +7,21 @@ import Store
 
 /// One server without a replica: the API server, controllers and scheduler over the client ports
 /// of an etcd cluster.
-struct ExternalServerProcess {
+package struct ExternalServerProcess {
     /// A read whose member goes away is asked again of the others for so long.
     private static let patienceMilliseconds: UInt64 = 5_000
 
-    let directory: DataDirectory
-    let replica: ClusterLayout.Replica
-    let external: ExternalStore
+    package let directory: DataDirectory
+    package let replica: ClusterLayout.Replica
+    package let external: ExternalStore
     /// 0: another looks after the compaction.
-    let compactionSeconds: UInt64
-    let log: ProcessLog
-    let link: SupervisorLink?
+    package let compactionSeconds: UInt64
+    package let log: ProcessLog
+    package let link: SupervisorLink?
+    package let kubernetes: KubernetesOptions
 
     /// Runs until `stop` ends.
-    func run(until stop: StopLatch) async throws {
+    package func run(until stop: StopLatch) async throws {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
         let tls = try external.tls()
         let endpoints = try external.addresses()
@@ -34,7 +35,8 @@ struct ExternalServerProcess {
         var port: HTTPServer?
         if await waitForStore(store, wait, stop) {
             let plane = ControlPlane(
-                directory: directory, replica: replica, store: store, log: log)
+                directory: directory, replica: replica, store: store, log: log,
+                kubernetes: kubernetes)
             port = try await plane.serve(group, until: stop)
             link?.send(.ready)
             let compaction = CompactionService(
@@ -71,6 +73,20 @@ struct ExternalServerProcess {
             try? await Task.sleep(for: .milliseconds(500))
         }
         return false
+    }
+
+    package init(
+        directory: DataDirectory, replica: ClusterLayout.Replica, external: ExternalStore,
+        compactionSeconds: UInt64, log: ProcessLog, link: SupervisorLink?,
+        kubernetes: KubernetesOptions
+    ) {
+        self.directory = directory
+        self.replica = replica
+        self.external = external
+        self.compactionSeconds = compactionSeconds
+        self.log = log
+        self.link = link
+        self.kubernetes = kubernetes
     }
 }
 

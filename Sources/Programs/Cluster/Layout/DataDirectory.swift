@@ -2,28 +2,28 @@ import Basics
 import Documents
 
 /// The folder that holds a cluster: names of what is in it, and the layout file.
-struct DataDirectory: Sendable, Hashable {
+package struct DataDirectory: Sendable, Hashable {
     /// Absolute path without a slash at the end.
-    let path: String
+    package let path: String
 
-    init(_ path: String) {
+    package init(_ path: String) {
         var path = path.hasPrefix("/") ? path : currentDirectory() + "/" + path
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
         self.path = path
     }
 
-    var layoutPath: String { path + "/cluster.json" }
+    package var layoutPath: String { path + "/cluster.json" }
     var kubeconfigPath: String { path + "/kubeconfig" }
-    var pkiPath: String { path + "/pki" }
-    var lockPath: String { path + "/lock" }
+    package var pkiPath: String { path + "/pki" }
+    package var lockPath: String { path + "/lock" }
 
-    func replicaPath(_ number: Int) -> String { path + "/replica-\(number)" }
+    package func replicaPath(_ number: Int) -> String { path + "/replica-\(number)" }
     func nodePath(_ name: String) -> String { path + "/" + name }
     func pidPath(_ name: String) -> String { path + "/\(name).pid" }
 
-    var hasLayout: Bool { Files.exists(layoutPath) }
+    package var hasLayout: Bool { Files.exists(layoutPath) }
 
-    func readLayout() throws(CommandError) -> ClusterLayout {
+    package func readLayout() throws(CommandError) -> ClusterLayout {
         guard hasLayout else {
             throw CommandError("\(path) holds no cluster: there is no cluster.json")
         }
@@ -37,12 +37,12 @@ struct DataDirectory: Sendable, Hashable {
         return try ClusterLayout(json: json, path: layoutPath)
     }
 
-    func write(_ layout: ClusterLayout) throws(CommandError) {
+    package func write(_ layout: ClusterLayout) throws(CommandError) {
         try Files.write(layoutPath, layout.json.bytes() + [0x0a], mode: 0o600)
     }
 
     /// The layout for a run of `martlet up`: of the cluster that is there, or of a new one.
-    func layout(for shape: ClusterShape) throws(CommandError) -> ClusterLayout {
+    package func layout(for shape: ClusterShape) throws(CommandError) -> ClusterLayout {
         try Files.makeDirectory(path, mode: 0o700)
         guard hasLayout else {
             if let stray = try Files.list(path).first(where: { $0.hasPrefix("replica-") }) {
@@ -73,7 +73,7 @@ struct DataDirectory: Sendable, Hashable {
     }
 
     /// Where the state lies does not change by a flag that is forgotten, or given too many.
-    func check(
+    package func check(
         _ external: ExternalStore?, against asked: ExternalStore?
     ) throws(CommandError) {
         if let external, asked == nil {

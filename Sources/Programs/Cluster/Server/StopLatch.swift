@@ -8,7 +8,7 @@ public final class StopLatch: Sendable {
     }
     private let state = Locked(State())
 
-    var isRaised: Bool { state.withLock { $0.isRaised } }
+    package var isRaised: Bool { state.withLock { $0.isRaised } }
 
     public init() {}
 

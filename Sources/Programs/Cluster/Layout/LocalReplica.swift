@@ -1,17 +1,17 @@
 import Basics
-import ReplicaCore
+package import ReplicaCore
 
 /// Keeps a data directory of `martlet up` in step with changes of the members.
-struct LocalReplica {
+package struct LocalReplica {
     private let directory: DataDirectory
 
-    init(_ directory: DataDirectory) {
+    package init(_ directory: DataDirectory) {
         self.directory = directory
     }
 
     /// Where a replica that listens for peers here serves clients: one port below, as `martlet up`
     /// lays it out. Others say it themselves.
-    func clientURLs(peerHost: String, peerPort: Int) throws -> [String] {
+    package func clientURLs(peerHost: String, peerPort: Int) throws -> [String] {
         let layout = try directory.readLayout()
         guard layout.holdsAllReplicas else { return [] }
         return ["\(layout.isPlaintext ? "http" : "https")://\(peerHost):\(peerPort - 1)"]
@@ -19,7 +19,7 @@ struct LocalReplica {
 
     /// Lays out the next replica: its ports and certificates. Answers false where it is none of
     /// this folder.
-    func layOut(_ member: ReplicaMember, id: String) throws -> Bool {
+    package func layOut(_ member: ReplicaMember, id: String) throws -> Bool {
         var layout = try directory.readLayout()
         guard layout.holdsAllReplicas else { return false }
         guard !layout.replicas.contains(where: { $0.name == member.name }) else { return true }
@@ -40,7 +40,7 @@ struct LocalReplica {
     }
 
     /// The last replica goes; others keep their place, because replicas are counted.
-    func forget(_ name: String) throws {
+    package func forget(_ name: String) throws {
         var layout = try directory.readLayout()
         guard layout.replicas.count > 1, layout.replicas.last?.name == name else { return }
         layout.replicas.removeLast()

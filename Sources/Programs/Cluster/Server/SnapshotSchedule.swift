@@ -2,7 +2,7 @@ import Backup
 import Basics
 import Keyspace
 import Raft
-import Replica
+package import Replica
 import ReplicaCore
 
 /// Takes snapshots by the clock, keeps the newest of them, and archives the log beside them.
@@ -10,16 +10,27 @@ import ReplicaCore
 /// Every server has one; only the leader's writes anything, so that one folder gets one set of
 /// files. A new leader goes on where the folder ends: so each replica's log keeps what the archive
 /// has not got.
-final class SnapshotSchedule: Sendable {
-    struct Options: Sendable, Hashable {
-        var folder: String
+package final class SnapshotSchedule: Sendable {
+    package struct Options: Sendable, Hashable {
+        package var folder: String
         /// 0: none by the clock.
-        var everySeconds: UInt64 = 0
-        var keep = 10
-        var archives = false
+        package var everySeconds: UInt64 = 0
+        package var keep = 10
+        package var archives = false
         var archiveSeconds: UInt64 = 5
 
         var isIdle: Bool { everySeconds == 0 && !archives }
+
+        package init(
+            folder: String, everySeconds: UInt64 = 0, keep: Int = 10, archives: Bool = false,
+            archiveSeconds: UInt64 = 5
+        ) {
+            self.folder = folder
+            self.everySeconds = everySeconds
+            self.keep = keep
+            self.archives = archives
+            self.archiveSeconds = archiveSeconds
+        }
     }
 
     private let options: Options
@@ -35,7 +46,7 @@ final class SnapshotSchedule: Sendable {
     /// A snapshot that the disk has no room for is as much work as one that it has.
     private static let pauseMilliseconds: UInt64 = 30_000
 
-    init(
+    package init(
         _ options: Options, _ replica: Replica, logPath: String, log: ProcessLog,
         link: SupervisorLink?
     ) {
@@ -47,7 +58,7 @@ final class SnapshotSchedule: Sendable {
     }
 
     /// Works until it is cancelled, and then archives what is left.
-    func run() async {
+    package func run() async {
         guard !options.isIdle else { return }
         var told = ""
         repeat {

@@ -11,19 +11,19 @@ import Store
 
 /// One server: a store replica with its client port, and beside it the API server, controllers
 /// and scheduler.
-struct ServerProcess {
-    let directory: DataDirectory
-    let layout: ClusterLayout
-    let replica: ClusterLayout.Replica
-    let log: ProcessLog
-    let link: SupervisorLink?
-    let snapshots: SnapshotSchedule.Options
-    let options: ServerOptions
+package struct ServerProcess {
+    package let directory: DataDirectory
+    package let layout: ClusterLayout
+    package let replica: ClusterLayout.Replica
+    package let log: ProcessLog
+    package let link: SupervisorLink?
+    package let snapshots: SnapshotSchedule.Options
+    package let options: ServerOptions
     /// Of all ports together.
     let budget = MemoryBudget(limitBytes: MemoryLimit.budgetBytes)
 
     /// Runs until `stop` ends; then everything is synced and closed.
-    func run(until stop: StopLatch) async throws {
+    package func run(until stop: StopLatch) async throws {
         DescriptorLimit.raise()
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
         // What clients do must not hold up heartbeats.
@@ -42,7 +42,7 @@ struct ServerProcess {
                 ? nil
                 : ControlPlane(
                     directory: directory, replica: replica, store: store, log: log,
-                    limits: limits)
+                    kubernetes: options.kubernetes, limits: limits)
             apiPort = try await plane?.serve(group, until: stop)
             try noteBootstrap()
             link?.send(.ready)
@@ -207,5 +207,19 @@ struct ServerProcess {
             link?.send(.failed("\(path) was removed under the running replica"))
             exit(1)
         }
+    }
+
+    package init(
+        directory: DataDirectory, layout: ClusterLayout, replica: ClusterLayout.Replica,
+        log: ProcessLog, link: SupervisorLink?, snapshots: SnapshotSchedule.Options,
+        options: ServerOptions
+    ) {
+        self.directory = directory
+        self.layout = layout
+        self.replica = replica
+        self.log = log
+        self.link = link
+        self.snapshots = snapshots
+        self.options = options
     }
 }

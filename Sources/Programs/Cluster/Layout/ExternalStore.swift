@@ -1,23 +1,23 @@
 import Basics
-import Documents
-import HTTP
+package import Documents
+package import HTTP
 import NIOCore
 import PKI
 
 /// A store that this cluster does not run itself: the client ports of an etcd cluster, or of
 /// another Martlet, and the files that open them.
-struct ExternalStore: Sendable, Hashable {
+package struct ExternalStore: Sendable, Hashable {
     /// `https://HOST:PORT`, as they were given.
-    var endpoints: [String]
+    package var endpoints: [String]
     /// Absolute paths.
-    var authorityPath: String?
-    var certificatePath: String?
-    var keyPath: String?
+    package var authorityPath: String?
+    package var certificatePath: String?
+    package var keyPath: String?
 
     /// For a message.
-    var text: String { endpoints.joined(separator: ",") }
+    package var text: String { endpoints.joined(separator: ",") }
 
-    var json: JSON {
+    package var json: JSON {
         var json: JSON = ["endpoints": .array(endpoints.map { .string($0) })]
         for (name, path) in [
             ("cacert", authorityPath), ("cert", certificatePath), ("key", keyPath),
@@ -27,7 +27,7 @@ struct ExternalStore: Sendable, Hashable {
         return json
     }
 
-    init(
+    package init(
         endpoints: [String], authorityPath: String? = nil, certificatePath: String? = nil,
         keyPath: String? = nil
     ) {
@@ -38,7 +38,7 @@ struct ExternalStore: Sendable, Hashable {
     }
 
     /// Nil when there are no endpoints in it.
-    init?(json: JSON) {
+    package init?(json: JSON) {
         let endpoints = (json["endpoints"]?.arrayValue ?? []).compactMap { $0.stringValue }
         guard !endpoints.isEmpty else { return nil }
         self.init(
@@ -47,20 +47,24 @@ struct ExternalStore: Sendable, Hashable {
     }
 
     /// What the flags that name the parts are called, for messages.
-    struct Flags: Sendable {
+    package struct Flags: Sendable {
         var endpoints = "--store-endpoints"
         var authority = "--store-cacert"
         var pair = "--store-cert and --store-key"
+
+        /// The flags of `martlet store`.
+        package static let client: Flags = Flags(
+            endpoints: "--endpoints", authority: "--cacert", pair: "--cert and --key")
     }
 
-    func addresses() throws(CommandError) -> [GRPCChannel.Endpoint] {
+    package func addresses() throws(CommandError) -> [GRPCChannel.Endpoint] {
         var parsed: [GRPCChannel.Endpoint] = []
         for url in endpoints { parsed.append(try Self.address(url)) }
         return parsed
     }
 
     /// Nil for plaintext. The files are looked at here, where their names are known.
-    func tls(_ flags: Flags = Flags()) throws(CommandError) -> TLSClientOptions? {
+    package func tls(_ flags: Flags = Flags()) throws(CommandError) -> TLSClientOptions? {
         let secure = endpoints.filter { $0.hasPrefix("https://") }
         guard !secure.isEmpty else { return nil }
         guard secure.count == endpoints.count else {

@@ -12,20 +12,23 @@ import Store
 
 /// One node agent: it reaches the store through the gate on the API ports, and holds a tunnel to
 /// every API server, over which logs are asked for.
-struct AgentProcess {
-    let directory: DataDirectory
-    let layout: ClusterLayout
-    let node: String
-    let log: ProcessLog
-    let link: SupervisorLink?
+package struct AgentProcess {
+    package let directory: DataDirectory
+    package let layout: ClusterLayout
+    package let node: String
+    package let log: ProcessLog
+    package let link: SupervisorLink?
+    package let kubernetes: KubernetesOptions
 
     /// Why an agent ends: a cluster that stops takes its pods along, an agent alone leaves them.
-    enum StopReason: Sendable {
+    package enum StopReason: Sendable {
         case signal
         case supervisorGone
     }
 
-    func run(until stop: StopLatch, reason: @escaping @Sendable () -> StopReason) async throws {
+    package func run(until stop: StopLatch, reason: @escaping @Sendable () -> StopReason)
+        async throws
+    {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let tls = try clientTLS()
         let endpoints = layout.replicas.map {
@@ -113,5 +116,17 @@ struct AgentProcess {
         return conditions.contains {
             $0["type"]?.stringValue == "Ready" && $0["status"]?.stringValue == "True"
         }
+    }
+
+    package init(
+        directory: DataDirectory, layout: ClusterLayout, node: String, log: ProcessLog,
+        link: SupervisorLink?, kubernetes: KubernetesOptions
+    ) {
+        self.directory = directory
+        self.layout = layout
+        self.node = node
+        self.log = log
+        self.link = link
+        self.kubernetes = kubernetes
     }
 }

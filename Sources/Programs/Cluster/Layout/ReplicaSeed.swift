@@ -1,9 +1,9 @@
 import Basics
-import ReplicaCore
+package import ReplicaCore
 
 /// Lays out a replica's directory from a snapshot, before the replica's first start.
-enum ReplicaSeed {
-    static func lay(
+package enum ReplicaSeed {
+    package static func lay(
         snapshot: String, into path: String, layout: ClusterLayout, replica: ClusterLayout.Replica
     ) throws(CommandError) {
         do {
@@ -18,7 +18,7 @@ enum ReplicaSeed {
 
 extension ClusterLayout {
     /// The replicas as the store knows them.
-    var members: [ReplicaMember] {
+    package var members: [ReplicaMember] {
         let scheme = isPlaintext ? "http" : "https"
         return replicas.map { replica in
             ReplicaMember(

@@ -228,7 +228,7 @@ struct Supervisor {
 }
 
 /// A line for the person at the terminal, at once.
-func say(_ text: String) {
+package func say(_ text: String) {
     let line = Bytes((text + "\n").utf8)
     _ = unsafe line.withUnsafeBytes { unsafe Glibc.write(STDOUT_FILENO, $0.baseAddress, $0.count) }
 }

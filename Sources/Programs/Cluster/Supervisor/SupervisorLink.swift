@@ -2,11 +2,11 @@ import Basics
 import Glibc
 
 /// The child's end of the socket to the supervisor, descriptor 3 of a supervised process.
-struct SupervisorLink: Sendable {
-    static let descriptor: Int32 = 3
+package struct SupervisorLink: Sendable {
+    package static let descriptor: Int32 = 3
 
     /// Nil when the process was started by hand.
-    init?() {
+    package init?() {
         var type: Int32 = 0
         var size = socklen_t(MemoryLayout<Int32>.size)
         let found = unsafe getsockopt(Self.descriptor, SOL_SOCKET, SO_TYPE, &type, &size) == 0
@@ -15,7 +15,7 @@ struct SupervisorLink: Sendable {
     }
 
     /// What a child says of itself, one line each.
-    enum Report: Equatable {
+    package enum Report: Equatable {
         case ready
         /// It runs, but its directory was lost: it waits to be rebuilt.
         case empty
@@ -50,7 +50,7 @@ struct SupervisorLink: Sendable {
         }
     }
 
-    func send(_ report: Report) {
+    package func send(_ report: Report) {
         let line = Bytes((report.line + "\n").utf8)
         _ = unsafe line.withUnsafeBytes {
             unsafe Glibc.send(
@@ -59,7 +59,7 @@ struct SupervisorLink: Sendable {
     }
 
     /// Calls `action` once the supervisor is gone, on a thread of its own.
-    func whenSupervisorEnds(_ action: @escaping @Sendable () -> Void) {
+    package func whenSupervisorEnds(_ action: @escaping @Sendable () -> Void) {
         startThread("supervisor") {
             var byte: UInt8 = 0
             while true {

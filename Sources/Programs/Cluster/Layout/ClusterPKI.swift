@@ -1,17 +1,17 @@
-import Basics
+package import Basics
 import FoundationEssentials
-import PKI
+package import PKI
 
 /// The cluster's authorities and certificates under `DATA-DIR/pki`.
 ///
 /// Authorities are made once. Everything they sign is issued anew on each start, and now and then
 /// while `martlet up` runs (`CertificateRenewal`): it costs milliseconds, never expires under a
 /// user's feet, and brings back a file that was lost.
-struct ClusterPKI {
-    let directory: DataDirectory
-    let store: CertificateAuthority
-    let peer: CertificateAuthority
-    let api: CertificateAuthority
+package struct ClusterPKI {
+    package let directory: DataDirectory
+    package let store: CertificateAuthority
+    package let peer: CertificateAuthority
+    package let api: CertificateAuthority
 
     /// Names that every server on this machine answers to.
     static var serverNames: [String] {
@@ -21,7 +21,7 @@ struct ClusterPKI {
         return names
     }
 
-    init(_ directory: DataDirectory, now: WallTime) throws {
+    package init(_ directory: DataDirectory, now: WallTime) throws {
         self.directory = directory
         try Files.makeDirectory(directory.pkiPath, mode: 0o700)
         store = try Self.authority(directory, file: "ca", name: "martlet-store-ca", now: now)
@@ -56,7 +56,7 @@ struct ClusterPKI {
     }
 
     /// Issues what this layout needs and writes the kubeconfig.
-    func issueAll(for layout: ClusterLayout, now: WallTime) throws {
+    package func issueAll(for layout: ClusterLayout, now: WallTime) throws {
         for replica in layout.replicas {
             let folder = directory.pkiPath + "/" + replica.name
             try Files.makeDirectory(folder, mode: 0o700)

@@ -27,9 +27,9 @@ func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
 }
 
 /// The signals that end a process, as calls on a thread of their own.
-enum StopSignals {
+package enum StopSignals {
     /// Calls `action` at each SIGINT, SIGTERM or SIGHUP.
-    static func whenRaised(_ action: @escaping @Sendable () -> Void) {
+    package static func whenRaised(_ action: @escaping @Sendable () -> Void) {
         let descriptor = martlet_signal_descriptor(false)
         precondition(descriptor >= 0, "no pipe for signals: \(systemMessage(errno))")
         startThread("signals") {

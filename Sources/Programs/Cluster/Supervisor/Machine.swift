@@ -8,7 +8,7 @@ func executablePath() throws(CommandError) -> String {
     return String(decoding: buffer[..<count].map { UInt8(bitPattern: $0) }, as: UTF8.self)
 }
 
-func isIPv4Address(_ text: String) -> Bool {
+package func isIPv4Address(_ text: String) -> Bool {
     var address = in_addr()
     return unsafe inet_pton(AF_INET, text, &address) == 1
 }

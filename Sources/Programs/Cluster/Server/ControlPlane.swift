@@ -14,6 +14,7 @@ struct ControlPlane {
     let replica: ClusterLayout.Replica
     let store: any Store
     let log: ProcessLog
+    let kubernetes: KubernetesOptions
     var limits = HTTPLimits()
 
     /// Opens the API port; returns when the objects are there that every cluster has, or at a stop.
@@ -63,8 +64,10 @@ struct ControlPlane {
         let controllerService = ControllerService(store: store, controllers)
         let schedulerService = SchedulerService(store: store, scheduler)
         await withTaskGroup(of: Void.self) { tasks in
-            tasks.addTask { await controllerService.run() }
-            tasks.addTask { await schedulerService.run() }
+            if kubernetes.isEnabled(.controllers) {
+                tasks.addTask { await controllerService.run() }
+            }
+            if kubernetes.isEnabled(.scheduler) { tasks.addTask { await schedulerService.run() } }
         }
     }
 }

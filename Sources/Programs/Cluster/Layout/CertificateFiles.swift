@@ -1,11 +1,11 @@
 import Basics
-import HTTP
-import PKI
+package import HTTP
+package import PKI
 
 /// Certificates looked at where the names of their files are known: the TLS library knows none.
-enum CertificateFiles {
+package enum CertificateFiles {
     /// What this process shows of itself. Others may be put in the files' place while it runs.
-    static func shown(
+    package static func shown(
         certificate: String, key: String
     ) throws(CommandError) -> TLSCertificate {
         do throws(HTTPError) {
@@ -22,7 +22,7 @@ enum CertificateFiles {
     ///   - name: of the pair in the replica's folder.
     ///   - authority: that it and the other side's certificates must come from.
     ///   - warn: is told what the other side will not take; a clock that is put right may mend it.
-    static func own(
+    package static func own(
         _ folder: String, _ replica: String, _ name: String, authority: String,
         warn: (String) -> Void
     ) throws(CommandError) -> (certificate: TLSCertificate, authorityPEM: String) {
@@ -44,7 +44,7 @@ enum CertificateFiles {
     }
 
     /// What a port of a replica needs.
-    static func server(
+    package static func server(
         _ folder: String, _ replica: String, _ name: String, authority: String,
         clientCertificates: TLSServerOptions.ClientCertificates = .optional,
         warn: (String) -> Void
@@ -57,7 +57,7 @@ enum CertificateFiles {
     }
 
     /// Two files that belong together, of whoever signs with them.
-    static func pair(
+    package static func pair(
         certificate: String, key: String
     ) throws(CommandError) -> CertificatePair {
         let pair = CertificatePair(
@@ -74,7 +74,7 @@ enum CertificateFiles {
         return pair
     }
 
-    static func authority(_ path: String) throws(CommandError) -> String {
+    package static func authority(_ path: String) throws(CommandError) -> String {
         let text = try Files.readText(path)
         guard CertificatePair.isCertificate(text) else {
             throw CommandError("\(path) is not a certificate in PEM")

@@ -1,0 +1,36 @@
+import ArgumentParser
+
+/// The flags that `martlet up` shares with the processes it starts.
+struct KubernetesFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Components to turn off, comma-separated: \(componentNames).", valueName: "names"))
+    var disable: [String] = []
+
+    private static let componentNames: String =
+        KubernetesOptions.Component.allCases.map(\.rawValue).joined(separator: ", ")
+
+    private var disabledNames: [String] {
+        disable.flatMap { $0.split(separator: ",").map(String.init) }
+    }
+
+    func validate() throws {
+        for name in disabledNames where KubernetesOptions.Component(rawValue: name) == nil {
+            throw ValidationError(
+                "--disable: unknown component \"\(name)\"; choose from \(Self.componentNames)")
+        }
+    }
+
+    var options: KubernetesOptions {
+        var options: KubernetesOptions = KubernetesOptions()
+        options.disabled = Set(disabledNames.compactMap(KubernetesOptions.Component.init))
+        return options
+    }
+
+    /// The same flags for a child process.
+    var arguments: [String] {
+        var arguments: [String] = []
+        arguments += disabledNames.map { "--disable=\($0)" }
+        return arguments
+    }
+}

@@ -1,0 +1,105 @@
+import Basics
+import Glibc
+
+/// A whole cluster on this machine: prepares its data directory and supervises its processes.
+package struct LocalCluster {
+    package let directory: DataDirectory
+    package let shape: ClusterShape
+    package var kubernetes: KubernetesOptions = KubernetesOptions()
+    /// The flags that give a child process the same `kubernetes` options.
+    package var kubernetesArguments: [String] = []
+    /// Further flags of every server process.
+    package var serverArguments: [String] = []
+
+    package init(directory: DataDirectory, shape: ClusterShape) {
+        self.directory = directory
+        self.shape = shape
+    }
+
+    /// Returns when the cluster has stopped.
+    package func run() throws {
+        // What is wrong with these is told before anything is laid out.
+        if let store = shape.externalStore { _ = (try store.addresses(), try store.tls()) }
+        try Files.makeDirectory(directory.path, mode: 0o700)
+        let lock = try DirectoryLock(path: directory.lockPath)
+        defer { lock.release() }
+        let layout = try directory.layout(for: shape)
+        try checkPortsAreFree(layout)
+        try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
+        var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
+        var supervisor = try Supervisor(
+            program: try executablePath(), dataDirectory: directory.path,
+            children: try children(layout, directory),
+            whenServing: { () throws(CommandError) in
+                var bootstrapped = layout
+                bootstrapped.isBootstrapped = true
+                if !layout.isBootstrapped { try directory.write(bootstrapped) }
+            }, whenReady: { say(readyLine(layout, directory)) },
+            upkeep: { renewal.renewIfDue(now: .now()) })
+        try supervisor.run()
+    }
+
+    private func children(
+        _ layout: ClusterLayout, _ directory: DataDirectory
+    ) throws(CommandError) -> [ChildProcess] {
+        var children: [ChildProcess] = []
+        for replica in layout.replicas {
+            let path = directory.replicaPath(replica.number)
+            try Files.makeDirectory(path, mode: 0o700)
+            children.append(
+                ChildProcess(
+                    name: replica.name, role: .server(replica: replica.number),
+                    arguments: [
+                        "server", "--data-dir", directory.path, "--replica",
+                        String(replica.number),
+                    ] + serverArguments + kubernetesArguments,
+                    logPath: path + "/server.log", pidPath: directory.pidPath(replica.name)))
+        }
+        for node in layout.nodes {
+            let path = directory.nodePath(node)
+            try Files.makeDirectory(path, mode: 0o700)
+            children.append(
+                ChildProcess(
+                    name: node, role: .agent,
+                    arguments: ["agent", "--data-dir", directory.path, "--node", node]
+                        + kubernetesArguments,
+                    logPath: path + "/agent.log", pidPath: directory.pidPath(node)))
+        }
+        return children
+    }
+
+    /// A port that is taken is named now, rather than found in a child's log later; that of a
+    /// server that was killed is waited for.
+    private func checkPortsAreFree(_ layout: ClusterLayout) throws(CommandError) {
+        let end = MonotonicTime.now().advanced(milliseconds: Limits.killedProcessMilliseconds)
+        for replica in layout.replicas {
+            var ports: [Int] = []
+            if layout.externalStore == nil { ports += [replica.storePort, replica.peerPort] }
+            if !layout.isStoreOnly { ports.append(replica.apiPort) }
+            for port in ports {
+                while let reason = whyPortIsTaken(port, of: replica.host) {
+                    if MonotonicTime.now() < end {
+                        usleep(20_000)
+                        continue
+                    }
+                    throw CommandError(
+                        "port \(port) of \(replica.name) is not free (\(reason));"
+                            + " choose others with --store-port and --api-port")
+                }
+            }
+        }
+    }
+
+    private func readyLine(_ layout: ClusterLayout, _ directory: DataDirectory) -> String {
+        if layout.isStoreOnly {
+            return "ready: store at \(layout.storeEndpoints.joined(separator: ","));"
+                + " next: martlet store status --data-dir \(directory.path)"
+        }
+        let count = layout.replicas.count
+        let servers =
+            layout.externalStore.map { "\(counted(count, "server")) on etcd at \($0.text)" }
+            ?? counted(count, "replica")
+        return "ready: \(servers), \(counted(layout.nodes.count, "node"));"
+            + " next: KUBECONFIG=\(directory.kubeconfigPath) kubectl get nodes"
+    }
+}
