@@ -253,6 +253,7 @@ let package = Package(
             path: "Tests/TestSupport", swiftSettings: house),
         // Tests: one target each; Tests/EndToEnd drives the built binaries from outside.
         tests("Basics", ["Basics"]),
+        tests("Host", ["Host"]),
         tests("Raft", ["Raft", "Basics"]),
         tests("LMDB", ["LMDB", "Basics"]),
         tests("WriteAheadLog", ["WriteAheadLog", "Basics", "Raft"]),
