@@ -52,7 +52,6 @@ let asn1: Target.Dependency = .product(name: "SwiftASN1", package: "swift-asn1")
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let cryptoExtras: Target.Dependency = .product(name: "CryptoExtras", package: "swift-crypto")
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
-let yams: Target.Dependency = .product(name: "Yams", package: "Yams")
 let arguments: Target.Dependency = .product(
     name: "ArgumentParser", package: "swift-argument-parser")
 
@@ -93,7 +92,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-asn1.git", from: "1.7.0"),
         .package(url: "https://github.com/apple/swift-crypto.git", from: "4.5.0"),
         .package(url: "https://github.com/apple/swift-protobuf.git", from: "1.39.0"),
-        .package(url: "https://github.com/jpsim/Yams.git", from: "6.2.0"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.0"),
     ],
     targets: [
@@ -110,6 +108,9 @@ let package = Package(
         .systemLibrary(
             name: "CNGHTTP2", path: "Sources/Support/CNGHTTP2", pkgConfig: "libnghttp2",
             providers: [.apt(["libnghttp2-dev"])]),
+        .systemLibrary(
+            name: "CYAML", path: "Sources/Support/CYAML", pkgConfig: "yaml-0.1",
+            providers: [.apt(["libyaml-dev"])]),
         // Linked, and so in place of the C library's allocator: docs/decisions/0010-allocator.md.
         .systemLibrary(
             name: "CJemalloc", path: "Sources/Support/CJemalloc", pkgConfig: "jemalloc",
@@ -156,7 +157,8 @@ let package = Package(
         floor("Support/Host", ["CHost", "Basics"]),
         // Kubernetes libraries
         floor("Kubernetes/Views", ["Basics", "Documents"]),
-        floor("Kubernetes/Objects", ["Basics", "Documents", "Keyspace", "Store", "Views", yams]),
+        floor(
+            "Kubernetes/Objects", ["Basics", "Documents", "Keyspace", "Store", "Views", "CYAML"]),
         floor("Kubernetes/Kinds", objects),
         floor("Kubernetes/FieldManagement", objects),
         floor("Kubernetes/ObjectCache", objects + ["Kinds"]),
@@ -282,6 +284,7 @@ let package = Package(
                 "Bolt", nioCore, nioPosix, nioEmbedded, crypto, cryptoExtras,
             ]),
         tests("Documents", ["Documents", "Basics"]),
+        tests("FieldManagement", objects + ["Kinds", "FieldManagement"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("PKI", ["PKI", "Basics"]),
         .testTarget(

@@ -51,6 +51,24 @@ import Testing
         }
     }
 
+    @Test func growthAndDepthAreLimited() {
+        func failure(_ operations: [JSON], times: Int) -> PatchError? {
+            let all: [JSON] = Array(Array(repeating: operations, count: times).joined())
+            let document: JSON = ["x": [.string(String(repeating: "x", count: 1000))]]
+            return #expect(throws: PatchError.self) {
+                try JSONPatch(.array(all)).apply(to: document)
+            }
+        }
+        let copy: JSON = ["op": "copy", "from": "/x", "path": "/x/-"]
+        #expect(failure([copy], times: 24)?.message == "the patch copies more than 3145728 bytes")
+        #expect(failure([copy], times: 10_001)?.kind == .tooLarge)
+        let wrap: [JSON] = [
+            ["op": "add", "path": "/y", "value": []], ["op": "move", "from": "/x", "path": "/y/0"],
+            ["op": "move", "from": "/y", "path": "/x"],
+        ]
+        #expect(failure(wrap, times: 300)?.message == "the patched object exceeded max depth")
+    }
+
     @Test func needsAList() {
         #expect(throws: PatchError.self) { try JSONPatch([:]) }
     }
@@ -81,16 +99,9 @@ import Testing
 
 @Suite struct StrategicMergePatchTests {
     private func apply(_ patch: String, _ document: String) throws -> JSON {
-        let merge = StrategicMergePatch { message, name in
-            guard let field = Schema.message(message)?.property(name) else { return nil }
-            return PatchField(
-                mergeKey: field.mergeKey, mergesList: field.patchStrategies.contains("merge"),
-                retainsKeys: field.patchStrategies.contains("retainKeys"),
-                message: field.message?.name, isMap: field.cardinality == .map)
-        }
-        return try merge.apply(
+        try StrategicMergePatch.apply(
             try JSON.parse(patch), to: try JSON.parse(document),
-            message: "api.core.v1.PodSpec")
+            message: Schema.message("api.core.v1.PodSpec"))
     }
 
     private static let two =
@@ -103,8 +114,8 @@ import Testing
         ),
         (
             #"{"containers":[{"name":"c","image":"1"}]}"#,
-            #"{"containers":[{"name":"a","image":"1"},{"name":"b","image":"1"},"#
-                + #"{"name":"c","image":"1"}]}"#
+            #"{"containers":[{"name":"c","image":"1"},{"name":"a","image":"1"},"#
+                + #"{"name":"b","image":"1"}]}"#
         ),
         (
             #"{"containers":[{"name":"a","$patch":"delete"}]}"#,
@@ -144,6 +155,39 @@ import Testing
         #expect(try result == JSON.parse(#"{"volumes":[{"name":"v","emptyDir":{}}]}"#))
     }
 
+    @Test func retainedKeysMayDeleteOthers() throws {
+        let result = try apply(
+            #"{"volumes":[{"name":"v","$retainKeys":["name","secret"],"secret":{},"nfs":null}]}"#,
+            #"{"volumes":[{"name":"v","nfs":{}}]}"#)
+        #expect(try result == JSON.parse(#"{"volumes":[{"name":"v","secret":{}}]}"#))
+    }
+
+    @Test func itemsThatShareAMergeKeySurvive() throws {
+        let udp: JSON = ["port": 53, "protocol": "UDP"]
+        let tcp: JSON = ["port": 53, "protocol": "TCP"]
+        let message = Schema.message("api.core.v1.ServiceSpec")
+        let patch: JSON = [
+            "$setElementOrder/ports": [["port": 53], ["port": 53], ["port": 2]],
+            "ports": [["port": 2], ["port": 1, "$patch": "delete"]],
+        ]
+        let before: JSON = ["ports": [udp, tcp, ["port": 1]]]
+        let after: JSON = ["ports": [udp, tcp, ["port": 2]]]
+        #expect(try StrategicMergePatch.apply(patch, to: before, message: message) == after)
+        #expect(try StrategicMergePatch.apply(after, to: [:], message: message) == after)
+    }
+
+    @Test func repeatedWorkIsLimited() {
+        let name: JSON = .string(String(repeating: "x", count: 100_000))
+        let edit: JSON = ["name": "c", "env": []]
+        let error = #expect(throws: PatchError.self) {
+            try StrategicMergePatch.apply(
+                ["containers": .array(Array(repeating: edit, count: 100))],
+                to: ["containers": [["name": "c", "env": [["name": name]]]]],
+                message: Schema.message("api.core.v1.PodSpec"))
+        }
+        #expect(error?.message.hasPrefix("the patch revisits too much") == true)
+    }
+
     @Test func replacedObject() throws {
         let result = try apply(
             #"{"securityContext":{"$patch":"replace","runAsUser":1}}"#,
@@ -152,14 +196,12 @@ import Testing
     }
 
     @Test func primitivesAreMergedAndDeleted() throws {
-        let merge = StrategicMergePatch { _, name in
-            name == "finalizers" ? PatchField(mergesList: true) : nil
-        }
-        let merged = try merge.apply(
+        let merged = try StrategicMergePatch.apply(
             try JSON.parse(
                 #"{"$deleteFromPrimitiveList/finalizers":["a"],"finalizers":["c","b"]}"#),
-            to: try JSON.parse(#"{"finalizers":["a","b"]}"#), message: "m")
-        #expect(merged["finalizers"] == ["b", "c"])
+            to: try JSON.parse(#"{"finalizers":["a","b"]}"#),
+            message: Schema.message("apimachinery.pkg.apis.meta.v1.ObjectMeta"))
+        #expect(merged["finalizers"] == ["c", "b"])
     }
 
     @Test(arguments: [

@@ -132,7 +132,7 @@ import Testing
             C.configMap("a", [:], ["x": .string(String(repeating: "x", count: 1_600_000))]))
         #expect(stored.status == 413 || stored.status == 422)
         let yaml = await cluster.ask(
-            "POST", path, bytes: Bytes("metadata: {name: y}\ndata: {a: b}\n".utf8),
+            "POST", path, bytes: Bytes("metadata: {name: yaml}\ndata: {a: b}\n".utf8),
             type: "application/yaml")
         #expect(yaml.status == 201)
         let wrong = await cluster.ask("POST", path, ["kind": "Pod", "apiVersion": "v1"])

@@ -11,12 +11,17 @@ enum Golden {
         "apps.v1.Deployment", "apps.v1.ReplicaSet", "autoscaling.v1.Scale",
     ]
 
+    /// A folder with such a pair for every kind (k8s.io/api's testdata), if the tester has one.
+    static let fullSet: String? = unsafe getenv("MARTLET_TEST_GOLDEN_FOLDER").map {
+        unsafe String(cString: $0)
+    }
+
     static func read(_ name: String) throws -> Bytes {
         let folder = String(#filePath.prefix(through: try #require(#filePath.lastIndex(of: "/"))))
         return try readFile(folder + "Golden/" + name)
     }
 
-    private static func readFile(_ path: String) throws -> Bytes {
+    static func readFile(_ path: String) throws -> Bytes {
         let descriptor = unsafe open(path, O_RDONLY)
         try #require(descriptor >= 0, "\(path)")
         defer { close(descriptor) }

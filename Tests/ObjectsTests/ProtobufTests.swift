@@ -6,14 +6,28 @@ import Testing
 
 @Suite struct ProtobufTests {
     @Test(arguments: Golden.names) func decodesWhatUpstreamEncodes(name: String) throws {
-        let expected = try JSON.parse(try Golden.read(name + ".json"))
+        try roundTrip(json: Golden.read(name + ".json"), protobuf: Golden.read(name + ".pb"))
+    }
+
+    @Test(.enabled(if: Golden.fullSet != nil), arguments: Kinds.served)
+    func everyServedKindRoundTrips(kind: ResourceKind) throws {
+        let group: String = kind.group.isEmpty ? "core" : kind.group
+        let path: String = "\(Golden.fullSet ?? "")/\(group).\(kind.version).\(kind.kind)"
+        try roundTrip(
+            json: Golden.readFile(path + ".json"), protobuf: Golden.readFile(path + ".pb"))
+    }
+
+    private func roundTrip(json: Bytes, protobuf: Bytes) throws {
+        let expected = try JSON.parse(json)
+        let isIdentical: Bool = ProtobufEncoder(expected)?.bytes == protobuf
+        #expect(isIdentical)
         let apiVersion = try #require(expected["apiVersion"]?.stringValue)
         let kind = try #require(expected["kind"]?.stringValue)
         let fromJSON = try RequestBody.decode(
-            contentType: "application/json", try Golden.read(name + ".json"),
+            contentType: "application/json", json,
             apiVersion: apiVersion, kind: kind, fieldValidation: .strict)
         let fromProtobuf = try RequestBody.decode(
-            contentType: "application/vnd.kubernetes.protobuf", try Golden.read(name + ".pb"),
+            contentType: "application/vnd.kubernetes.protobuf", protobuf,
             apiVersion: apiVersion, kind: kind, fieldValidation: .strict)
         #expect(difference(fromJSON.json, expected) == "")
         #expect(difference(fromProtobuf.json, expected) == "")

@@ -4,7 +4,7 @@ from schema.table import META, Field, Table
 
 SCALARS = {"string": "s", "int32": "i", "int64": "l", "bool": "b", "double": "d", "bytes": "y"}
 FLAGS = {"inline": "n", "required": "r", "list": "L", "keys": "K", "patch": "P", "mergeKey": "M",
-         "map": "T", "default": "D"}
+         "map": "T", "default": "D", "nullable": "p", "always": "a", "atomicStruct": "A"}
 OPTIONS = [META + name for name in (
     "DeleteOptions", "CreateOptions", "UpdateOptions", "PatchOptions", "ListOptions", "Status",
     "WatchEvent", "PartialObjectMetadata", "PartialObjectMetadataList")]
@@ -20,7 +20,7 @@ def source(table: Table) -> str:
         if package != current:
             current = package
             lines.append("#" + package)
-        lines.append("=" + message)
+        lines.append(("!" if name in table.kinds else "=") + message)
         lines += [pack(package, field) for field in table.messages[name]]
     return ("/// Fields of API messages, packed; see `SchemaParser`.\n"
             'let schemaData: StaticString = #"""\n' + "\n".join(lines) + '\n"""#\n')
@@ -30,8 +30,6 @@ def pack(package: str, field: Field) -> str:
     prefix = {"optional": "", "repeated": "*", "map": "%"}[field.cardinality]
     element = SCALARS.get(field.type, field.type.removeprefix(package))
     words = [field.name, str(field.number), prefix + element]
-    if "nullable" in field.facts and field.type in SCALARS:
-        words.append("p")
     words += [FLAGS[key] + value for key, value in field.facts.items() if key in FLAGS]
     text = " ".join(words)
     return text if len(text) <= 100 else " ".join(words[:3]) + "\n+ " + " ".join(words[3:])

@@ -1,12 +1,8 @@
 public import Basics
 public import Documents
-import Yams
 
-/// YAML bodies: one document, converted to JSON as sigs.k8s.io/yaml does.
+/// YAML bodies: the first document, converted to JSON as sigs.k8s.io/yaml does.
 public enum YAML {
-    /// Aliases multiply nodes; this many is more than any object in a body of 3 MiB has.
-    private static let nodesMax = 400_000
-
     public static func parse(_ bytes: Bytes) throws(JSONError) -> JSON {
         var duplicates: [String] = []
         return try parse(bytes, duplicates: &duplicates)
@@ -15,116 +11,108 @@ public enum YAML {
     public static func parse(
         _ bytes: Bytes, duplicates: inout [String]
     ) throws(JSONError) -> JSON {
-        guard let text = String(validating: bytes, as: UTF8.self) else {
-            throw JSONError("yaml: invalid leading UTF-8 octet", at: 0)
+        // kubectl and Helm send JSON, some of which (surrogate pairs) is not YAML 1.1.
+        if bytes.first == UInt8(ascii: "{"),
+            let json = try? JSON.parse(bytes, duplicates: &duplicates)
+        {
+            return json
         }
-        let node: Node?
-        do {
-            node = try Yams.compose(yaml: text)
-        } catch {
-            throw JSONError("yaml: \(describe(error))", at: 0)
-        }
-        guard let node else { return .null }
-        var converter = Converter(nodesLeft: nodesMax)
-        let json = try converter.convert(node, path: "", depth: 0)
-        duplicates = converter.duplicates
+        var composer: Composer = Composer(events: try YAMLEvents(bytes))
+        let json: JSON = try composer.value(try composer.events.next(), depth: 0) ?? .null
+        // Content that follows the root value is an error, which only the next event reports.
+        _ = try composer.events.next()
+        duplicates = composer.duplicates
         return json
     }
 
-    /// The first line of the parser's complaint; the rest of it quotes the document.
-    private static func describe(_ error: any Error) -> String {
-        if let error = error as? YamlError {
-            switch error {
-            case .scanner(let context, let problem, let mark, _),
-                .parser(let context, let problem, let mark, _),
-                .composer(let context, let problem, let mark, _):
-                let place = context.map { "\($0.text) " } ?? ""
-                return "line \(mark.line): \(place)\(problem)"
-            case .duplicatedKeysInMapping(let keys, _):
-                return "key \(keys) already set in map"
-            default: break
-            }
-        }
-        return String(String(describing: error).prefix { $0 != "\n" })
-    }
+    static func error(_ reason: String) -> JSONError { JSONError("yaml: " + reason, at: 0) }
 
-    private struct Converter {
-        var nodesLeft: Int
+    /// Builds values from events. An alias is charged its full size as soon as it is read.
+    private struct Composer {
+        let events: YAMLEvents
         var duplicates: [String] = []
+        var anchors: [String: JSON] = [:]
+        var path: [String] = []
+        var copiedNodes: Int = 0
+        var copiedBytes: Int = 0
 
-        mutating func convert(
-            _ node: Node, path: String, depth: Int
-        ) throws(JSONError) -> JSON {
-            nodesLeft -= 1
-            guard nodesLeft > 0 else {
-                throw JSONError("yaml: document contains excessive aliasing", at: 0)
-            }
-            guard depth < JSON.depthMax else { throw JSONError("yaml: exceeded max depth", at: 0) }
-            switch node {
-            case .scalar(let scalar): return try convert(scalar, node)
-            case .sequence(let sequence):
+        /// The value that begins with `event`; nil at the end of a collection.
+        mutating func value(_ event: YAMLEvents.Event, depth: Int) throws(JSONError) -> JSON? {
+            guard depth <= InputLimits.depthMax else { throw YAML.error("exceeded max depth") }
+            let result: JSON
+            switch event.content {
+            case .end: return nil
+            case .alias(let name): return try alias(name, depth: depth)
+            case .scalar(let scalar): result = try scalar.value()
+            case .mapping: result = .object(try mapping(depth: depth + 1))
+            case .sequence:
                 var elements: [JSON] = []
-                for (index, element) in sequence.enumerated() {
-                    elements.append(
-                        try convert(element, path: "\(path)[\(index)]", depth: depth + 1))
+                while let element = try child("[\(elements.count)]", depth: depth + 1) {
+                    elements.append(element)
                 }
-                return .array(elements)
-            case .mapping(let mapping):
-                return .object(try convert(mapping, path: path, depth: depth))
-            case .alias:
-                throw JSONError("yaml: unknown anchor referenced", at: 0)
+                result = .array(elements)
             }
+            if let anchor = event.anchor { anchors[anchor] = result }
+            return result
         }
 
-        private mutating func convert(
-            _ mapping: Node.Mapping, path: String, depth: Int
-        ) throws(JSONError) -> JSONObject {
-            var object = JSONObject()
-            var merged: [JSON] = []
-            for (key, value) in mapping {
-                guard case .scalar(let scalar) = key else {
-                    throw JSONError("yaml: a key of a mapping is not a scalar", at: 0)
+        private mutating func child(_ step: String, depth: Int) throws(JSONError) -> JSON? {
+            path.append(step)
+            defer { path.removeLast() }
+            return try value(try events.next(), depth: depth)
+        }
+
+        private mutating func alias(_ name: String, depth: Int) throws(JSONError) -> JSON {
+            guard let target = anchors[name] else { throw YAML.error("unknown anchor referenced") }
+            let extent: Extent = Extent(target)
+            try charge(nodes: extent.nodes, bytes: extent.bytes)
+            guard depth + extent.depth <= InputLimits.depthMax else {
+                throw YAML.error("exceeded max depth")
+            }
+            return target
+        }
+
+        private mutating func charge(nodes: Int, bytes: Int) throws(JSONError) {
+            copiedNodes += nodes
+            copiedBytes += bytes
+            guard copiedNodes <= InputLimits.aliasedNodesMax,
+                copiedBytes <= InputLimits.copiedBytesMax
+            else { throw YAML.error("document contains excessive aliasing") }
+        }
+
+        private mutating func mapping(depth: Int) throws(JSONError) -> JSONObject {
+            var object: JSONObject = JSONObject()
+            var written: Set<ExactString> = []
+            while true {
+                let event: YAMLEvents.Event = try events.next()
+                guard let key = try value(event, depth: depth) else { return object }
+                guard key.objectValue == nil, key.arrayValue == nil, !key.isNull else {
+                    throw YAML.error("a key of a mapping is not a string, number or boolean")
                 }
-                let name = scalar.string
-                let inner = path.isEmpty ? name : "\(path).\(name)"
-                let converted = try convert(value, path: inner, depth: depth + 1)
-                if name == "<<", scalar.style == .plain {
-                    merged += converted.arrayValue ?? [converted]
+                let name: String = key.stringValue ?? key.description
+                let step: String = (path.isEmpty ? "" : ".") + String(name.prefix(256))
+                let member: JSON = try child(step, depth: depth) ?? .null
+                if name == "<<", case .scalar(let scalar) = event.content, scalar.isPlain {
+                    try merge(member, into: &object)
                     continue
                 }
-                if object.contains(name) { duplicates.append(inner) }
-                object.replace(name, with: converted)
+                if !written.insert(ExactString(name)).inserted, duplicates.count < JSON.faultsMax {
+                    duplicates.append(path.joined() + step)
+                }
+                object.replace(name, with: member)
             }
-            for source in merged {
+        }
+
+        private mutating func merge(_ value: JSON, into object: inout JSONObject) throws(JSONError)
+        {
+            let sources: [JSON] = value.arrayValue ?? [value]
+            for source in sources.reversed() {
                 guard let members = source.objectValue else {
-                    throw JSONError("yaml: map merge requires map or sequence of maps", at: 0)
+                    throw YAML.error("map merge requires map or sequence of maps")
                 }
-                for member in members where !object.contains(member.key) {
-                    object.replace(member.key, with: member.value)
-                }
+                try charge(nodes: members.count, bytes: 0)
+                for member in members { object.replace(member.key, with: member.value) }
             }
-            return object
-        }
-
-        private func convert(_ scalar: Node.Scalar, _ node: Node) throws(JSONError) -> JSON {
-            switch node.tag.description {
-            case "tag:yaml.org,2002:null": return .null
-            case "tag:yaml.org,2002:bool": return node.bool.map(JSON.bool) ?? .string(scalar.string)
-            case "tag:yaml.org,2002:int":
-                if let value = node.int { return .integer(Int64(value)) }
-                return try number(scalar.string)
-            case "tag:yaml.org,2002:float": return try number(scalar.string)
-            default: return .string(scalar.string)
-            }
-        }
-
-        private func number(_ text: String) throws(JSONError) -> JSON {
-            let plain = text.filter { $0 != "_" }
-            guard let value = Double(plain), value.isFinite else {
-                throw JSONError("yaml: \(text) is not a number that JSON has", at: 0)
-            }
-            if let whole = Int64(exactly: value) { return .integer(whole) }
-            return .double(value)
         }
     }
 }

@@ -25,7 +25,7 @@ public struct JSONPatch: Sendable {
         }
         guard elements.count <= Self.operationsMax else {
             throw PatchError(
-                .inapplicable,
+                .tooLarge,
                 "The allowed maximum operations in a JSON patch is \(Self.operationsMax), got "
                     + "\(elements.count)")
         }
@@ -67,7 +67,9 @@ public struct JSONPatch: Sendable {
 
     public func apply(to document: JSON) throws(PatchError) -> JSON {
         var document = document
+        var budget: PatchBudget = PatchBudget()
         for operation in operations {
+            try Self.charge(operation, document, &budget)
             switch operation {
             case .add(let path, let value):
                 try Self.add(value, at: path, "add", &document)
@@ -103,10 +105,42 @@ public struct JSONPatch: Sendable {
         return document
     }
 
+    /// Checks the limits before an operation runs.
+    private static func charge(
+        _ operation: Operation, _ document: JSON, _ budget: inout PatchBudget
+    ) throws(PatchError) {
+        func chargeEdit(at path: String, depth: Int) throws(PatchError) {
+            let pointer: JSONPointer = try JSONPointer(path)
+            guard pointer.tokens.count + depth <= InputLimits.depthMax else {
+                throw PatchError(.inapplicable, "the patched object exceeded max depth")
+            }
+            // Inserting or removing shifts the rest of an array, many elements at a time.
+            let siblings: Int = pointer.value(in: document, levelsUp: 1)?.elements.count ?? 0
+            try budget.spend(siblings / 64)
+        }
+        switch operation {
+        case .test: break
+        case .remove(let path): try chargeEdit(at: path, depth: 0)
+        case .add(let path, let value), .replace(let path, let value):
+            try chargeEdit(at: path, depth: Extent(value).depth)
+        case .move(let from, let path), .copy(let from, let path):
+            let extent: Extent = Extent(try JSONPointer(from).value(in: document) ?? .null)
+            if case .copy = operation { try budget.copy(bytes: extent.bytes) }
+            try budget.spend(extent.nodes)
+            try chargeEdit(at: from, depth: 0)
+            try chargeEdit(at: path, depth: extent.depth)
+        }
+    }
+
     private static func missing(_ operation: String, _ path: String) -> PatchError {
         PatchError(
             .inapplicable,
             "\(operation) operation does not apply: doc is missing key: \(path): missing value")
+    }
+
+    private static func take(_ value: inout JSON) -> JSON {
+        defer { value = .null }
+        return value
     }
 
     /// Changes the container that holds the pointer's last token.
@@ -116,10 +150,11 @@ public struct JSONPatch: Sendable {
     ) throws(PatchError) {
         guard let token = tokens.first else { throw failure }
         if tokens.count == 1 { return try change(&document, token) }
-        switch document {
+        switch take(&document) {
         case .object(var object):
             guard var member = object[token] else { throw failure }
-            document = .null
+            // With no other reference left, the member changes in place.
+            object.replace(token, with: .null)
             try edit(&member, tokens.dropFirst(), failure, change)
             object[token] = member
             document = .object(object)
@@ -127,7 +162,6 @@ public struct JSONPatch: Sendable {
             guard let index = JSONPointer.index(token, count: elements.count),
                 index < elements.count
             else { throw failure }
-            document = .null
             try edit(&elements[index], tokens.dropFirst(), failure, change)
             document = .array(elements)
         default:
@@ -148,7 +182,7 @@ public struct JSONPatch: Sendable {
             "\(name) operation does not apply: doc is missing path: \"\(path)\": missing value")
         try edit(&document, pointer.tokens[...], failure) {
             (container, token) throws(PatchError) in
-            switch container {
+            switch take(&container) {
             case .object(var object):
                 object[token] = value
                 container = .object(object)
@@ -178,7 +212,7 @@ public struct JSONPatch: Sendable {
             "\(name) operation does not apply: doc is missing path: \"\(path)\": missing value")
         try edit(&document, pointer.tokens[...], failure) {
             (container, token) throws(PatchError) in
-            switch container {
+            switch take(&container) {
             case .object(var object):
                 guard object[token] != nil else {
                     throw PatchError(
@@ -216,7 +250,7 @@ public struct JSONPatch: Sendable {
         let failure = missing("replace", path)
         try edit(&document, pointer.tokens[...], failure) {
             (container, token) throws(PatchError) in
-            switch container {
+            switch take(&container) {
             case .object(var object):
                 guard object[token] != nil else { throw failure }
                 object[token] = value

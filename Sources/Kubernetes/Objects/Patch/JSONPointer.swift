@@ -43,9 +43,9 @@ struct JSONPointer {
         tokens.count > other.tokens.count && tokens.starts(with: other.tokens)
     }
 
-    func value(in document: JSON) -> JSON? {
+    func value(in document: JSON, levelsUp: Int = 0) -> JSON? {
         var value = document
-        for token in tokens {
+        for token in tokens.dropLast(levelsUp) {
             switch value {
             case .object(let object):
                 guard let member = object[token] else { return nil }

@@ -5,6 +5,8 @@ public struct PatchError: Error, Sendable, CustomStringConvertible {
         case malformed
         /// The patch is well formed, but does not fit the object: 422.
         case inapplicable
+        /// The patch has too many operations: 413.
+        case tooLarge
     }
 
     public var kind: Kind

@@ -8,6 +8,7 @@ struct ProtobufDecoder {
 
     private let bytes: Bytes
     private var depth = 0
+    private var messagesLeft: Int = InputLimits.messagesMax
 
     private init(_ bytes: Bytes) {
         self.bytes = bytes
@@ -29,6 +30,8 @@ struct ProtobufDecoder {
         depth += 1
         defer { depth -= 1 }
         guard depth <= Self.depthMax else { throw ProtobufError("exceeded max depth") }
+        messagesLeft -= 1
+        guard messagesLeft >= 0 else { throw ProtobufError("too many nested messages") }
         var reader = ProtobufReader(bytes, in: range)
         // Elements of repeated fields, gathered so that the arrays grow in place.
         var lists: [(field: SchemaField, elements: [JSON])] = []
@@ -107,7 +110,7 @@ struct ProtobufDecoder {
         switch field.type {
         case .string, .bytes: return (key, "")
         case .quantity: return (key, "0")
-        default: return (key, .object(JSONObject()))
+        default: return (key, .null)
         }
     }
 
@@ -136,7 +139,7 @@ struct ProtobufDecoder {
         case (.message(let index), .bytes(let range)):
             var object = JSONObject()
             try decode(range, Schema.messages[index], into: &object)
-            return .object(object)
+            return Schema.messages[index].isStringList ? object["items"] ?? [] : .object(object)
         default: throw Self.wrongType(field)
         }
     }

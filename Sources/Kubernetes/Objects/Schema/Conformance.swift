@@ -8,21 +8,26 @@ struct TypeMismatch: Error {
 
 /// Brings a document into the form in which Go's types would write it, so that the same object has
 /// the same JSON whatever it came as: unknown fields go, nulls go, optional zeros go, quantities
-/// and times get their canonical text.
+/// and times get their canonical text, and zeros that Go cannot omit are added.
 struct Conformance {
     private enum Step {
         case key(String)
         case index(Int)
     }
 
+    /// Set for an applied configuration, where a null or a zero says more than an absent field.
+    private var isPartial: Bool = false
+    private var messagesLeft: Int = InputLimits.messagesMax
     private var path: [Step] = []
     /// `unknown field "spec.foo"`, in document order.
     private(set) var unknownFields: [String] = []
 
     static func conform(
-        _ json: inout JSON, to message: SchemaMessage, unknownFields: inout [String]
+        _ json: inout JSON, to message: SchemaMessage, isPartial: Bool = false,
+        unknownFields: inout [String]
     ) throws(TypeMismatch) {
         var pass = Conformance()
+        pass.isPartial = isPartial
         try pass.conform(&json, message, owner: nil)
         unknownFields = pass.unknownFields
     }
@@ -69,18 +74,23 @@ struct Conformance {
     private mutating func conform(
         _ json: inout JSON, _ message: SchemaMessage, owner: SchemaMessage?
     ) throws(TypeMismatch) {
+        if message.isStringList { return try conform(&json, message.fields[0], message) }
         guard case .object(let object) = json else {
             throw mismatch(json, message.goName, owner)
+        }
+        messagesLeft -= 1
+        guard messagesLeft >= 0 else {
+            throw TypeMismatch(message: "more than \(InputLimits.messagesMax) nested objects")
         }
         json = .null
         var members: [JSONObject.Member] = []
         members.reserveCapacity(object.count)
         for member in object {
-            if path.isEmpty || message.shortName == "DeleteOptions",
+            if path.isEmpty || message.isKind,
                 member.key == "kind" || member.key == "apiVersion",
                 message.property(member.key) == nil
             {
-                members.append(member)
+                if member.value.stringValue != nil { members.append(member) }
                 continue
             }
             path.append(.key(member.key))
@@ -92,10 +102,16 @@ struct Conformance {
                 continue
             }
             var value = member.value
-            if value == .null, field.type != .raw || field.cardinality != .single { continue }
-            try conform(&value, field, message)
-            if Self.isLeftOut(value, field) { continue }
+            if !value.isNull { try conform(&value, field, message) }
+            if !isPartial, value.isNull || Self.isLeftOut(value, field) { continue }
             members.append(JSONObject.Member(key: member.key, value: value))
+        }
+        for field in message.impliedProperties where !isPartial {
+            guard object[field.name]?.isNull ?? true, var value = field.impliedValue else {
+                continue
+            }
+            if let inner = field.message { try conform(&value, inner, owner: message) }
+            members.append(JSONObject.Member(key: field.name, value: value))
         }
         json = .object(JSONObject(uniqueMembers: members))
     }
@@ -103,17 +119,16 @@ struct Conformance {
     /// Go's `omitempty`.
     private static func isLeftOut(_ value: JSON, _ field: SchemaField) -> Bool {
         if field.cardinality != .single {
-            guard !field.isRequired else { return false }
             switch value {
             case .array(let elements): return elements.isEmpty
             case .object(let object): return object.isEmpty
             default: return false
             }
         }
-        if field.keepsZero || field.isRequired { return false }
+        if field.keepsZero || field.type == .raw || field.impliedValue != nil { return false }
         switch value {
-        case .string(let text): return text.isEmpty && field.type != .quantity
-        case .integer(let number): return number == 0 && field.type != .intOrString
+        case .string(let text): return text.isEmpty
+        case .integer(let number): return number == 0
         case .bool(let flag): return !flag
         default: return false
         }
@@ -131,11 +146,8 @@ struct Conformance {
             json = .null
             for index in elements.indices {
                 path.append(.index(index))
-                if elements[index] == .null {
-                    elements[index] = Self.zero(field)
-                } else {
-                    try conformElement(&elements[index], field, owner)
-                }
+                if elements[index].isNull { elements[index] = Self.zero(field) }
+                if !elements[index].isNull { try conformElement(&elements[index], field, owner) }
                 path.removeLast()
             }
             json = .array(elements)
@@ -147,9 +159,8 @@ struct Conformance {
             var members = object.members
             for index in members.indices {
                 path.append(.key(members[index].key))
-                if members[index].value == .null {
-                    members[index].value = Self.zero(field)
-                } else {
+                if members[index].value.isNull { members[index].value = Self.zero(field) }
+                if !members[index].value.isNull {
                     try conformElement(&members[index].value, field, owner)
                 }
                 path.removeLast()
@@ -167,7 +178,7 @@ struct Conformance {
         case .bool: false
         case .quantity: "0"
         case .time, .microTime, .raw: .null
-        case .message: .object(JSONObject())
+        case .message: field.message?.isStringList == true ? .array([]) : .object(JSONObject())
         }
     }
 
@@ -192,7 +203,11 @@ struct Conformance {
         _ json: inout JSON, _ field: SchemaField, _ owner: SchemaMessage
     ) throws(TypeMismatch) {
         switch (field.type, json) {
-        case (.string, .string), (.bool, .bool), (.int64, .integer), (.raw, _): return
+        case (.string, .string), (.bool, .bool), (.int64, .integer): return
+        case (.raw, _):
+            guard Extent(json).depth + path.count <= InputLimits.depthMax else {
+                throw TypeMismatch(message: "\(fieldPath): exceeded max depth")
+            }
         case (.int32, .integer(let value)), (.intOrString, .integer(let value)):
             guard Int32(exactly: value) != nil else {
                 throw TypeMismatch(

@@ -57,7 +57,39 @@ public enum RequestBody {
             duplicates: duplicates)
     }
 
-    private static func conform(
+    /// A stored object in the form that requests get, so that the two can be compared. Older
+    /// releases and controllers omit some zeros.
+    public static func normalized(_ json: JSON, _ kind: ResourceKind) -> JSON {
+        (try? conform(json, expected: kind, fieldValidation: .ignore).json) ?? json
+    }
+
+    /// Checks the body of a server-side apply. Values become canonical, but no field is added or
+    /// dropped, because each one is a claim of ownership.
+    public static func configuration(
+        _ json: JSON, apiVersion: String, kind: String
+    ) throws(APIError) -> JSON {
+        guard json["apiVersion"]?.stringValue == apiVersion, json["kind"]?.stringValue == kind,
+            let message = Schema.message(apiVersion: apiVersion, kind: kind)
+        else {
+            throw .badRequest(
+                "an applied configuration must have apiVersion \(apiVersion) and kind \(kind)")
+        }
+        var json: JSON = json
+        var faults: [String] = []
+        do throws(TypeMismatch) {
+            try Conformance.conform(&json, to: message, isPartial: true, unknownFields: &faults)
+        } catch {
+            throw .badRequest("invalid apply configuration: \(error.message)")
+        }
+        guard faults.isEmpty else {
+            let list: String = faults.joined(separator: ", ")
+            throw .badRequest("invalid apply configuration: field not declared in schema: \(list)")
+        }
+        return json
+    }
+
+    /// The same as `conform(_:expected:)` for a kind that is not stored.
+    public static func conform(
         _ json: JSON, apiVersion: String, kind: String, fieldValidation: FieldValidation,
         duplicates: [String] = []
     ) throws(APIError) -> (json: JSON, warnings: [String]) {

@@ -1,3 +1,5 @@
+public import Documents
+
 /// What a field holds. Messages whose JSON is not an object of their fields have own cases.
 public enum SchemaType: Sendable, Hashable {
     case string
@@ -21,7 +23,7 @@ public enum SchemaType: Sendable, Hashable {
 }
 
 /// One field of an API message.
-public struct SchemaField: Sendable, Hashable {
+public final class SchemaField: Sendable {
     public enum Cardinality: Sendable, Hashable {
         case single
         case repeated
@@ -30,27 +32,70 @@ public struct SchemaField: Sendable, Hashable {
     }
 
     /// As in JSON.
-    public var name: String
+    public let name: String
     /// Of protobuf.
-    public var number: Int
-    public var cardinality: Cardinality
+    public let number: Int
+    public let cardinality: Cardinality
     /// Of one element, where there are several.
-    public var type: SchemaType
+    public let type: SchemaType
     /// JSON shows the message's fields in place of this one.
-    public var isInline = false
+    public let isInline: Bool
     /// Absent and zero differ; otherwise a zero is left out of JSON.
-    public var keepsZero = false
-    public var isRequired = false
+    public let keepsZero: Bool
+    /// JSON has the field even when it is zero.
+    public let isAlwaysWritten: Bool
+    public let isRequired: Bool
+    /// Server-side apply treats the field's message as one value.
+    public let isAtomicStruct: Bool
     /// `atomic`, `set` or `map` of a list, for server-side apply.
-    public var listType: String?
-    public var listKeys: [String] = []
-    /// `atomic` of a map.
-    public var mapType: String?
+    public let listType: String?
+    public let listKeys: [String]
+    /// `atomic` or `granular`.
+    public let mapType: String?
     /// Of strategic merge patch: any of `merge`, `replace`, `retainKeys`.
-    public var patchStrategies: [String] = []
-    public var mergeKey: String?
+    public let patchStrategies: [String]
+    public let mergeKey: String?
     /// JSON text.
-    public var defaultValue: String?
+    public let defaultValue: String?
+
+    /// `SchemaParser` describes the flags.
+    init(name: String, number: Int, cardinality: Cardinality, type: SchemaType, flags: [String]) {
+        func flag(_ letter: Unicode.Scalar) -> String? {
+            flags.first { $0.unicodeScalars.first == letter }.map { String($0.dropFirst()) }
+        }
+        func list(_ letter: Unicode.Scalar) -> [String] {
+            flag(letter)?.split(separator: ",").map(String.init) ?? []
+        }
+        self.name = name
+        self.number = number
+        self.cardinality = cardinality
+        self.type = type
+        isInline = flag("n") != nil
+        keepsZero = flag("p") != nil
+        isAlwaysWritten = flag("a") != nil
+        isRequired = flag("r") != nil
+        isAtomicStruct = flag("A") != nil
+        listType = flag("L")
+        listKeys = list("K")
+        mapType = flag("T")
+        patchStrategies = list("P")
+        mergeKey = flag("M")
+        defaultValue = flag("D")
+    }
+
+    /// What Go clients send for the field when it is unset; nil if they omit it or send null.
+    public var impliedValue: JSON? {
+        guard cardinality == .single, !keepsZero else { return nil }
+        switch type {
+        case .message: return .object(JSONObject())
+        case .quantity: return .string("0")
+        case .intOrString: return .integer(0)
+        case .string: return isAlwaysWritten ? .string("") : nil
+        case .int32, .int64, .double: return isAlwaysWritten ? .integer(0) : nil
+        case .bool: return isAlwaysWritten ? .bool(false) : nil
+        case .bytes, .time, .microTime, .raw: return nil
+        }
+    }
 
     /// The message of the elements, if they are messages of fields.
     public var message: SchemaMessage? {
@@ -59,16 +104,20 @@ public struct SchemaField: Sendable, Hashable {
 }
 
 /// One message of the API, such as `api.core.v1.Pod`.
-public struct SchemaMessage: Sendable {
+public final class SchemaMessage: Sendable {
     /// Package and name; OpenAPI has `io.k8s.` in front.
     public let name: String
-    /// As protobuf has them, ordered as upstream declares them.
+    /// As protobuf has them, ordered by number.
     public let fields: [SchemaField]
     /// As JSON has them: inline messages are replaced by their fields.
-    public internal(set) var properties: [SchemaField] = []
-    private var indexByName: [String: Int] = [:]
-    /// Field index by protobuf number, -1 for none.
-    private var indexByNumber: [Int] = []
+    public let properties: [SchemaField]
+    /// JSON may have `kind` and `apiVersion` beside the properties.
+    public let isKind: Bool
+    /// JSON has an array of strings, which protobuf wraps in this message.
+    public let isStringList: Bool
+    /// The properties that have an `impliedValue`.
+    let impliedProperties: [SchemaField]
+    private let propertiesByName: [String: SchemaField]
 
     /// `Pod` of `api.core.v1.Pod`.
     public var shortName: String {
@@ -82,27 +131,18 @@ public struct SchemaMessage: Sendable {
         name.split(separator: ".").suffix(2).joined(separator: ".")
     }
 
-    init(name: String, fields: [SchemaField]) {
+    init(name: String, isKind: Bool, fields: [SchemaField], properties: [SchemaField]) {
         self.name = name
-        self.fields = fields
-        let largest = fields.map(\.number).max() ?? 0
-        indexByNumber = Array(repeating: -1, count: largest + 1)
-        for (index, field) in fields.enumerated() { indexByNumber[field.number] = index }
-    }
-
-    mutating func setProperties(_ properties: [SchemaField]) {
+        self.isKind = isKind
+        self.fields = fields.sorted { $0.number < $1.number }
         self.properties = properties
-        for (index, field) in properties.enumerated() { indexByName[field.name] = index }
+        isStringList = name.hasSuffix(".ExtraValue")
+        impliedProperties = properties.filter { $0.impliedValue != nil }
+        propertiesByName = Dictionary(uniqueKeysWithValues: properties.map { ($0.name, $0) })
     }
 
     /// The field of this name in JSON.
-    public func property(_ name: String) -> SchemaField? {
-        indexByName[name].map { properties[$0] }
-    }
+    public func property(_ name: String) -> SchemaField? { propertiesByName[name] }
 
-    func field(number: UInt64) -> SchemaField? {
-        guard number < UInt64(indexByNumber.count) else { return nil }
-        let index = indexByNumber[Int(number)]
-        return index < 0 ? nil : fields[index]
-    }
+    func field(number: UInt64) -> SchemaField? { fields.first { $0.number == number } }
 }

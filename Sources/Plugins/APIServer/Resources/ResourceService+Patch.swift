@@ -48,8 +48,8 @@ struct PatchBody: Sendable {
             case .json(let patch): return try patch.apply(to: object)
             case .merge(let patch): return MergePatch.apply(patch, to: object)
             case .strategic(let patch):
-                return try StrategicMergePatch(lookup: SchemaLookup.field)
-                    .apply(patch, to: object, message: message)
+                return try StrategicMergePatch.apply(
+                    patch, to: object, message: Schema.message(message))
             }
         } catch {
             throw APIError(error)
@@ -61,6 +61,7 @@ extension APIError {
     init(_ error: PatchError) {
         switch error.kind {
         case .malformed: self = .badRequest(error.message)
+        case .tooLarge: self = .tooLarge(error.message)
         case .inapplicable:
             self = APIError(
                 code: 422, reason: "Invalid",

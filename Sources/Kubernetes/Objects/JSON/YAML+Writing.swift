@@ -1,0 +1,57 @@
+public import Basics
+public import Documents
+
+extension YAML {
+    /// A value as a YAML document in block style.
+    public static func bytes(_ json: JSON) -> Bytes {
+        var out: String = ""
+        write(json, indent: "", to: &out)
+        return Bytes(out.utf8)
+    }
+
+    /// The caller has already indented the first line.
+    private static func write(_ json: JSON, indent: String, to out: inout String) {
+        let inner: String = indent + "  "
+        switch json {
+        case .array(let elements) where !elements.isEmpty:
+            for (index, element) in elements.enumerated() {
+                out += index == 0 ? "- " : "\(indent)- "
+                write(element, indent: inner, to: &out)
+            }
+        case .object(let object) where !object.isEmpty:
+            for (index, member) in object.enumerated() {
+                if index > 0 { out += indent }
+                let key: String = scalar(member.key)
+                // YAML limits the length of a key that has no `?` in front.
+                out += key.utf8.count < 1000 ? "\(key):" : "? \(key)\n\(indent):"
+                let count: Int = member.value.objectValue?.count ?? member.value.elements.count
+                out += count > 0 ? "\n\(inner)" : " "
+                write(member.value, indent: inner, to: &out)
+            }
+        case .string(let text): out += scalar(text) + "\n"
+        default: out += json.description + "\n"
+        }
+    }
+
+    private static func scalar(_ text: String) -> String {
+        let isWord: Bool = text.allSatisfy {
+            $0.isASCII && ($0.isLetter || $0.isNumber || "-./_".contains($0))
+        }
+        if isWord, text.first?.isLetter == true,
+            (try? YAMLScalar(text: text, tag: nil, isPlain: true).value()) == .string(text)
+        {
+            return text
+        }
+        var out: String = "\""
+        for scalar in text.unicodeScalars {
+            switch scalar.value {
+            case 0x22, 0x5c: out += "\\\(scalar)"
+            case 0x0a: out += "\\n"
+            case 0..<0x20, 0x7f...0x9f, 0x2028, 0x2029, 0xfeff, 0xfffe, 0xffff:
+                out += "\\u\(String(scalar.value + 0x10000, radix: 16).dropFirst())"
+            default: out.unicodeScalars.append(scalar)
+            }
+        }
+        return out + "\""
+    }
+}
