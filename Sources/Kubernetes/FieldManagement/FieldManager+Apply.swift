@@ -1,0 +1,119 @@
+import Basics
+public import Documents
+public import Objects
+
+extension FieldManager {
+    private static let lastAppliedKey: String = "kubectl.kubernetes.io/last-applied-configuration"
+    private static let annotationBytesMax: Int = 256 * 1024
+
+    /// Server-side apply: merges a configuration (see `RequestBody.configuration`) into the live
+    /// object and removes what this manager applied before and nobody claims any longer.
+    ///
+    /// Changing a field of another owner is a conflict; `force` takes the field over instead.
+    public func apply(
+        _ configuration: JSON, to live: JSON?, force: Bool
+    ) throws(APIError) -> JSON {
+        guard ManagedFields.list(in: configuration)?.elements.isEmpty ?? true else {
+            throw .badRequest("metadata.managedFields must be nil")
+        }
+        let claimed: FieldSet
+        do {
+            claimed = writable(try shape.claims(configuration))
+        } catch {
+            throw .badRequest("invalid apply configuration: \(error.path): \(error.reason)")
+        }
+        var managed: ManagedFields = ManagedFields(stored: ManagedFields.list(in: live))
+        if let live, managed.entries.isEmpty {
+            record(difference(from: nil, to: live), by: "before-first-apply", in: &managed)
+        }
+        let owner: ManagedFields.Owner = ManagedFields.Owner(
+            manager: name, isApply: true, subresource: subresource.rawValue)
+        let previous: ManagedFields.Entry? = managed[owner]
+        managed[owner] = nil
+
+        var result: JSON = shape.merge(configuration, into: live)
+        if let previous, previous.fields != claimed {
+            // The metadata stays even when nothing in it has an owner.
+            var owned: FieldSet = claimed.union(FieldSet(stored: ["f:metadata": [:]]))
+            for entry in managed.entries { owned = owned.union(entry.fields) }
+            result = shape.prune(result, before: writable(previous.fields), owned: owned)
+        }
+        let change: Difference = difference(from: live, to: result)
+        if !force, let live {
+            try Self.rejectConflicts(change.changed.subtracting(clientSideFields(live)), managed)
+        }
+        managed.release(change.changed.union(change.removed))
+        managed[owner] = ManagedFields.Entry(
+            owner: owner, apiVersion: kind.apiVersion, time: now.rfc3339, fields: claimed)
+        managed.write(to: &result)
+        refreshLastApplied(&result, configuration)
+        return result
+    }
+
+    // MARK: - Moving from client-side apply
+
+    private func lastApplied(_ object: JSON) -> String? {
+        guard name == "kubectl", subresource == .none else { return nil }
+        return object.path("metadata", "annotations", Self.lastAppliedKey)?.stringValue
+    }
+
+    /// The fields that still hold what `kubectl apply` last set. kubectl may take them over.
+    private func clientSideFields(_ live: JSON) -> FieldSet {
+        guard let text = lastApplied(live), let json = try? JSON.parse(text),
+            let applied = try? RequestBody.configuration(
+                json, apiVersion: kind.apiVersion, kind: kind.kind),
+            let fields = try? shape.claims(applied)
+        else { return .empty }
+        let drift: Difference = Difference(from: applied, to: live, shape)
+        return fields.subtracting(drift.changed)
+    }
+
+    /// Keeps an existing annotation current, so that client-side apply still works afterwards.
+    private func refreshLastApplied(_ object: inout JSON, _ configuration: JSON) {
+        guard lastApplied(object)?.isEmpty == false else { return }
+        var recorded: JSON = configuration
+        recorded.set(nil, at: "metadata", "annotations", Self.lastAppliedKey)
+        object.set(.string("\(recorded)\n"), at: "metadata", "annotations", Self.lastAppliedKey)
+        var size: Int = 0
+        for member in object.path("metadata", "annotations")?.objectValue ?? JSONObject() {
+            size += member.key.utf8.count + (member.value.stringValue ?? "").utf8.count
+        }
+        if size > Self.annotationBytesMax {
+            object.set(nil, at: "metadata", "annotations", Self.lastAppliedKey)
+        }
+    }
+
+    // MARK: - Conflicts
+
+    private static func rejectConflicts(
+        _ changed: FieldSet, _ managed: ManagedFields
+    ) throws(APIError) {
+        var causes: [JSON] = []
+        var lines: [String] = []
+        var single: String = ""
+        for entry in managed.entries.sorted(by: { $0.owner.manager < $1.owner.manager }) {
+            let paths: [String] = changed.intersection(entry.fields).paths()
+            if paths.isEmpty { continue }
+            var who: String = JSON.string(entry.owner.manager).description
+            if !entry.owner.subresource.isEmpty {
+                who += " with subresource \"\(entry.owner.subresource)\""
+            }
+            if !entry.owner.isApply { who += " using \(entry.apiVersion)" }
+            lines.append("conflicts with \(who):")
+            for path in paths {
+                lines.append("- " + path)
+                single = "1 conflict: conflict with \(who): \(path)"
+                causes.append([
+                    "reason": "FieldManagerConflict", "message": .string("conflict with \(who)"),
+                    "field": .string(path),
+                ])
+            }
+        }
+        if causes.isEmpty { return }
+        let several: String = "\(causes.count) conflicts: \(lines.joined(separator: "\n"))"
+        throw APIError(
+            code: 409, reason: "Conflict",
+            message: "Apply failed with \(causes.count == 1 ? single : several)",
+            details: ["causes": .array(causes)])
+    }
+}

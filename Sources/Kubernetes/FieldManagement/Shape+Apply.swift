@@ -1,0 +1,116 @@
+import Documents
+import Objects
+
+/// An applied configuration whose list items cannot be identified.
+struct ConfigurationError: Error {
+    var path: String = ""
+    let reason: String
+}
+
+extension Shape {
+    /// The fields that applying `value` claims.
+    func claims(_ value: JSON) throws(ConfigurationError) -> FieldSet {
+        var parts: [(step: PathStep, shape: Shape, value: JSON)] = []
+        switch self {
+        case .atomic: return .leaf
+        case .record, .map:
+            guard let object = value.objectValue, !object.isEmpty else { return .leaf }
+            for one in object { parts.append((.field(one.key), self[one.key], one.value)) }
+        case .list(let field):
+            guard let items = value.arrayValue else { return .leaf }
+            for item in items {
+                parts.append((field.step(of: item), Shape(elementOf: field), item))
+            }
+        }
+        var children: [FieldSet.Child] = []
+        var seen: Set<ExactString> = []
+        for (step, shape, part) in parts {
+            if case .keys(let keys) = step, keys.isEmpty {
+                throw ConfigurationError(reason: "an element omits all key fields of the list")
+            }
+            let text: String = step.text
+            guard isRecord || seen.insert(ExactString(text)).inserted else {
+                throw ConfigurationError(reason: "duplicate entries for key \(step.description)")
+            }
+            do {
+                let inner: FieldSet = try shape.claims(part)
+                children.append((text, isRecord ? inner : inner.union(.leaf)))
+            } catch {
+                throw ConfigurationError(path: step.description + error.path, reason: error.reason)
+            }
+        }
+        return FieldSet(isMember: false, children: children)
+    }
+
+    /// `live` with the applied values laid over it.
+    func merge(_ applied: JSON, into live: JSON?) -> JSON {
+        guard let live else { return applied }
+        switch self {
+        case .atomic: return applied
+        case .list(let field): return .array(Self.merge(applied.elements, live.elements, field))
+        case .record, .map:
+            guard var result = live.objectValue, !result.isEmpty else { return applied }
+            for member in applied.objectValue ?? JSONObject() {
+                result[member.key] = self[member.key].merge(member.value, into: result[member.key])
+            }
+            return .object(result)
+        }
+    }
+
+    /// The applied items keep their order. The other items stay in front of the applied item that
+    /// they preceded, and in front of new ones.
+    private static func merge(_ applied: [JSON], _ live: [JSON], _ field: SchemaField) -> [JSON] {
+        let shape: Shape = Shape(elementOf: field)
+        let steps: [ExactString] = applied.map { ExactString(field.step(of: $0).text) }
+        let claimed: Set<ExactString> = Set(steps)
+        let existing: [ExactString: [JSON]] = field.group(live)
+        var unvisited: ArraySlice<JSON> = live[...]
+        var result: [JSON] = []
+        var additions: [JSON] = []
+        func copyOthers(upTo target: ExactString?) {
+            while let item = unvisited.popFirst() {
+                let step: ExactString = ExactString(field.step(of: item).text)
+                if step == target { break }
+                if !claimed.contains(step) { result.append(item) }
+            }
+            result += additions
+            additions = []
+        }
+        for (step, item) in zip(steps, applied) {
+            guard let matches = existing[step] else {
+                additions.append(item)
+                continue
+            }
+            copyOthers(upTo: step)
+            result.append(shape.merge(item, into: matches.count == 1 ? matches[0] : nil))
+        }
+        copyOthers(upTo: nil)
+        return result
+    }
+
+    /// `value` without the parts that the applier claimed `before` and that are no longer `owned`
+    /// by anyone. A field lives as long as something in it is owned. A list item or map entry
+    /// lives only as long as it is owned itself.
+    func prune(_ value: JSON, before: FieldSet, owned: FieldSet) -> JSON {
+        if before.isEmpty { return value }
+        func survivor(_ part: JSON, _ step: PathStep, _ shape: Shape) -> JSON? {
+            let text: String = step.text
+            let was: FieldSet = before[text]
+            let now: FieldSet = owned[text]
+            let isDropped: Bool =
+                isRecord ? !was.isEmpty && now.isEmpty : was.isMember && !now.isMember
+            return isDropped ? nil : shape.prune(part, before: was, owned: now)
+        }
+        switch (self, value) {
+        case (.record, .object(var object)), (.map, .object(var object)):
+            for member in object.members {
+                object[member.key] = survivor(member.value, .field(member.key), self[member.key])
+            }
+            return .object(object)
+        case (.list(let field), .array(let items)):
+            let shape: Shape = Shape(elementOf: field)
+            return .array(items.compactMap { survivor($0, field.step(of: $0), shape) })
+        default: return value
+        }
+    }
+}
