@@ -40,6 +40,14 @@ struct GRPCCompressionTests {
         #expect(try read(framed([1, 2], flag: 0)) == [1, 2])
     }
 
+    @Test func `Gzip members are joined, and count towards one limit`() throws {
+        let two = framed(Self.packed + Self.packed)
+        #expect(try read(two, bytesMax: 2000) == Self.message + Self.message)
+        #expect(refusal(two, bytesMax: 1999)?.code == .resourceExhausted)
+        let cut = framed(Self.packed + Self.packed.dropLast())
+        #expect(refusal(cut, bytesMax: 2000)?.code == .internalError)
+    }
+
     @Test func `Few bytes that stand for too many are refused`() {
         #expect(
             refusal(framed(Self.packed), bytesMax: 999)

@@ -6,8 +6,8 @@ import NIOTLS
 /// Opens a connection, does TLS, and puts an `HTTP2Connection` of either role on it.
 enum Dialler {
     static func dial(
-        host: String, port: Int, tls: TLSClientOptions?, applicationProtocol: String,
-        on loop: any EventLoop, connection: HTTP2Connection
+        host: String, port: Int, unixPath: String? = nil, tls: TLSClientOptions?,
+        applicationProtocol: String, on loop: any EventLoop, connection: HTTP2Connection
     ) -> EventLoopFuture<any Channel> {
         let tlsContext: NIOSSLContext?
         do throws(HTTPError) {
@@ -17,10 +17,9 @@ enum Dialler {
         }
         let ready = loop.makePromise(of: Void.self)
         let name = tls?.verifiedName(host: host)
-        let opened = ClientBootstrap(group: loop)
+        let bootstrap = ClientBootstrap(group: loop)
             .connectTimeout(.seconds(5))
             .channelOption(.socketOption(.so_keepalive), value: 1)
-            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
             .channelOption(.writeBufferWaterMark, value: .init(low: 64 * 1024, high: 256 * 1024))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
@@ -35,7 +34,13 @@ enum Dialler {
                         HandshakeWaiter(ready, applicationProtocol, connection))
                 }
             }
-            .connect(host: host, port: port)
+        let opened: EventLoopFuture<any Channel>
+        if let unixPath {
+            opened = bootstrap.connect(unixDomainSocketPath: unixPath)
+        } else {
+            opened = bootstrap.channelOption(.tcpOption(.tcp_nodelay), value: 1)
+                .connect(host: host, port: port)
+        }
         opened.whenFailure {
             ready.fail(HTTPError(.connect, "\(host):\(port): \(ConnectFailure.text($0))"))
         }

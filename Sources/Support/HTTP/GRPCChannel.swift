@@ -12,11 +12,20 @@ public final class GRPCChannel: @unchecked Sendable {
     public struct Endpoint: Sendable, Hashable {
         public var host: String
         public var port: Int
+        public private(set) var unixPath: String?
 
         public init(host: String, port: Int) {
             self.host = host
             self.port = port
         }
+
+        /// A Unix socket.
+        public init(unixPath: String) {
+            self.init(host: "localhost", port: 0)
+            self.unixPath = unixPath
+        }
+
+        var name: String { unixPath ?? "\(host):\(port)" }
     }
 
     private static let pauseMillisecondsMax: Int64 = 2000
@@ -32,6 +41,8 @@ public final class GRPCChannel: @unchecked Sendable {
     let token: String?
 
     private var connection: HTTPClientConnection?
+    /// Connections that take no more requests and are finishing their open ones.
+    private var retired: [HTTPClientConnection] = []
     private var isConnecting = false
     private var isClosed = false
     private var next = 0
@@ -83,6 +94,7 @@ public final class GRPCChannel: @unchecked Sendable {
         onLoop {
             self.isClosed = true
             self.failWaiting(GRPCStatus(.unavailable, "channel closed"))
+            for connection in self.retired { connection.close() }
             self.connection?.close()
             self.connection = nil
         }
@@ -99,6 +111,8 @@ public final class GRPCChannel: @unchecked Sendable {
         call.startTimer()
         if let connection {
             if connection.takesRequests { return call.open(on: connection) }
+            retired = retired.filter(\.isOpen) + [connection]
+            connection.closeWhenIdle()
             self.connection = nil
         }
         guard waiting.count < Self.waitingMax else {
@@ -111,8 +125,12 @@ public final class GRPCChannel: @unchecked Sendable {
     private func connect() {
         isConnecting = true
         let endpoint = endpoints[next % endpoints.count]
+        var limits = limits
+        // The kernel reports the death of a local peer.
+        if endpoint.unixPath != nil { limits.pingSeconds = nil }
         HTTPClientConnection.dial(
-            host: endpoint.host, port: endpoint.port, tls: tls, on: eventLoop, limits: limits
+            host: endpoint.host, port: endpoint.port, unixPath: endpoint.unixPath, tls: tls,
+            on: eventLoop, limits: limits
         ).whenComplete { result in
             switch result {
             case .success(let connection): self.connected(connection)
@@ -146,7 +164,7 @@ public final class GRPCChannel: @unchecked Sendable {
             failWaiting(
                 GRPCStatus(
                     .unavailable,
-                    "no server reached; \(endpoint.host):\(endpoint.port): "
+                    "no server reached; \(endpoint.name): "
                         + ConnectFailure.text(error)))
             pauseMilliseconds = min(max(50, pauseMilliseconds * 2), Self.pauseMillisecondsMax)
         }

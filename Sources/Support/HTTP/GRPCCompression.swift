@@ -58,8 +58,11 @@ enum GRPCCompression {
                 count = unsafe room.count - Int(stream.avail_out)
             }
             message += piece
+            // A gzip stream is a series of members (RFC 1952, 2.2).
+            if result == Z_STREAM_END, unsafe stream.avail_in > 0 {
+                result = unsafe inflateReset(&stream)
+            }
         }
-        // Nothing may follow.
-        return unsafe result == Z_STREAM_END && stream.avail_in > 0 ? Z_DATA_ERROR : result
+        return result
     }
 }

@@ -56,6 +56,7 @@ extension HTTP2Connection {
                 isClosed
                 ? HTTPError.connectionClosed
                 : HTTPError(.refused, "connection takes no more requests")
+            closeWhenIdle()
             return finish(stream, error)
         }
         stream.loopID = id
@@ -111,7 +112,6 @@ extension HTTP2Connection {
         guard !stream.loopIsClosed else { return }
         stream.loopIsClosed = true
         bufferedBytes -= stream.loopDropQueue()
-        if stream.loopUnconsumed > 0 { session?.consumeConnection(stream.loopUnconsumed) }
         stream.loopUnconsumed = 0
         stream.loopWritableCallbacks = []
         openBytes -= stream.loopCharge?.bytes ?? 0

@@ -15,6 +15,7 @@ extension HTTP2Connection: HTTP2SessionDelegate {
         guard opens, service != nil else { return }
         let stream = HTTP2Stream(self, id: id)
         streams[id] = stream
+        if streams.count > HTTPLimits.freeStreams { stream.loopOpenedAmongMany = .now() }
         lastStream = stream
     }
 
@@ -30,6 +31,7 @@ extension HTTP2Connection: HTTP2SessionDelegate {
         guard let stream = stream(id) else { return }
         if service != nil {
             if stream.loopReceiver == nil, !stream.loopIsClosed {
+                stream.isBodyless = endsStream
                 begin(stream, head)
             } else if let fault = endsStream ? head.trailersFault : "headers within a body" {
                 refuse(stream, fault)
@@ -44,7 +46,8 @@ extension HTTP2Connection: HTTP2SessionDelegate {
             return
         }
         if head.status != 0 {
-            stream.loopResponseReceiver?.receiveHead(status: head.status, headers: head.headers)
+            stream.loopResponseReceiver?.receiveHead(
+                status: head.status, headers: head.headers, endsStream: endsStream)
             if endsStream { end(stream, trailers: [:]) }
         } else if endsStream {
             end(stream, trailers: head.headers)
@@ -100,10 +103,9 @@ extension HTTP2Connection: HTTP2SessionDelegate {
     }
 
     func data(stream id: Int32, _ bytes: UnsafeRawBufferPointer) {
-        guard let stream = stream(id) else {
-            session?.consumeConnection(bytes.count)
-            return
-        }
+        // Returned at once, so that an unread stream holds back only its own window.
+        session?.consumeConnection(bytes.count)
+        guard let stream = stream(id) else { return }
         stream.loopUnconsumed += bytes.count
         if let left = stream.loopBodyBytesLeft {
             stream.loopBodyBytesLeft = left - bytes.count
@@ -162,6 +164,21 @@ extension HTTP2Connection: HTTP2SessionDelegate {
         finish(stream, HTTPError(code, "stream closed by the peer (HTTP/2 error \(errorCode))"))
     }
 
+    /// Limits rapid resets. A client that drops many established streams together, such as all
+    /// its watches, pays for the first `freeStreams` of them only.
+    func resetReceived(stream id: Int32) {
+        guard service != nil else { return }
+        guard let stream = stream(id) else { return idleFrameReceived(cost: HTTPLimits.pingCost) }
+        if let opened = stream.loopOpenedAmongMany,
+            stream.loopHasFlushedHead || opened + .seconds(1) < .now()
+        {
+            return
+        }
+        guard !resets.take(1, now: .now()) else { return }
+        complain("too many cancelled requests")
+        session?.terminate(errorCode: HTTP2ErrorCode.enhanceYourCalm)
+    }
+
     func pingAcknowledged() { awaitsPing = false }
 
     func goAwayReceived() { isGoingAway = true }
@@ -176,6 +193,7 @@ extension HTTP2Connection: HTTP2SessionDelegate {
         guard let stream = stream(id) else {
             return HTTP2Session.ReadResult(count: 0, isEnd: true)
         }
+        stream.loopHasFlushedHead = true
         let result = unsafe stream.loopRead(into: target)
         bufferedBytes -= result.count
         noteWritable(stream)

@@ -56,6 +56,8 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     private var stallCheck: Scheduled<Void>?
     private var prefaceTimer: Scheduled<Void>?
     private var idleFrames: TokenBucket
+    var resets: TokenBucket
+    private var closesWhenIdle = false
     private var keepAlive: RepeatedTask?
     var awaitsPing = false
     /// The peer takes no more requests.
@@ -77,6 +79,8 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         self.log = log
         idleFrames = TokenBucket(
             burst: limits.idleFrameBurst, perSecond: limits.idleFramesPerSecond, now: .now())
+        resets = TokenBucket(
+            burst: limits.resetBurst, perSecond: limits.resetsPerSecond, now: .now())
         if service == nil { closeError = .connectionClosed(authority) }
     }
 
@@ -205,7 +209,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         }
         blockedSince = context.channel.isWritable ? nil : blockedSince ?? .now()
         isFlushing = false
-        if session.isOver { return close() }
+        if session.isOver || closesWhenIdle && streams.isEmpty { return close() }
         checkForStalls()
     }
 
@@ -256,6 +260,11 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         scheduleFlush()
     }
 
+    func closeWhenIdle() {
+        closesWhenIdle = true
+        scheduleFlush()
+    }
+
     func close() {
         guard !isClosed else { return }
         let context = context
@@ -286,7 +295,8 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
 
     /// A client finds out that its server is gone without a word.
     private func startKeepAlive() {
-        let period = TimeAmount.seconds(10)
+        guard let seconds = limits.pingSeconds else { return }
+        let period = TimeAmount.seconds(seconds)
         keepAlive = eventLoop.scheduleRepeatedTask(initialDelay: period, delay: period) { _ in
             guard !self.isClosed, !self.streams.isEmpty else { return }
             if self.awaitsPing { return self.close() }

@@ -10,6 +10,7 @@ protocol HTTP2SessionDelegate: AnyObject {
     func endOfData(stream: Int32)
     func closed(stream: Int32, errorCode: UInt32)
     func sentEnd(stream: Int32)
+    func resetReceived(stream: Int32)
     func pingAcknowledged()
     func goAwayReceived()
     func settingsReceived()
@@ -52,10 +53,10 @@ protocol HTTP2SessionDelegate: AnyObject {
         fields = HTTP2FieldBlock()
         var options: OpaquePointer?
         unsafe nghttp2_option_new(&options)
-        // The window is given back only as receivers consume.
+        // A stream's window is given back only as receivers consume.
         unsafe nghttp2_option_set_no_auto_window_update(options, 1)
-        unsafe nghttp2_option_set_stream_reset_rate_limit(
-            options, limits.resetBurst, limits.resetsPerSecond)
+        // The connection limits resets itself, because nghttp2 counts every one alike.
+        unsafe nghttp2_option_set_stream_reset_rate_limit(options, 1 << 40, 1 << 30)
         // Else as many are kept as may be open, for priorities that nobody heeds.
         unsafe nghttp2_option_set_no_closed_streams(options, 1)
         // `HTTP2IncomingHead` checks what begins and ends a request.
@@ -69,6 +70,7 @@ protocol HTTP2SessionDelegate: AnyObject {
             unsafe nghttp2_session_server_new2(&session, callbacks, user, options)
         case .client:
             unsafe nghttp2_session_client_new2(&session, callbacks, user, options)
+            unsafe nghttp2_session_set_next_stream_id(session, limits.firstStreamID)
         }
         unsafe nghttp2_session_callbacks_del(callbacks)
         unsafe nghttp2_option_del(options)
@@ -166,13 +168,24 @@ protocol HTTP2SessionDelegate: AnyObject {
         }
     }
 
+    /// False after GOAWAY, and once the stream ids have run out.
+    var allowsRequests: Bool {
+        guard !isDestroyed else { return false }
+        return unsafe nghttp2_session_check_request_allowed(session) != 0
+    }
+
+    /// How many streams the peer allows at once.
+    var peerStreamsMax: Int {
+        guard !isDestroyed else { return 0 }
+        let id = NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS
+        return Int(unsafe nghttp2_session_get_remote_settings(session, id))
+    }
+
     /// The new stream's id, or nil if the connection takes no more requests.
     func submitRequest(
         _ request: HTTPClientRequest, authority: String, scheme: String, endsStream: Bool
     ) -> Int32? {
-        guard !isDestroyed, unsafe nghttp2_session_check_request_allowed(session) != 0 else {
-            return nil
-        }
+        guard allowsRequests else { return nil }
         fields.begin()
         fields.add(":method", request.method)
         fields.add(":scheme", scheme)
@@ -220,10 +233,9 @@ protocol HTTP2SessionDelegate: AnyObject {
 
     func consume(stream: Int32, _ count: Int) {
         guard !isDestroyed else { return }
-        unsafe nghttp2_session_consume(session, stream, count)
+        unsafe nghttp2_session_consume_stream(session, stream, count)
     }
 
-    /// For bytes of a stream that is gone.
     func consumeConnection(_ count: Int) {
         guard !isDestroyed else { return }
         unsafe nghttp2_session_consume_connection(session, count)
@@ -330,13 +342,18 @@ private func setHTTP2Callbacks(_ callbacks: OpaquePointer?) {
         return 0
     }
     unsafe nghttp2_session_callbacks_set_on_frame_not_send_callback(callbacks) {
-        _, frame, _, user in
+        _, frame, reason, user in
         guard let frame = unsafe frame, let user = unsafe user else { return 0 }
         let header = unsafe frame.pointee.hd
-        if header.type == typeHeaders {
-            unsafe owner(user).target.closed(
-                stream: header.stream_id, errorCode: HTTP2ErrorCode.refusedStream)
+        guard header.type == typeHeaders else { return 0 }
+        let session = unsafe owner(user)
+        let isTooLarge = reason == NGHTTP2_ERR_FRAME_SIZE_ERROR.rawValue
+        let code = isTooLarge ? HTTP2ErrorCode.internalError : HTTP2ErrorCode.refusedStream
+        // The peer waits for a response or trailers, but never heard of an unsent request.
+        if isTooLarge, unsafe frame.pointee.headers.cat != NGHTTP2_HCAT_REQUEST {
+            session.submitReset(stream: header.stream_id, errorCode: code)
         }
+        session.target.closed(stream: header.stream_id, errorCode: code)
         return 0
     }
 }
@@ -346,6 +363,7 @@ private let typeData = UInt8(NGHTTP2_DATA.rawValue)
 private let typeHeaders = UInt8(NGHTTP2_HEADERS.rawValue)
 private let typeSettings = UInt8(NGHTTP2_SETTINGS.rawValue)
 private let typePriority = UInt8(NGHTTP2_PRIORITY.rawValue)
+private let typeReset = UInt8(NGHTTP2_RST_STREAM.rawValue)
 private let typePing = UInt8(NGHTTP2_PING.rawValue)
 private let typeGoAway = UInt8(NGHTTP2_GOAWAY.rawValue)
 
@@ -364,6 +382,8 @@ private func received(_ frame: nghttp2_frame, _ delegate: any HTTP2SessionDelega
         delegate.endHeaders(
             stream: header.stream_id,
             isTrailers: category == NGHTTP2_HCAT_HEADERS, endsStream: ends)
+    case typeReset:
+        delegate.resetReceived(stream: header.stream_id)
     case typePing:
         if header.flags & UInt8(NGHTTP2_FLAG_ACK.rawValue) != 0 { delegate.pingAcknowledged() }
         delegate.idleFrameReceived(cost: HTTPLimits.pingCost)

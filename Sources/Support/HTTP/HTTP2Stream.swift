@@ -19,6 +19,10 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
     /// The part of `buffered` that has crossed over.
     var loopQueuedBytes = 0
     var loopHasHead = false
+    var loopHasFlushedHead = false
+    /// When it was opened, if more than `HTTPLimits.freeStreams` were open then.
+    var loopOpenedAmongMany: NIODeadline?
+    var isBodyless = false
     var loopIsEnded = false
     var loopTrailers: HTTPHeaders?
     var loopIsDeferred = false

@@ -11,6 +11,15 @@ public final class HTTPClientConnection: Sendable {
         self.channel = channel
     }
 
+    /// Speaks plaintext HTTP/2 on a connected channel; on its event loop.
+    package convenience init(channel: any Channel, authority: String, limits: HTTPLimits) throws {
+        let connection = HTTP2Connection(
+            mailbox: LoopMailbox(channel.eventLoop), limits: limits, service: nil,
+            authority: authority)
+        try channel.pipeline.syncOperations.addHandler(connection)
+        self.init(connection, channel)
+    }
+
     public static func connect(
         host: String, port: Int, tls: TLSClientOptions? = nil, group: any EventLoopGroup,
         limits: HTTPLimits = HTTPLimits()
@@ -26,14 +35,16 @@ public final class HTTPClientConnection: Sendable {
     }
 
     static func dial(
-        host: String, port: Int, tls: TLSClientOptions?, on loop: any EventLoop,
-        limits: HTTPLimits
+        host: String, port: Int, unixPath: String? = nil, tls: TLSClientOptions?,
+        on loop: any EventLoop, limits: HTTPLimits
     ) -> EventLoopFuture<HTTPClientConnection> {
         let connection = HTTP2Connection(
-            mailbox: LoopMailbox(loop), limits: limits, service: nil, authority: "\(host):\(port)",
+            mailbox: LoopMailbox(loop), limits: limits, service: nil,
+            authority: unixPath == nil ? "\(host):\(port)" : host,
             scheme: tls == nil ? "http" : "https")
         return Dialler.dial(
-            host: host, port: port, tls: tls, applicationProtocol: "h2", on: loop,
+            host: host, port: port, unixPath: unixPath, tls: tls, applicationProtocol: "h2",
+            on: loop,
             connection: connection
         ).map { HTTPClientConnection(connection, $0) }
     }
@@ -88,7 +99,18 @@ public final class HTTPClientConnection: Sendable {
     public var isOpen: Bool { channel.isActive }
 
     /// Whether a request can be made now; on the event loop.
-    var takesRequests: Bool { !connection.isClosed && !connection.isGoingAway }
+    package var takesRequests: Bool {
+        !connection.isGoingAway && connection.session?.allowsRequests == true
+    }
+
+    /// On the event loop.
+    package var openStreams: Int { connection.streams.count }
+
+    /// Whether another request would wait for an open one to end; on the event loop.
+    package var isFull: Bool { openStreams >= connection.session?.peerStreamsMax ?? 0 }
+
+    /// Closes once the open requests have ended; on the event loop.
+    package func closeWhenIdle() { connection.closeWhenIdle() }
 
     /// Calls back on the event loop when the connection has closed; at once if it has.
     public func onClose(_ callback: @escaping @Sendable () -> Void) {

@@ -40,10 +40,18 @@ public struct HTTPClientResponse: Sendable {
 /// `failed`.
 public protocol HTTPResponseReceiver: AnyObject, Sendable {
     func receiveHead(status: Int, headers: HTTPHeaders)
+    /// For proxies, which must keep a response that consists of headers alone in one frame.
+    func receiveHead(status: Int, headers: HTTPHeaders, endsStream: Bool)
     /// Bytes of the body; they are given back with `HTTPClientStream.consumed`.
     func receive(_ bytes: ByteBuffer)
     func receiveEnd(trailers: HTTPHeaders)
     func failed(_ error: HTTPError)
+}
+
+extension HTTPResponseReceiver {
+    public func receiveHead(status: Int, headers: HTTPHeaders, endsStream: Bool) {
+        receiveHead(status: status, headers: headers)
+    }
 }
 
 /// The asking half of one request; any thread.

@@ -39,6 +39,8 @@ public protocol HTTPServerStream: AnyObject, Sendable {
     var eventLoop: any EventLoop { get }
     /// The event loop's, if it does work in turn with what it sends; nil: nobody asks for it.
     var workQueue: (any WorkQueue)? { get }
+    /// Whether an HTTP/2 request ended with its headers.
+    var isBodyless: Bool { get }
     /// Once, before anything else is sent.
     func sendHead(status: Int, headers: HTTPHeaders)
     /// Bytes are kept until the client's window takes them: watch `bufferedBytes`.
@@ -62,6 +64,7 @@ public protocol HTTPServerStream: AnyObject, Sendable {
 
 extension HTTPServerStream {
     public var workQueue: (any WorkQueue)? { nil }
+    public var isBodyless: Bool { false }
     public var budget: MemoryBudget? { nil }
 
     public func end() { end(trailers: [:]) }

@@ -8,6 +8,11 @@ public struct HTTPHeaders: Sendable, Hashable {
             self.name = name
             self.value = value
         }
+
+        /// Compares bytes: `String` would equate different Unicode forms of one text.
+        public static func == (left: Field, right: Field) -> Bool {
+            left.name == right.name && left.value.utf8.elementsEqual(right.value.utf8)
+        }
     }
 
     public private(set) var fields: [Field] = []

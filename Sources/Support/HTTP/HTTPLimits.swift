@@ -58,6 +58,11 @@ public struct HTTPLimits: Sendable {
     public var resetsPerSecond: UInt64 = 200
     /// Time that open requests have to end when the server stops.
     public var drainSeconds: Int64 = 3
+    /// How often a client pings while it has open requests; nil: never. gRPC servers with default
+    /// settings disconnect a client that pings.
+    public var pingSeconds: Int64? = 10
+    /// A client's first stream id. Tests start near the last one.
+    package var firstStreamID: Int32 = 1
 
     public init() {}
 }

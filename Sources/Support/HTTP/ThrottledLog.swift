@@ -1,7 +1,7 @@
 import Basics
 
 /// A log that peers cannot fill: so many lines at once and a second, and then a count of the rest.
-final class ThrottledLog: Sendable {
+package final class ThrottledLog: Sendable {
     private struct State {
         var bucket: TokenBucket
         var dropped = 0
@@ -10,7 +10,7 @@ final class ThrottledLog: Sendable {
     private let log: @Sendable (String) -> Void
     private let state: Locked<State>
 
-    init(_ log: @escaping @Sendable (String) -> Void) {
+    package init(_ log: @escaping @Sendable (String) -> Void) {
         self.log = log
         state = Locked(
             State(
@@ -19,7 +19,7 @@ final class ThrottledLog: Sendable {
                     now: .now())))
     }
 
-    func line(_ text: String) {
+    package func line(_ text: String) {
         let dropped = state.withLock { state -> Int? in
             guard state.bucket.take(1, now: .now()) else {
                 state.dropped += 1
