@@ -118,6 +118,7 @@ let package = Package(
         // Of glibc's development files: `libcrypt-dev` comes with `libc6-dev`.
         .systemLibrary(name: "CCrypt", path: "Sources/Support/CCrypt"),
         .target(name: "CMartlet", path: "Sources/Support/CMartlet"),
+        .target(name: "CCrashGuard", path: "Sources/Support/CCrashGuard"),
         floor("Support/Basics", ["CMartlet"]),
         // Floor 1
         floor("Storage/Raft", ["Basics"]),
@@ -169,7 +170,7 @@ let package = Package(
         floor("Kubernetes/NodeGate", objects + ["Kinds", "ObjectCache", "Admission"]),
         floor(
             "Kubernetes/Informers",
-            objects + ["CMartlet", "Host", "Kinds", "ObjectCache", "Admission"]),
+            objects + ["CCrashGuard", "Host", "Kinds", "ObjectCache", "Admission"]),
         // Plugins
         floor(
             "Plugins/APIServer",

@@ -1,109 +1,153 @@
-import Documents
+import Basics
 public import Keyspace
 import Kinds
+public import ObjectCache
 public import Objects
 
 /// The objects of some kinds, all as they stood at one revision of the store.
 ///
 /// What the view does not hold does not exist at `revision`. It is filled by a list at a
-/// revision and then moves by whole watch batches, so that no reader sees half a commit.
+/// revision and then moves by whole watch batches, so that no reader sees half a commit. Behind
+/// the node gate this holds for each kind separately.
+///
+/// The objects are shared with the process's cache. Results are sorted by namespace and name.
 public struct ClusterView: Sendable {
     public private(set) var revision: Int64 = 0
-    private let kinds: [ResourceKind]
+    public let kinds: [ResourceKind]
     private let namesOnly: [ResourceKind]
-    private var objects: [ObjectReference: Object] = [:]
-    private var byKind = NameIndex()
-    private var byNamespace = NameIndex()
-    private var byOwner = NameIndex()
-    private var byController = NameIndex()
-    private var podsByNode = NameIndex()
-    private var byUID: [String: ObjectReference] = [:]
+    private var tables: [ResourceKind: ObjectTable] = [:]
+    /// Objects of any kind that have an owner.
+    private var owned: ObjectTable = ObjectTable(indexes: [.owner])
+    private var byUID: [String: CachedObject] = [:]
+
+    private static let controller: ObjectIndex = ObjectIndex { object in
+        object.controllerUID.map { [$0] } ?? []
+    }
+    private static let orphan: ObjectIndex = ObjectIndex { object in
+        object.controllerUID == nil ? [object.namespace] : []
+    }
 
     /// Of the kinds in `namesOnly` the view holds metadata with the name and nothing else.
     public init(kinds: [ResourceKind], namesOnly: [ResourceKind] = []) {
         self.kinds = kinds
         self.namesOnly = namesOnly
+        for kind in kinds {
+            tables[kind] = ObjectTable(indexes: [.namespace, Self.controller, Self.orphan])
+        }
+        tables[.pod]?.register(.node)
+    }
+
+    /// Maintains these indexes for `all(_:index:key:)`, which otherwise scans the kind.
+    public mutating func register(_ indexes: [ResourceKind: [ObjectIndex]]) {
+        for (kind, list) in indexes {
+            for index in list { tables[kind]?.register(index) }
+        }
     }
 
     public func holds(_ kind: ResourceKind) -> Bool {
-        kinds.contains(kind)
+        tables[kind] != nil
     }
 
-    public var count: Int { objects.count }
+    public var count: Int { tables.values.reduce(0) { $0 + $1.objects.count } }
 
     // MARK: Reading
 
     public subscript(_ reference: ObjectReference) -> Object? {
-        objects[reference]
+        object(reference.kind, reference.namespace, reference.name)
     }
 
     public func object(_ kind: ResourceKind, _ namespace: String, _ name: String) -> Object? {
-        objects[ObjectReference(kind, namespace: namespace, name: name)]
+        tables[kind]?.objects[kind.key(namespace: namespace, name: name)]?.object
     }
 
     public func object(uid: String) -> Object? {
-        byUID[uid].flatMap { objects[$0] }
+        byUID[uid]?.object
     }
 
     public func all(_ kind: ResourceKind) -> [Object] {
-        resolve(byKind.sorted(under: Self.kindKey(kind)))
+        tables[kind].map { resolve($0.objects.values) } ?? []
     }
 
     public func count(_ kind: ResourceKind) -> Int {
-        byKind.count(under: Self.kindKey(kind))
+        tables[kind]?.objects.count ?? 0
+    }
+
+    public func all(_ kind: ResourceKind, index: ObjectIndex, key: String) -> [Object] {
+        tables[kind].map { resolve($0.find(index, key)) } ?? []
+    }
+
+    public func count(_ kind: ResourceKind, index: ObjectIndex, key: String) -> Int {
+        tables[kind]?.find(index, key).count ?? 0
     }
 
     public func all(_ kind: ResourceKind, in namespace: String) -> [Object] {
-        resolve(byNamespace.sorted(under: Self.namespaceKey(kind, namespace)))
+        all(kind, index: .namespace, key: namespace)
     }
 
     public func count(_ kind: ResourceKind, in namespace: String) -> Int {
-        byNamespace.count(under: Self.namespaceKey(kind, namespace))
+        count(kind, index: .namespace, key: namespace)
     }
 
     /// Objects of any kind that name `uid` among their owners.
     public func dependents(ofUID uid: String) -> [Object] {
-        resolve(byOwner.sorted(under: uid))
+        resolve(owned.find(.owner, uid))
     }
 
     public func dependentCount(ofUID uid: String) -> Int {
-        byOwner.count(under: uid)
+        owned.find(.owner, uid).count
     }
 
     /// Objects of `kind` whose controller is `uid`.
     public func controlled(_ kind: ResourceKind, byUID uid: String) -> [Object] {
-        resolve(byController.sorted(under: Self.controllerKey(kind, uid)))
+        all(kind, index: Self.controller, key: uid)
     }
 
     /// Objects of `kind` in the namespace that have no controller.
     public func orphans(_ kind: ResourceKind, in namespace: String) -> [Object] {
-        resolve(byController.sorted(under: Self.orphanKey(kind, namespace)))
+        all(kind, index: Self.orphan, key: namespace)
     }
 
     public func pods(onNode node: String) -> [Object] {
-        resolve(podsByNode.sorted(under: node))
+        node.isEmpty ? [] : all(.pod, index: .node, key: node)
     }
 
-    private func resolve(_ references: [ObjectReference]) -> [Object] {
-        references.compactMap { objects[$0] }
+    private func resolve(_ objects: some Sequence<CachedObject>) -> [Object] {
+        objects.sorted(by: Self.precedes).compactMap(\.object)
+    }
+
+    private static func precedes(_ left: CachedObject, _ right: CachedObject) -> Bool {
+        if left.namespace != right.namespace { return left.namespace < right.namespace }
+        if left.name != right.name { return left.name < right.name }
+        return left.kind.plural < right.kind.plural
     }
 
     // MARK: Writing
 
+    /// Follows the cache, and returns what changed.
+    public mutating func apply(_ update: CacheUpdate) -> [Change] {
+        switch update {
+        case .events(let batch):
+            revision = max(revision, batch.revision)
+            return batch.events.compactMap { replace($0.kind, $0.key, with: $0.new) }
+        case .snapshot(let listed, let listedRevision):
+            revision = listedRevision
+            let replaced: [ResourceKind] = kinds.filter { listed[$0] != nil }
+            let objects: [CachedObject] = replaced.flatMap {
+                listed[$0, default: []].sorted(by: Self.precedes)
+            }
+            return replaceAll(replaced, with: objects)
+        }
+    }
+
     /// Moves the view to the end of a watch batch; answers what changed, in revision order.
-    ///
-    /// A value that is not an object counts as absent: what etcd clients put under /registry
-    /// must not stop a controller.
     public mutating func apply(_ batch: WatchBatch) -> [Change] {
         var changes: [Change] = []
-        changes.reserveCapacity(batch.events.count)
         for event in batch.events where event.keyValue.modRevision > revision {
-            guard let parsed = ResourceKind.parse(key: event.keyValue.key), holds(parsed.kind)
-            else { continue }
-            let reference = ObjectReference(
-                parsed.kind, namespace: parsed.namespace, name: parsed.name)
-            let new = event.kind == .put ? decode(event.keyValue) : nil
-            if let change = replace(reference, with: new) { changes.append(change) }
+            guard let object = cached(event.keyValue) else { continue }
+            let new = event.kind == .put ? object : nil
+            if let change = replace(object.kind, event.keyValue.key, with: new) {
+                changes.append(change)
+            }
         }
         revision = max(revision, batch.revision)
         return changes
@@ -111,92 +155,55 @@ public struct ClusterView: Sendable {
 
     /// The object of a key as the view holds it; nil for a value that is not an object.
     public func decode(_ keyValue: KeyValue) -> Object? {
-        guard let parsed = ResourceKind.parse(key: keyValue.key), holds(parsed.kind) else {
-            return nil
-        }
-        guard namesOnly.contains(parsed.kind) else {
-            return try? Object.decode(keyValue, as: parsed.kind)
-        }
-        var metadata: JSON = ["name": .string(parsed.name)]
-        if parsed.kind.isNamespaced { metadata["namespace"] = .string(parsed.namespace) }
-        return Object(
-            kind: parsed.kind, json: ["metadata": metadata], revision: keyValue.modRevision)
+        cached(keyValue)?.object
     }
 
     /// Replaces everything by a list taken at `revision`; answers the differences, deletions
     /// first.
     public mutating func reset(to listed: [Object], revision: Int64) -> [Change] {
-        var changes: [Change] = []
-        var kept: Set<ObjectReference> = []
-        for object in listed { kept.insert(ObjectReference(object)) }
-        for reference in objects.keys.sorted() where !kept.contains(reference) {
-            if let change = replace(reference, with: nil) { changes.append(change) }
-        }
-        for object in listed {
-            let reference = ObjectReference(object)
-            if let old = objects[reference], old.revision == object.revision { continue }
-            if let change = replace(reference, with: object) { changes.append(change) }
-        }
         self.revision = revision
-        return changes
+        let objects: [CachedObject] = listed.compactMap { object in
+            cached(
+                KeyValue(
+                    key: object.key, value: object.encodeStored(), createRevision: 0,
+                    modRevision: object.revision, version: 0))
+        }
+        return replaceAll(kinds, with: objects)
     }
 
-    private mutating func replace(_ reference: ObjectReference, with new: Object?) -> Change? {
-        let old = objects[reference]
-        guard old != nil || new != nil else { return nil }
-        if let old { unindex(old, reference) }
-        objects[reference] = new
-        if let new { index(new, reference) }
-        return Change(old: old, new: new)
+    private func cached(_ keyValue: KeyValue) -> CachedObject? {
+        guard let kind = ResourceKind.parse(key: keyValue.key)?.kind, holds(kind) else {
+            return nil
+        }
+        return CachedObject(keyValue, kind: kind, nameOnly: namesOnly.contains(kind))
     }
 
-    private mutating func index(_ object: Object, _ reference: ObjectReference) {
-        byKind.insert(reference, under: Self.kindKey(object.kind))
-        byNamespace.insert(
-            reference, under: Self.namespaceKey(object.kind, object.namespace))
-        if !object.uid.isEmpty { byUID[object.uid] = reference }
-        for owner in object.ownerReferences { byOwner.insert(reference, under: owner.uid) }
-        byController.insert(reference, under: Self.controllerKey(object))
-        if let node = Self.node(of: object) { podsByNode.insert(reference, under: node) }
+    private mutating func replaceAll(
+        _ replaced: [ResourceKind], with listed: [CachedObject]
+    ) -> [Change] {
+        let kept: Set<Bytes> = Set(listed.map(\.keyValue.key))
+        let gone: [CachedObject] = replaced.compactMap { tables[$0] }.flatMap { table in
+            table.objects.values.filter { !kept.contains($0.keyValue.key) }
+        }
+        let deletions: [Change] = gone.sorted(by: Self.precedes).compactMap {
+            replace($0.kind, $0.keyValue.key, with: nil)
+        }
+        return deletions + listed.compactMap { replace($0.kind, $0.keyValue.key, with: $0) }
     }
 
-    private mutating func unindex(_ object: Object, _ reference: ObjectReference) {
-        byKind.remove(reference, under: Self.kindKey(object.kind))
-        byNamespace.remove(
-            reference, under: Self.namespaceKey(object.kind, object.namespace))
-        if byUID[object.uid] == reference { byUID[object.uid] = nil }
-        for owner in object.ownerReferences { byOwner.remove(reference, under: owner.uid) }
-        byController.remove(reference, under: Self.controllerKey(object))
-        if let node = Self.node(of: object) { podsByNode.remove(reference, under: node) }
-    }
-
-    // MARK: Index keys
-
-    private static func kindKey(_ kind: ResourceKind) -> String {
-        kind.qualifiedPlural
-    }
-
-    private static func namespaceKey(_ kind: ResourceKind, _ namespace: String) -> String {
-        kindKey(kind) + "/" + namespace
-    }
-
-    private static func controllerKey(_ kind: ResourceKind, _ uid: String) -> String {
-        kindKey(kind) + ":" + uid
-    }
-
-    private static func orphanKey(_ kind: ResourceKind, _ namespace: String) -> String {
-        kindKey(kind) + "/" + namespace
-    }
-
-    private static func controllerKey(_ object: Object) -> String {
-        if let owner = object.controllerOwner { return controllerKey(object.kind, owner.uid) }
-        return orphanKey(object.kind, object.namespace)
-    }
-
-    private static func node(of object: Object) -> String? {
-        guard object.kind == .pod,
-            let node = object.json.path("spec", "nodeName")?.stringValue, !node.isEmpty
-        else { return nil }
-        return node
+    /// A value that is not an object counts as absent: what etcd clients put under /registry
+    /// must not stop a controller.
+    private mutating func replace(
+        _ kind: ResourceKind, _ key: Bytes, with value: CachedObject?
+    ) -> Change? {
+        guard holds(kind) else { return nil }
+        let new: CachedObject? = value?.isValid == true ? value : nil
+        let old: CachedObject? = tables[kind]?.replace(key, with: new)
+        owned.replace(key, with: new?.ownerUIDs.isEmpty == false ? new : nil)
+        if let old, byUID[old.uid] === old { byUID[old.uid] = nil }
+        if let new, !new.uid.isEmpty { byUID[new.uid] = new }
+        if old?.revision == new?.revision, old?.keyValue.value == new?.keyValue.value { return nil }
+        let (before, after): (Object?, Object?) = (old?.object, new?.object)
+        return before == nil && after == nil ? nil : Change(old: before, new: after)
     }
 }

@@ -71,26 +71,6 @@ struct Leadership: Sendable {
         }
     }
 
-    /// Keeps the lease alive; returns when the term is over or the task is cancelled.
-    ///
-    /// While the store does not answer the term may be over without our knowing; the fence in
-    /// each commit is what keeps a deposed leader from writing.
-    func keepAlive(_ term: Term) async {
-        let period = Duration.milliseconds(ttlSeconds * 1000 / 3)
-        let retry = Duration.milliseconds(200)
-        var pause = period
-        while true {
-            do { try await Task.sleep(for: pause) } catch { return }
-            do throws(StoreError) {
-                _ = try await store.leaseKeepAlive(id: term.lease)
-                pause = period
-            } catch {
-                if error.code == .notFound { return }
-                pause = retry
-            }
-        }
-    }
-
     /// Lets another process lead at once.
     func release(_ term: Term) async {
         _ = try? await store.leaseRevoke(id: term.lease)

@@ -71,7 +71,7 @@ extension PluginHost {
             batch.byteCount < configuration.batchBytesMax,
             batch.mutationCount < Limits.commitMutationsMax / 2, let key = queue.take()
         {
-            let plan = reconcilers[key.reconciler].reconcile(key.reference, &context)
+            let plan = reconcile(key, &context)
             if let delay = plan.requeueAfterMilliseconds {
                 queue.add(key, at: monotonic.advanced(milliseconds: delay))
             }

@@ -1,5 +1,6 @@
 import Basics
 import Keyspace
+public import ObjectCache
 public import Objects
 public import Store
 
@@ -16,6 +17,10 @@ public final class PluginHost {
         public var kinds: [ResourceKind]
         /// Kinds of which the view holds the names only.
         public var namesOnly: [ResourceKind] = []
+        /// The process's cache, with scope `registry`; nil for one of the host's own.
+        public var cache: ObjectCache?
+        /// Where crashes are recorded; nil for nowhere.
+        public var crashDirectory: String?
         public var leaseSeconds: Int64 = 3
         public var eventTTLSeconds: Int64 = 3600
         /// Plans in one commit.
@@ -34,6 +39,8 @@ public final class PluginHost {
 
     let store: any Store
     let configuration: Configuration
+    let cache: ObjectCache
+    let crashGuard: CrashGuard
     let leadership: Leadership
     private let makeReconcilers: @Sendable () -> [any Reconciler]
     var reconcilers: [any Reconciler] = []
@@ -45,7 +52,6 @@ public final class PluginHost {
     var eventLease: (id: Int64, until: MonotonicTime)?
     /// Plans to commit one by one, after a commit of several was refused as a whole.
     var soloPlans = 0
-    private var watch: (any WatchStream)?
 
     public init(
         store: any Store, configuration: Configuration, seed: UInt64,
@@ -53,6 +59,12 @@ public final class PluginHost {
     ) {
         self.store = store
         self.configuration = configuration
+        cache =
+            configuration.cache
+            ?? ObjectCache(store: store, namesOnly: configuration.namesOnly, log: configuration.log)
+        crashGuard = CrashGuard(
+            directory: configuration.crashDirectory, name: configuration.plugin,
+            log: configuration.log)
         makeReconcilers = reconcilers
         random = SeededRandom(seed: seed)
         view = ClusterView(kinds: configuration.kinds, namesOnly: configuration.namesOnly)
@@ -67,6 +79,7 @@ public final class PluginHost {
         var failures = 0
         while !Task.isCancelled {
             do {
+                try await crashGuard.share(through: store)
                 let term = try await leadership.acquire()
                 log("leads")
                 let started = MonotonicTime.now()
@@ -87,17 +100,8 @@ public final class PluginHost {
     }
 
     private func lead(_ term: Leadership.Term) async throws {
-        let mailbox = Mailbox()
-        let leadership = leadership
         do {
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask {
-                    await leadership.keepAlive(term)
-                    mailbox.postLost()
-                }
-                defer { group.cancelAll() }
-                try await work(term, mailbox)
-            }
+            try await work(term)
         } catch {
             // Whatever broke first: who stops lets another lead at once.
             guard Task.isCancelled else { throw error }
@@ -106,102 +110,62 @@ public final class PluginHost {
         }
     }
 
-    private func work(_ term: Leadership.Term, _ mailbox: Mailbox) async throws {
-        reconcilers = makeReconcilers()
+    private func work(_ term: Leadership.Term) async throws {
+        let renewal = LeaseRenewal(
+            store: store, lease: term.lease, ttlSeconds: configuration.leaseSeconds)
+        try await crashGuard.share(through: store)
+        let updates = CacheSubscription(cache, kinds: configuration.kinds, wakeup: renewal.wakeup)
+        reconcilers = makeReconcilers() + [SkipReporter(crashGuard: crashGuard)]
         defer { forget() }
-        try await list(mailbox)
+        for reconciler in reconcilers { view.register(reconciler.indexes) }
+        // A shared cache may not show the last commits of the previous leader or attempt yet.
+        try await cache.synchronize(configuration.kinds, .current)
+        try await advance(to: 1, updates, renewal)
+        for index in reconcilers.indices {
+            for key in reconcilers[index].startKeys {
+                queue.add(WorkKey(reconciler: index, reference: key))
+            }
+        }
         while true {
-            try Task.checkCancellation()
-            while let message = mailbox.poll() { try await handle(message, mailbox) }
+            try catchUp(updates, renewal)
             queue.advance(to: .now())
             if queue.isEmpty {
-                let message = await mailbox.take(until: queue.nextTime())
-                if let message { try await handle(message, mailbox) }
+                await updates.wakeup.wait(until: queue.nextTime())
             } else {
                 let revision = try await commitReady(term)
-                try await advance(to: revision, mailbox)
+                try await advance(to: revision, updates, renewal)
             }
         }
     }
 
     // MARK: View
 
-    /// Fills the view at one revision and watches from there on.
-    private func list(_ mailbox: Mailbox) async throws {
-        stopWatching()
-        var revision: Int64 = 0
-        var listed: [Object] = []
-        for kind in configuration.kinds {
-            var range = kind.prefix()
-            while true {
-                var request = RangeRequest(range, limit: 500, revision: revision)
-                request.keysOnly = configuration.namesOnly.contains(kind)
-                let response = try await store.range(request)
-                if revision == 0 { revision = response.revision }
-                listed += response.keyValues.compactMap { view.decode($0) }
-                guard response.more, let last = response.keyValues.last else { break }
-                range.start = last.key + [0]
-            }
-        }
-        observe(view.reset(to: listed, revision: revision))
-        for index in reconcilers.indices {
-            for key in reconcilers[index].startKeys {
-                queue.add(WorkKey(reconciler: index, reference: key))
-            }
-        }
-        let stream = store.watch(
-            WatchRequest(.prefix(Bytes("/registry/".utf8)), startRevision: revision + 1))
-        watch = stream
-        stream.next(bytesMax: 1 << 20) { mailbox.post($0) }
-    }
-
-    private func handle(_ message: Mailbox.Message, _ mailbox: Mailbox) async throws {
-        switch message {
-        case .lost: throw LeadershipLost()
-        case .batch(.success(let batch)):
-            observe(view.apply(batch))
-            watch?.next(bytesMax: 1 << 20) { mailbox.post($0) }
-        case .batch(.failure(let error)):
-            guard error.code == .compacted else { throw error }
-            try await list(mailbox)
-        }
-    }
-
-    private func observe(_ changes: [Change]) {
-        let now = WallTime.now()
-        for change in changes {
-            for index in reconcilers.indices {
-                var dirty = DirtyKeys()
-                reconcilers[index].observe(change, in: view, now: now, dirty: &dirty)
-                for key in dirty.keys { queue.add(WorkKey(reconciler: index, reference: key)) }
-            }
-        }
+    private func catchUp(_ updates: CacheSubscription, _ renewal: LeaseRenewal) throws {
+        try Task.checkCancellation()
+        if renewal.isLost { throw LeadershipLost() }
+        for update in updates.take() { observe(view.apply(update)) }
     }
 
     /// Waits until the view shows everything up to `revision`.
-    private func advance(to revision: Int64, _ mailbox: Mailbox) async throws {
+    private func advance(
+        to revision: Int64, _ updates: CacheSubscription, _ renewal: LeaseRenewal
+    ) async throws {
         var pause: UInt64 = 20
+        var until = MonotonicTime.now().advanced(milliseconds: pause)
+        try catchUp(updates, renewal)
         while view.revision < revision {
-            try Task.checkCancellation()
-            let until = MonotonicTime.now().advanced(milliseconds: pause)
-            if let message = await mailbox.take(until: until) {
-                try await handle(message, mailbox)
-            } else if MonotonicTime.now() >= until {
-                // The revision may be of a key outside of the watch.
-                watch?.requestProgress()
-                pause = min(pause * 2, 1000)
-            }
+            await updates.wakeup.wait(until: until)
+            try catchUp(updates, renewal)
+            guard MonotonicTime.now() >= until else { continue }
+            // The revision may be of a key outside of the watch.
+            updates.requestProgress()
+            pause = min(pause * 2, 1000)
+            until = MonotonicTime.now().advanced(milliseconds: pause)
         }
-    }
-
-    private func stopWatching() {
-        watch?.cancel()
-        watch = nil
     }
 
     /// What the reconcilers remember belongs to the view, so both go together.
     private func forget() {
-        stopWatching()
         view = ClusterView(kinds: configuration.kinds, namesOnly: configuration.namesOnly)
         queue.removeAll()
         reconcilers = []

@@ -1,5 +1,6 @@
 public import Basics
 public import Documents
+public import ObjectCache
 public import Objects
 
 /// A controller's decisions: a value without IO or clock, driven by a `PluginHost`.
@@ -13,6 +14,9 @@ public protocol Reconciler: Sendable {
     /// Keys to look at when the view is filled, whether anything changed or not.
     var startKeys: [ObjectReference] { get }
 
+    /// Indexes that the view maintains for this reconciler.
+    var indexes: [ResourceKind: [ObjectIndex]] { get }
+
     /// Told of every change of the view, after the whole batch is in it; marks what it touches.
     mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys)
@@ -24,6 +28,7 @@ public protocol Reconciler: Sendable {
 
 extension Reconciler {
     public var startKeys: [ObjectReference] { [] }
+    public var indexes: [ResourceKind: [ObjectIndex]] { [:] }
 }
 
 /// Keys that changes have touched, in order.

@@ -1,0 +1,52 @@
+public import ObjectCache
+public import Objects
+public import Store
+
+/// Keeps a view of some kinds current, without leadership. It reconnects by itself.
+public struct ViewFollower: Sendable {
+    private let cache: ObjectCache
+    private let kinds: [ResourceKind]
+    private let indexes: [ResourceKind: [ObjectIndex]]
+
+    public init(
+        cache: ObjectCache, kinds: [ResourceKind], indexes: [ResourceKind: [ObjectIndex]] = [:]
+    ) {
+        self.cache = cache
+        self.kinds = kinds
+        self.indexes = indexes
+    }
+
+    /// Uses a cache of its own, which works through the node gate.
+    public init(
+        store: any Store, kinds: [ResourceKind], log: @escaping @Sendable (String) -> Void
+    ) {
+        self.init(cache: ObjectCache(store: store, scope: .perKind, log: log), kinds: kinds)
+    }
+
+    /// Calls `body` once the view is filled and then after changes, until the task is cancelled.
+    /// Changes that happen during a call arrive together in the next. Keeping the view beyond a
+    /// call makes the next change copy its tables.
+    public func run(_ body: (ClusterView, [Change]) async -> Void) async {
+        let subscription: CacheSubscription = CacheSubscription(cache, kinds: kinds)
+        var view: ClusterView = ClusterView(kinds: kinds)
+        view.register(indexes)
+        var missing: Set<ResourceKind> = Set(kinds)
+        var isFilled: Bool = false
+        while !Task.isCancelled {
+            var changes: [Change] = []
+            for update in subscription.take() {
+                if case .snapshot(let listed, _) = update { missing.subtract(listed.keys) }
+                changes += view.apply(update)
+            }
+            if !isFilled, missing.isEmpty {
+                isFilled = true
+                changes = kinds.flatMap { view.all($0) }.map { Change(old: nil, new: $0) }
+                await body(view, changes)
+            } else if isFilled, !changes.isEmpty {
+                await body(view, changes)
+            } else {
+                await subscription.wakeup.wait()
+            }
+        }
+    }
+}

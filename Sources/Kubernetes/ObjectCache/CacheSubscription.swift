@@ -1,0 +1,55 @@
+public import Objects
+
+public enum CacheUpdate: Sendable {
+    /// Replaces all objects of these kinds. They are unordered.
+    case snapshot([ResourceKind: [CachedObject]], revision: Int64)
+    case events(CacheBatch)
+}
+
+/// The state of some kinds and then their changes, for a reader that keeps a view of its own.
+/// It survives store failures, and ends when it is released.
+public final class CacheSubscription: Sendable {
+    /// Signalled when `take` may have something new.
+    public let wakeup: Wakeup
+    private let cache: ObjectCache
+    private let sources: [(feed: Feed, inbox: Inbox)]
+
+    public init(_ cache: ObjectCache, kinds: [ResourceKind], wakeup: Wakeup = Wakeup()) {
+        var sources: [(feed: Feed, inbox: Inbox)] = []
+        for feed in kinds.map(cache.feed) where !sources.contains(where: { $0.feed === feed }) {
+            let inbox: Inbox = Inbox(wakeup: wakeup)
+            let wanted: Set<ResourceKind> = Set(kinds.filter { cache.feed($0) === feed })
+            feed.withState { state in
+                state.subscriptions[inbox] = wanted
+                for kind in wanted { _ = state.request(kind) }
+            }
+            sources.append((feed, inbox))
+        }
+        self.cache = cache
+        self.wakeup = wakeup
+        self.sources = sources
+    }
+
+    deinit {
+        for (feed, inbox) in sources {
+            feed.withState { state in
+                for kind in state.subscriptions.removeValue(forKey: inbox) ?? [] {
+                    state.kinds[kind]?.sweepsLeft = 0
+                }
+                state.dropUnused()
+            }
+        }
+    }
+
+    /// What happened since the previous call. Does not wait.
+    public func take() -> [CacheUpdate] {
+        sources.compactMap { source -> CacheUpdate? in
+            source.feed.withState { $0.poll(subscription: source.inbox) }
+        }
+    }
+
+    /// Asks for an update with the store's revision, even if no object changed.
+    public func requestProgress() {
+        for source in sources { source.feed.requestProgress() }
+    }
+}

@@ -1,0 +1,80 @@
+/// The events that a feed holds for one watch or subscription.
+final class Inbox: @unchecked Sendable, Hashable {
+    // Sendable because the feed's lock guards every variable.
+    let wakeup: Wakeup
+    /// A watch receives the events of this index bucket.
+    let bucket: (index: ObjectIndex, key: String)
+    /// Whether the feed delivers to it.
+    var isAttached: Bool = false
+    /// Events up to here were queued or taken.
+    var position: Int64
+    private(set) var byteCount: Int = 0
+    private(set) var events: [CacheEvent] = []
+
+    private static let everything: ObjectIndex = ObjectIndex { _ in [""] }
+
+    init(wakeup: Wakeup, bucket: (index: ObjectIndex, key: String)? = nil, position: Int64 = 0) {
+        self.wakeup = wakeup
+        self.bucket = bucket ?? (Self.everything, "")
+        self.position = position
+    }
+
+    func append(_ event: CacheEvent) {
+        events.append(event)
+        byteCount += event.byteCount
+    }
+
+    func take() -> CacheBatch {
+        defer { (events, byteCount) = ([], 0) }
+        return CacheBatch(events: events, revision: position)
+    }
+
+    static func == (left: Inbox, right: Inbox) -> Bool { left === right }
+
+    func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+}
+
+/// The objects of one kind, and the watches attached to them.
+final class CachedKind: @unchecked Sendable {
+    // Sendable because the feed's lock guards every variable.
+    var table: ObjectTable = ObjectTable()
+    var isLoaded: Bool = false
+    /// No object changed between this revision and the feed's.
+    var lastChange: Int64 = 0
+    /// The store confirmed that the table was current at this revision.
+    var confirmed: Int64 = 0
+    var version: UInt64 = 0
+    /// Sweeps left until the kind is dropped, unless it is read or followed.
+    var sweepsLeft: Int = 0
+    private(set) var watches: [ObjectIndex: [String: Set<Inbox>]] = [:]
+
+    func attach(_ inbox: Inbox) {
+        inbox.isAttached = true
+        watches[inbox.bucket.index, default: [:]][inbox.bucket.key, default: []].insert(inbox)
+    }
+
+    /// The watch continues from the store after `revision`.
+    func detach(_ inbox: Inbox, at revision: Int64) {
+        guard inbox.isAttached else { return }
+        let (index, key): (ObjectIndex, String) = inbox.bucket
+        inbox.isAttached = false
+        inbox.position = max(inbox.position, revision)
+        watches[index]?[key]?.remove(inbox)
+        if watches[index]?[key]?.isEmpty == true { watches[index]?[key] = nil }
+        if watches[index]?.isEmpty == true { watches[index] = nil }
+    }
+
+    var inboxes: [Inbox] { watches.values.flatMap { $0.values.joined() } }
+
+    /// The watches whose bucket holds the object before or after the event.
+    func inboxes(for event: CacheEvent) -> [Inbox] {
+        var found: [Inbox] = []
+        for (index, buckets) in watches {
+            var keys: Set<String> = []
+            if let old: CachedObject = event.old { keys.formUnion(index.keys(old)) }
+            if let new: CachedObject = event.new { keys.formUnion(index.keys(new)) }
+            for key in keys { found.append(contentsOf: buckets[key] ?? []) }
+        }
+        return found
+    }
+}

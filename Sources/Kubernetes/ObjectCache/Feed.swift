@@ -1,0 +1,162 @@
+import Basics
+import Keyspace
+import Objects
+import Store
+
+/// Keeps a `FeedState` current with one store watch, for as long as any kind is in use.
+final class Feed: Sendable {
+    let store: any Store
+    private let range: KeyRange
+    private let namesOnly: [ResourceKind]
+    private let limits: ObjectCache.Limits
+    private let log: @Sendable (String) -> Void
+    private let state: Locked<FeedState>
+    private let stream: Locked<(any WatchStream)?> = Locked(nil)
+    private let wakeup: Wakeup = Wakeup()
+
+    init(
+        store: any Store, range: KeyRange, namesOnly: [ResourceKind], limits: ObjectCache.Limits,
+        log: @escaping @Sendable (String) -> Void
+    ) {
+        self.store = store
+        self.range = range
+        self.namesOnly = namesOnly
+        self.limits = limits
+        self.log = log
+        state = Locked(FeedState(limits: limits))
+    }
+
+    func withState<Value: Sendable>(_ body: @Sendable (inout FeedState) -> Value) -> Value {
+        let (value, woken): (Value, [Wakeup]) = state.withLock { state in
+            let value: Value = body(&state)
+            if state.needsTask { state.woken.append(wakeup) }
+            defer { (state.woken, state.needsTask) = ([], false) }
+            return (value, state.woken)
+        }
+        for one in woken { one.signal() }
+        return value
+    }
+
+    func requestProgress() {
+        stream.withLock { $0 }?.requestProgress()
+    }
+
+    /// Runs until cancelled. It lists again after every failure, because the store may have been
+    /// restored to an earlier revision meanwhile.
+    func run() async {
+        var pause: Int64 = 10
+        var reported: StoreError?
+        while !Task.isCancelled {
+            if withState({ $0.kinds.isEmpty }) {
+                await wakeup.wait()
+                continue
+            }
+            let started: MonotonicTime = .now()
+            do throws(StoreError) {
+                try await follow()
+                withState { $0.interrupt(nil) }
+            } catch {
+                // Readers learn only of failures to list: a broken watch is repaired at once.
+                withState { $0.interrupt($0.isLive || error.code == .compacted ? nil : error) }
+                if started.advanced(milliseconds: 30_000) < .now() { (pause, reported) = (10, nil) }
+                if error != reported, !Task.isCancelled {
+                    log("cache: listing \(range.start.readable) again: \(error)")
+                }
+                reported = error
+                try? await Task.sleep(for: .milliseconds(pause))
+                pause = min(pause * 2, 500)
+            }
+        }
+    }
+
+    private func follow() async throws(StoreError) {
+        var revision: Int64 = try await load(withState { Array($0.kinds.keys) }, at: 0)
+        guard revision > 0 else { return }
+        let watch: any WatchStream = store.watch(WatchRequest(range, startRevision: revision + 1))
+        stream.withLock { $0 = watch }
+        defer {
+            stream.withLock { $0 = nil }
+            watch.cancel()
+        }
+        let answer: Locked<Result<WatchBatch, StoreError>?> = Locked(nil)
+        let deliver: @Sendable (Result<WatchBatch, StoreError>) -> Void = { [wakeup] result in
+            answer.withLock { $0 = result }
+            wakeup.signal()
+        }
+        watch.next(bytesMax: 1 << 20, deliver)
+        var nextSweep: MonotonicTime = .now().advanced(milliseconds: limits.sweepMilliseconds)
+        while !Task.isCancelled, withState({ !$0.kinds.isEmpty }) {
+            let missing: [ResourceKind] = withState { state in
+                state.kinds.compactMap { $0.value.isLoaded ? nil : $0.key }
+            }
+            if !missing.isEmpty { _ = try await load(missing, at: revision) }
+            if let result: Result<WatchBatch, StoreError> = answer.withLock({ $0.take() }) {
+                let batch: CacheBatch = decode(try result.get())
+                withState { $0.apply(batch) }
+                revision = max(revision, batch.revision)
+                watch.next(bytesMax: 1 << 20, deliver)
+            }
+            if nextSweep <= .now() {
+                sweep()
+                nextSweep = .now().advanced(milliseconds: limits.sweepMilliseconds)
+            }
+            await wakeup.wait(until: nextSweep)
+        }
+    }
+
+    /// Lists the kinds at one revision (0 for the newest), and returns it.
+    private func load(_ kinds: [ResourceKind], at pinned: Int64) async throws(StoreError) -> Int64 {
+        var revision: Int64 = pinned
+        var tables: [ResourceKind: ObjectTable] = [:]
+        for kind in kinds {
+            let known: [Bytes: CachedObject] = withState { $0.kinds[kind]?.table.objects ?? [:] }
+            var table: ObjectTable = ObjectTable()
+            var request: RangeRequest = RangeRequest(kind.prefix(), limit: 500)
+            request.keysOnly = namesOnly.contains(kind)
+            while true {
+                request.revision = revision
+                request.isSerializable = revision > 0 && store.newestRevision != nil
+                let response: RangeResponse = try await store.range(request)
+                if revision == 0 { revision = response.revision }
+                for keyValue in response.keyValues {
+                    var object: CachedObject? = known[keyValue.key]
+                    if object?.keyValue != keyValue {
+                        object = CachedObject(keyValue, kind: kind, nameOnly: request.keysOnly)
+                    }
+                    table.replace(keyValue.key, with: object)
+                }
+                guard response.more, let last: KeyValue = response.keyValues.last else { break }
+                request.range.start = last.key + [0]
+            }
+            tables[kind] = table
+        }
+        withState { [tables, revision] in $0.install(tables, at: revision) }
+        return revision
+    }
+
+    private func decode(_ batch: WatchBatch) -> CacheBatch {
+        var events: [CacheEvent] = []
+        for event in batch.events {
+            let key: Bytes = event.keyValue.key
+            guard let kind: ResourceKind = withState({ $0.kind(of: key) }) else { continue }
+            var new: CachedObject?
+            if event.kind == .put {
+                new = CachedObject(event.keyValue, kind: kind, nameOnly: namesOnly.contains(kind))
+            }
+            events.append(
+                CacheEvent(kind: kind, key: key, revision: event.keyValue.modRevision, new: new))
+        }
+        return CacheBatch(events: events, revision: batch.revision)
+    }
+
+    private func sweep() {
+        let objects: [CachedObject] = withState { state in
+            for cached in state.kinds.values { cached.sweepsLeft = max(0, cached.sweepsLeft - 1) }
+            state.dropUnused()
+            return state.kinds.values.flatMap { $0.table.objects.values }
+        }
+        for object in objects { object.releaseIfIdle() }
+        // Keeps the revision ahead of compaction while no object changes.
+        requestProgress()
+    }
+}

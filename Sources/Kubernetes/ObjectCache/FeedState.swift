@@ -1,0 +1,151 @@
+import Basics
+import Keyspace
+import Objects
+
+/// The cached kinds of one store watch, all at one revision. It does no IO.
+struct FeedState: Sendable {
+    let limits: ObjectCache.Limits
+    var kinds: [ResourceKind: CachedKind] = [:]
+    var subscriptions: [Inbox: Set<ResourceKind>] = [:]
+    private(set) var revision: Int64 = 0
+    /// False while the store watch is broken. The tables then keep their last state.
+    private(set) var isLive: Bool = false
+    private(set) var failures: (count: Int, last: StoreError) = (0, .stopped)
+    /// Readers to wake on any progress or failure.
+    var waiters: [ObjectIdentifier: Wakeup] = [:]
+    /// To signal once the lock is released.
+    var woken: [Wakeup] = []
+    /// The set of kinds changed, which the feed's task must learn.
+    var needsTask: Bool = false
+    private var version: UInt64 = 0
+    private var prefixes: [ArraySlice<UInt8>: ResourceKind] = [:]
+
+    init(limits: ObjectCache.Limits) {
+        self.limits = limits
+    }
+
+    /// Requests the kind, and keeps it for a while.
+    mutating func use(_ kind: ResourceKind) -> CachedKind {
+        let cached: CachedKind = request(kind)
+        cached.sweepsLeft = limits.idleSweeps
+        return cached
+    }
+
+    mutating func request(_ kind: ResourceKind) -> CachedKind {
+        if let known: CachedKind = kinds[kind] { return known }
+        let cached: CachedKind = CachedKind()
+        kinds[kind] = cached
+        prefixes[kind.prefix().start[...]] = kind
+        needsTask = true
+        return cached
+    }
+
+    /// The requested kind whose prefix the key has.
+    func kind(of key: Bytes) -> ResourceKind? {
+        for end in key.indices.dropFirst("/registry/".utf8.count)
+        where key[end] == UInt8(ascii: "/") {
+            if let kind: ResourceKind = prefixes[key[...end]] { return kind }
+        }
+        return nil
+    }
+
+    mutating func dropUnused() {
+        for (kind, cached) in kinds where cached.sweepsLeft == 0 && cached.watches.isEmpty {
+            if subscriptions.values.contains(where: { $0.contains(kind) }) { continue }
+            kinds[kind] = nil
+            prefixes[kind.prefix().start[...]] = nil
+            needsTask = true
+        }
+    }
+
+    mutating func install(_ tables: [ResourceKind: ObjectTable], at listed: Int64) {
+        version += 1
+        for (kind, table) in tables {
+            guard let cached: CachedKind = kinds[kind] else { continue }
+            cached.table = table
+            cached.isLoaded = true
+            cached.lastChange = listed
+            cached.confirmed = 0
+            cached.version = version
+        }
+        revision = listed
+        isLive = true
+        woken += waiters.values
+        woken += subscriptions.keys.map(\.wakeup)
+    }
+
+    /// Applies whole commits. An inbox that is full takes none of their events.
+    mutating func apply(_ batch: CacheBatch) {
+        version += 1
+        for inbox in subscriptions.keys where inbox.byteCount > limits.subscriptionBytes {
+            inbox.isAttached = false
+            _ = inbox.take()
+        }
+        for var event in batch.events {
+            guard let cached: CachedKind = kinds[event.kind], cached.isLoaded else { continue }
+            event.old = cached.table.replace(event.key, with: event.new)
+            cached.lastChange = event.revision
+            cached.version = version
+            for inbox in cached.inboxes(for: event) where event.revision > inbox.position {
+                if inbox.events.isEmpty { woken.append(inbox.wakeup) }
+                let isFirst: Bool = (inbox.events.last?.revision ?? 0) <= revision
+                if isFirst, inbox.byteCount > limits.watchBytes {
+                    cached.detach(inbox, at: revision)
+                } else {
+                    inbox.append(event)
+                }
+            }
+            for (inbox, wanted) in subscriptions
+            where inbox.isAttached && wanted.contains(event.kind) {
+                inbox.append(event)
+            }
+        }
+        revision = max(revision, batch.revision)
+        woken += waiters.values
+        woken += subscriptions.keys.map(\.wakeup)
+    }
+
+    /// The store watch ended. Watches fall back to the store; subscriptions await a new list.
+    mutating func interrupt(_ error: StoreError?) {
+        isLive = false
+        if let error { failures = (failures.count + 1, error) }
+        for cached in kinds.values {
+            for inbox in cached.inboxes {
+                cached.detach(inbox, at: revision)
+                woken.append(inbox.wakeup)
+            }
+        }
+        for inbox in subscriptions.keys {
+            inbox.isAttached = false
+            _ = inbox.take()
+        }
+        woken += waiters.values
+    }
+
+    /// What is queued for a watch, or nil if it has to read from the store.
+    mutating func poll(watch inbox: Inbox, _ kind: ResourceKind) -> CacheBatch? {
+        let cached: CachedKind = use(kind)
+        if !inbox.isAttached, isLive, cached.isLoaded, inbox.position >= cached.lastChange {
+            cached.attach(inbox)
+        }
+        if inbox.isAttached { inbox.position = max(inbox.position, revision) }
+        return inbox.isAttached || !inbox.events.isEmpty ? inbox.take() : nil
+    }
+
+    func poll(subscription inbox: Inbox) -> CacheUpdate? {
+        guard isLive, let wanted: Set<ResourceKind> = subscriptions[inbox] else { return nil }
+        if inbox.isAttached {
+            guard inbox.position < revision || !inbox.events.isEmpty else { return nil }
+            inbox.position = revision
+            return .events(inbox.take())
+        }
+        var objects: [ResourceKind: [CachedObject]] = [:]
+        for kind in wanted {
+            guard let cached: CachedKind = kinds[kind], cached.isLoaded else { return nil }
+            objects[kind] = Array(cached.table.objects.values)
+        }
+        inbox.isAttached = true
+        inbox.position = revision
+        return .snapshot(objects, revision: revision)
+    }
+}

@@ -1,0 +1,162 @@
+import Basics
+public import Keyspace
+public import Objects
+public import Store
+
+/// A process's indexed copy of the objects that it uses. See docs/reference/object-cache.md.
+///
+/// A kind is loaded on first use and dropped when unused. The cache's tasks end with it.
+public final class ObjectCache: Sendable {
+    public enum Scope: Sendable {
+        /// One store watch: all kinds are at one revision, and commits arrive whole.
+        case registry
+        /// A store watch for each kind, as the node gate requires.
+        case perKind
+    }
+
+    public enum Freshness: Sendable {
+        /// Whatever the cache holds.
+        case cached
+        /// Includes every write that the local replica has applied; `current` on a remote store.
+        case local
+        /// Includes every write that completed before the call.
+        case current
+    }
+
+    public struct Limits: Sendable {
+        /// A watch with more than this queued continues from the store's history.
+        public var watchBytes: Int = 1 << 20
+        /// A subscription with more than this queued continues from a snapshot.
+        public var subscriptionBytes: Int = 64 << 20
+        /// A decoded document is released when unread for a whole interval.
+        public var sweepMilliseconds: UInt64 = 15_000
+        /// Intervals after which an unused kind is dropped.
+        public var idleSweeps: Int = 20
+
+        public init() {}
+    }
+
+    private struct Running: Sendable {
+        let feed: Feed
+        let task: Task<Void, Never>
+    }
+
+    public let store: any Store
+    private let scope: Scope
+    private let namesOnly: [ResourceKind]
+    private let limits: Limits
+    private let log: @Sendable (String) -> Void
+    private let feeds: Locked<[ResourceKind?: Running]> = Locked([:])
+
+    /// The values of the kinds in `namesOnly` are not kept.
+    public init(
+        store: any Store, scope: Scope = .registry, namesOnly: [ResourceKind] = [],
+        limits: Limits = Limits(), log: @escaping @Sendable (String) -> Void = { _ in }
+    ) {
+        self.store = store
+        self.scope = scope
+        self.namesOnly = namesOnly
+        self.limits = limits
+        self.log = log
+    }
+
+    deinit {
+        for running in feeds.withLock({ $0 }).values { running.task.cancel() }
+    }
+
+    public func object(
+        _ kind: ResourceKind, namespace: String, name: String, _ freshness: Freshness = .cached
+    ) async throws(StoreError) -> CachedObject? {
+        let key: Bytes = kind.key(namespace: namespace, name: name)
+        let target: Int64 = try await revision(freshness, kind)
+        return try await feed(kind).read(kind, atLeast: target) { cached, _ -> CachedObject? in
+            cached.table.objects[key]
+        }
+    }
+
+    public func list(
+        _ selector: ObjectSelector, _ freshness: Freshness = .cached
+    ) async throws(StoreError) -> CachedList {
+        let kind: ResourceKind = selector.kind
+        let target: Int64 = try await revision(freshness, kind)
+        var list: CachedList = try await feed(kind).read(kind, atLeast: target) { cached, at in
+            var smallest: Set<CachedObject>?
+            for (index, key) in selector.buckets {
+                cached.table.register(index)
+                let bucket: Set<CachedObject> = cached.table.find(index, key)
+                if bucket.count < smallest?.count ?? Int.max { smallest = bucket }
+            }
+            if let smallest { return CachedList(objects: Array(smallest), revision: at) }
+            return CachedList(objects: Array(cached.table.objects.values), revision: at)
+        }
+        list.objects.removeAll { !selector.matches($0) }
+        return list.sorted()
+    }
+
+    /// Builds the index on first use.
+    public func list(
+        _ kind: ResourceKind, index: ObjectIndex, key: String, _ freshness: Freshness = .cached
+    ) async throws(StoreError) -> CachedList {
+        let target: Int64 = try await revision(freshness, kind)
+        let list: CachedList = try await feed(kind).read(kind, atLeast: target) { cached, at in
+            cached.table.register(index)
+            return CachedList(objects: Array(cached.table.find(index, key)), revision: at)
+        }
+        return list.sorted()
+    }
+
+    /// Waits until the kinds are loaded and fresh.
+    public func synchronize(
+        _ kinds: [ResourceKind], _ freshness: Freshness = .cached
+    ) async throws(StoreError) {
+        guard let first: ResourceKind = kinds.first else { return }
+        let target: Int64 = try await revision(freshness, first)
+        for kind in kinds { try await feed(kind).read(kind, atLeast: target) { _, _ in } }
+    }
+
+    /// A number that grows whenever an object of these kinds changes; nil until all are loaded.
+    /// To memoize a result, read it before the objects.
+    public func version(of kinds: [ResourceKind]) -> UInt64? {
+        var sum: UInt64 = 0
+        for kind in kinds {
+            let version: UInt64 = feed(kind).withState { $0.use(kind).version }
+            guard version > 0 else { return nil }
+            sum &+= version
+        }
+        return sum
+    }
+
+    /// The number of objects held.
+    public var count: Int {
+        var sum: Int = 0
+        for running in feeds.withLock({ $0 }).values {
+            sum += running.feed.withState { state -> Int in
+                state.kinds.values.reduce(0) { $0 + $1.table.objects.count }
+            }
+        }
+        return sum
+    }
+
+    private func revision(
+        _ freshness: Freshness, _ kind: ResourceKind
+    ) async throws(StoreError) -> Int64 {
+        if freshness == .cached { return 0 }
+        if freshness == .local, let newest: Int64 = store.newestRevision { return newest }
+        // No object has the bare prefix as its key, so this reads only the revision.
+        let start: Bytes = kind.prefix().start
+        let range: KeyRange = KeyRange(start: start, end: .before(start + [0]))
+        return try await store.range(RangeRequest(range)).revision
+    }
+
+    func feed(_ kind: ResourceKind) -> Feed {
+        let key: ResourceKind? = scope == .perKind ? kind : nil
+        return feeds.withLock { feeds in
+            if let running: Running = feeds[key] { return running.feed }
+            let feed: Feed = Feed(
+                store: store, range: key?.prefix() ?? .prefix(Bytes("/registry/".utf8)),
+                namesOnly: namesOnly, limits: limits, log: log)
+            feeds[key] = Running(feed: feed, task: Task { await feed.run() })
+            return feed
+        }
+    }
+}

@@ -1,0 +1,58 @@
+public import Basics
+
+/// Wakes one waiting task. A signal that comes early is kept for the next wait.
+public final class Wakeup: Sendable {
+    private struct State: Sendable {
+        var isSignalled: Bool = false
+        var waiter: CheckedContinuation<Void, Never>?
+        /// The earliest deadline. It outlives a wait, so that a busy loop starts few timers.
+        var alarm: (time: MonotonicTime, task: Task<Void, Never>)?
+    }
+
+    private let state: Locked<State> = Locked(State())
+
+    public init() {}
+
+    deinit {
+        state.withLock { $0.alarm }?.task.cancel()
+    }
+
+    public func signal() {
+        let waiter: CheckedContinuation<Void, Never>? = state.withLock { state in
+            state.isSignalled = state.waiter == nil
+            return state.waiter.take()
+        }
+        waiter?.resume()
+    }
+
+    /// Returns on a signal, at the deadline or on cancellation, and possibly earlier.
+    public func wait(until deadline: MonotonicTime? = nil) async {
+        if let deadline { setAlarm(deadline) }
+        await withTaskCancellationHandler {
+            await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
+                let isSignalled: Bool = state.withLock { state in
+                    defer { state.isSignalled = false }
+                    if !state.isSignalled { state.waiter = continuation }
+                    return state.isSignalled
+                }
+                if isSignalled { continuation.resume() }
+            }
+        } onCancel: {
+            signal()
+        }
+    }
+
+    private func setAlarm(_ deadline: MonotonicTime) {
+        let now: MonotonicTime = .now()
+        guard now < deadline else { return signal() }
+        let previous: (time: MonotonicTime, task: Task<Void, Never>)? = state.withLock { $0.alarm }
+        if let previous, now < previous.time, previous.time <= deadline { return }
+        previous?.task.cancel()
+        let time: MonotonicTime = min(deadline, now.advanced(milliseconds: 60_000))
+        let task: Task<Void, Never> = Task { [weak self] in
+            try? await Task.sleep(nanoseconds: time.nanoseconds - now.nanoseconds + 100_000)
+            if !Task.isCancelled { self?.signal() }
+        }
+        state.withLock { $0.alarm = (time, task) }
+    }
+}
