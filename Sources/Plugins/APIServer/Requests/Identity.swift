@@ -1,3 +1,4 @@
+import Admission
 public import HTTP
 
 /// Who asks, as the client certificate says.
@@ -18,6 +19,8 @@ public struct Identity: Sendable, Hashable {
         user = peer.commonName
         groups = peer.organizations + ["system:authenticated"]
     }
+
+    var info: UserInfo { UserInfo(name: user, groups: groups) }
 
     public var isMaster: Bool { groups.contains(Self.mastersGroup) }
 

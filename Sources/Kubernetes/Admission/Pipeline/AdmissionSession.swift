@@ -1,0 +1,63 @@
+import Basics
+public import Keyspace
+public import ObjectCache
+public import Objects
+
+/// The state that the writes of one commit share: what they read, and the quota they use.
+public final class AdmissionSession {
+    public let cache: ObjectCache
+    /// For the client.
+    public var warnings: [String] = []
+    /// Applies to the first read, which brings the whole cache up to date.
+    private var freshness: ObjectCache.Freshness
+    private(set) var hasRead = false
+    /// By namespace.
+    var ledgers: [String: QuotaLedger] = [:]
+
+    public init(cache: ObjectCache, freshness: ObjectCache.Freshness) {
+        self.cache = cache
+        self.freshness = freshness
+    }
+
+    public func object(
+        _ kind: ResourceKind, namespace: String = "", name: String
+    ) async throws(APIError) -> Object? {
+        do {
+            return try await cache.object(kind, namespace: namespace, name: name, read())?.object
+        } catch {
+            throw APIError(error)
+        }
+    }
+
+    /// The objects of one namespace or, for nil, of all.
+    public func list(
+        _ kind: ResourceKind, namespace: String? = nil
+    ) async throws(APIError) -> [Object] {
+        try await cachedList(kind, namespace: namespace).objects.compactMap { $0.object }
+    }
+
+    func cachedList(_ kind: ResourceKind, namespace: String?) async throws(APIError) -> CachedList {
+        do {
+            return try await cache.list(ObjectSelector(kind, namespace: namespace), read())
+        } catch {
+            throw APIError(error)
+        }
+    }
+
+    private func read() -> ObjectCache.Freshness {
+        defer { freshness = .cached }
+        hasRead = true
+        return freshness
+    }
+
+    /// The commit of writes that were admitted in this session. Quota charges come first, so that
+    /// a store that commits in parts never holds an object that was not charged.
+    public func commit(_ writes: [AdmittedWrite]) -> CommitRequest {
+        var request = CommitRequest(guards: writes.flatMap(\.guards), mutations: [])
+        for namespace in ledgers.keys.sorted() { ledgers[namespace]?.write(to: &request) }
+        request.mutations += writes.compactMap(\.mutation)
+        var seen: Set<CommitRequest.Guard> = []
+        request.guards = request.guards.filter { seen.insert($0).inserted }
+        return request
+    }
+}

@@ -1,0 +1,32 @@
+public import Basics
+public import Keyspace
+
+/// Who writes, and how.
+public struct WriteOptions: Sendable {
+    public var user: UserInfo
+    public var fieldManager: String
+    public var isDryRun = false
+    /// The object comes from server-side apply and already carries its `managedFields`.
+    public var isApply = false
+    /// What the request was authorized as. An update that turns into a create is checked again.
+    public var authorized: AccessRequest?
+    /// Added to the same commit. If one of these guards fails, the write fails with 409.
+    public var guards: [CommitRequest.Guard] = []
+    public var mutations: [CommitRequest.Mutation] = []
+
+    public init(user: UserInfo, fieldManager: String) {
+        self.user = user
+        self.fieldManager = fieldManager
+    }
+}
+
+/// The outcome of a write.
+public struct WriteResult: Sendable {
+    public var key: Bytes
+    /// The stored form; of a deleted object, its last state.
+    public var value: Bytes
+    /// 0 for a dry-run create.
+    public var revision: Int64
+    public var isGone: Bool
+    public var warnings: [String]
+}

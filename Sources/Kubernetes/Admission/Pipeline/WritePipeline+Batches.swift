@@ -1,0 +1,140 @@
+public import Basics
+public import Documents
+import Keyspace
+import Kinds
+public import Objects
+import Views
+
+/// A write of a whole object, as plugins and agents make them.
+public enum ObjectWrite: Sendable {
+    case create(Object)
+    /// May change what the API divides into subresources, such as spec and status.
+    case replace(Object, with: JSON)
+    case delete(Object, DeleteDecision)
+
+    /// The new object of a create, otherwise the stored one.
+    public var subject: Object {
+        switch self {
+        case .create(let object), .replace(let object, _), .delete(let object, _): object
+        }
+    }
+}
+
+extension WritePipeline {
+    private static let deletionFields = ["deletionTimestamp", "deletionGracePeriodSeconds"]
+
+    /// Admits one write of a batch; `session.commit` then makes the commit. A rejected write
+    /// leaves the session usable for the others.
+    public func admit(
+        _ write: ObjectWrite, _ options: WriteOptions, _ session: AdmissionSession, now: WallTime
+    ) async throws(APIError) -> AdmittedWrite {
+        switch write {
+        case .create(let object):
+            return try await admitCreate(object, options, session, now: now)
+        case .replace(let old, let json):
+            return try await admitReplace(old, json, options, session, now: now)
+        case .delete(let old, let decision):
+            var request = try await reviewDelete(old, options, session)
+            switch decision {
+            case .remove: return try AdmittedWrite(request, effect: .remove)
+            case .unchanged: return try AdmittedWrite(request, effect: .nothing)
+            case .update(let marked):
+                request.object = marked
+                return try AdmittedWrite(request)
+            }
+        }
+    }
+
+    /// Keeps the UID, which other objects of the batch may refer to, and the initial status.
+    private func admitCreate(
+        _ object: Object, _ options: WriteOptions, _ session: AdmissionSession, now: WallTime
+    ) async throws(APIError) -> AdmittedWrite {
+        let kind: ResourceKind = object.kind
+        var random = SystemRandomNumberGenerator()
+        let begun = try Strategy.beginCreate(
+            kind, object.json, namespace: object.namespace, now: object.creationTimestamp ?? now,
+            uid: object.uid.isEmpty ? Names.uid(using: &random) : object.uid, nameSuffix: "")
+        var request = try await reviewCreate(kind, begun, options, session, now: now)
+        // A pod's initial status depends on the resources that admission gave it.
+        if kind != .pod, kind.hasSubresource(.status), let status = object.json["status"],
+            status != request.object["status"]
+        {
+            var json: JSON = request.object
+            json["status"] = status
+            let created = Object(kind: kind, json: request.object)
+            request.object =
+                try await reviewUpdate(created, json, .status, options, session, now: now).object
+        }
+        return try await charge(request, session)
+    }
+
+    /// Reviews a replacement as the sequence of API requests that has the same effect.
+    private func admitReplace(
+        _ old: Object, _ json: JSON, _ options: WriteOptions, _ session: AdmissionSession,
+        now: WallTime
+    ) async throws(APIError) -> AdmittedWrite {
+        var current: Object = old
+        var guards: [CommitRequest.Guard] = []
+        let parts: [Subresource] = [.binding, .finalize, .none, .approval, .status]
+        for part in parts where part == Subresource.none || old.kind.hasSubresource(part) {
+            guard let next = Self.take(part, of: json, onto: current), next != current.json else {
+                continue
+            }
+            let step = try await reviewUpdate(current, next, part, options, session, now: now)
+            guards += step.guards
+            if part == .status {
+                // Defaults that are newer than the object must not change the rest of it.
+                current.json["status"] = step.object["status"]
+                Self.copyMetadata(["managedFields"], from: step.object, to: &current.json)
+            } else {
+                current.json = step.object
+            }
+        }
+        let new = Object(kind: old.kind, json: json)
+        // Only the writer knows whether a change of metadata needs a new generation.
+        if json["spec"] != nil, new.spec == old.spec, new.generation >= old.generation {
+            Self.copyMetadata(["generation"], from: json, to: &current.json)
+        }
+        if new.isBeingDeleted, new.deletionTimestamp != old.deletionTimestamp {
+            guards += try await reviewDelete(old, options, session).guards
+            Self.copyMetadata(Self.deletionFields, from: json, to: &current.json)
+        }
+        let whole = AdmissionRequest(
+            operation: .update, kind: old.kind, subresource: .none, options: options, old: old,
+            object: current.json, guards: guards)
+        return try await charge(whole, session)
+    }
+
+    /// The current object with one part taken from `json`; nil if there is nothing to take.
+    private static func take(_ part: Subresource, of json: JSON, onto current: Object) -> JSON? {
+        var next: JSON = current.json
+        switch part {
+        case .binding:
+            var pod = CoreV1.Pod(next)
+            let wanted = CoreV1.Pod(json)
+            guard pod.spec.nodeName.isEmpty, !wanted.spec.nodeName.isEmpty else { return nil }
+            pod.spec.nodeName = wanted.spec.nodeName
+            pod.status.conditions = wanted.status.conditions
+            return pod.json
+        case .finalize:
+            next.set(json.path("spec", "finalizers"), at: "spec", "finalizers")
+        case .approval:
+            next.set(json.path("status", "conditions"), at: "status", "conditions")
+        case .status:
+            next["status"] = json["status"]
+        default:
+            next = json
+            if current.kind.hasSubresource(.status) { next["status"] = current.json["status"] }
+            let kept: [String] = ["managedFields", "generation", "resourceVersion"]
+            copyMetadata(kept + deletionFields, from: current.json, to: &next)
+        }
+        return next
+    }
+
+    private static func copyMetadata(_ keys: [String], from source: JSON, to target: inout JSON) {
+        for key in keys {
+            let value: JSON? = source.path("metadata", key)
+            if value != target.path("metadata", key) { target.set(value, at: "metadata", key) }
+        }
+    }
+}

@@ -1,0 +1,139 @@
+import Basics
+public import Documents
+import Keyspace
+import Kinds
+import ObjectCache
+public import Objects
+import Store
+import Views
+
+/// Single writes, which read, admit and commit, and start again after a lost race.
+extension WritePipeline {
+    private static let retryMilliseconds: UInt64 = 30_000
+
+    public func create(
+        _ kind: ResourceKind, _ json: JSON, namespace: String, _ options: WriteOptions
+    ) async throws(APIError) -> WriteResult {
+        if var access = options.authorized, access.verb != "create" {
+            access.verb = "create"
+            try await authorizer?.require(options.user, access)
+        }
+        let isNamed: Bool = !MetaV1.ObjectMeta(json["metadata"] ?? .null).name.isEmpty
+        return try await run(options, mustBeNew: isNamed) { session async throws(APIError) in
+            var random = SystemRandomNumberGenerator()
+            let now = WallTime.now()
+            let begun = try Strategy.beginCreate(
+                kind, json, namespace: namespace, now: now, uid: Names.uid(using: &random),
+                nameSuffix: Names.suffix(using: &random))
+            let request = try await reviewCreate(kind, begun, options, session, now: now)
+            if options.isDryRun, try await read(kind, namespace, request.name) != nil {
+                throw APIError.alreadyExists(kind, request.name)
+            }
+            session.warnings += Strategy.warnings(kind, request.object, old: nil)
+            return try await charge(request, session)
+        }
+    }
+
+    /// `edit` makes the new object from the stored one. It runs again after a lost race.
+    public func update(
+        _ kind: ResourceKind, namespace: String, name: String, subresource: Subresource = .none,
+        _ options: WriteOptions, edit: (Object) throws(APIError) -> JSON
+    ) async throws(APIError) -> WriteResult {
+        try await run(options) { session async throws(APIError) in
+            guard let old = try await read(kind, namespace, name) else {
+                throw APIError.notFound(kind, name)
+            }
+            let request = try await reviewUpdate(
+                old, try edit(old), subresource, options, session, now: .now())
+            if subresource == Subresource.none {
+                session.warnings += Strategy.warnings(kind, request.object, old: old.json)
+            }
+            return try await charge(request, session)
+        }
+    }
+
+    public func delete(
+        _ kind: ResourceKind, namespace: String, name: String, _ deletion: DeleteOptions,
+        _ options: WriteOptions
+    ) async throws(APIError) -> WriteResult {
+        var combined = options
+        combined.isDryRun = options.isDryRun || deletion.isDryRun
+        return try await run(combined) { session async throws(APIError) in
+            guard let old = try await read(kind, namespace, name) else {
+                throw APIError.notFound(kind, name)
+            }
+            let decision = try Strategy.prepareDelete(
+                kind, old: old, options: deletion, now: .now())
+            return try await admit(.delete(old, decision), combined, session, now: .now())
+        }
+    }
+
+    private func run(
+        _ options: WriteOptions, mustBeNew: Bool = false,
+        _ attempt: (AdmissionSession) async throws(APIError) -> AdmittedWrite
+    ) async throws(APIError) -> WriteResult {
+        let deadline = MonotonicTime.now().advanced(milliseconds: Self.retryMilliseconds)
+        var turn: Bytes?
+        defer { if let turn { contention.leave(turn) } }
+        var isFirst = true
+        while true {
+            defer { isFirst = false }
+            let session = AdmissionSession(cache: cache, freshness: isFirst ? .local : .current)
+            var write: AdmittedWrite
+            do {
+                write = try await attempt(session)
+            } catch {
+                // This replica may not have applied a write that another one has confirmed.
+                if isFirst, session.hasRead, error.code == 403 || error.code == 404 { continue }
+                throw error
+            }
+            let object: Object = write.object
+            var result = WriteResult(
+                key: write.key, value: write.value, revision: object.revision,
+                isGone: write.effect == .remove, warnings: session.warnings)
+            if options.isDryRun || write.effect == .nothing { return result }
+            if object.kind == .event { write.lease = try await eventLeases.current(store) }
+            var request = session.commit([write])
+            let ownGuards: Int = request.guards.count
+            request.guards += options.guards
+            request.mutations = options.mutations + request.mutations
+            switch try await commit(request) {
+            case .committed(_, let last):
+                result.revision = last
+                return result
+            case .guardFailed(let index, _):
+                if index == 0, mustBeNew { throw .alreadyExists(object.kind, object.name) }
+                guard index < ownGuards, MonotonicTime.now() < deadline, !Task.isCancelled else {
+                    throw .conflict(object.kind, object.name)
+                }
+                if turn == nil { turn = try await contention.enter(request.guards[index]) }
+            }
+        }
+    }
+
+    private func commit(_ request: CommitRequest) async throws(APIError) -> CommitResponse {
+        do {
+            return try await store.commit(request)
+        } catch {
+            if error.code == .notFound { eventLeases.forget() }
+            var failure = APIError(error)
+            // The write may have taken effect, so clients must not retry by themselves.
+            if error.code == .unavailable || error.code == .timeout { failure.details = nil }
+            throw failure
+        }
+    }
+
+    private func read(
+        _ kind: ResourceKind, _ namespace: String, _ name: String
+    ) async throws(APIError) -> Object? {
+        let request = RangeRequest(.key(kind.key(namespace: namespace, name: name)))
+        let response: RangeResponse
+        do { response = try await store.range(request) } catch { throw APIError(error) }
+        guard let found = response.keyValues.first else { return nil }
+        do {
+            return try Object.decode(found, as: kind)
+        } catch {
+            throw .internalError("key \(error)")
+        }
+    }
+}

@@ -1,0 +1,110 @@
+import Documents
+import Kinds
+import Objects
+import Views
+
+/// Applies the defaults and bounds of a namespace's LimitRanges to pods and claims.
+struct LimitRanger: MutatingAdmission, ValidatingAdmission {
+    func handles(_ request: AdmissionRequest) -> Bool {
+        if request.creates(.pod) || request.subresource == .resize { return true }
+        guard request.writes(.persistentVolumeClaim) else { return false }
+        let before: Quantity? = request.old.map { CoreV1.PersistentVolumeClaim($0).requestedSize }
+        return before != CoreV1.PersistentVolumeClaim(request.object).requestedSize
+    }
+
+    func mutate(
+        _ request: inout AdmissionRequest, _ session: AdmissionSession
+    ) async throws(APIError) {
+        guard request.creates(.pod) else { return }
+        var pod = CoreV1.Pod(request.object)
+        var notes: [String] = []
+        for item in try await items(request, session) where item.type == "Container" {
+            let initNames: Set<String> = Set(pod.spec.initContainers.map(\.name))
+            pod.spec.updateContainers { container in
+                let role = initNames.contains(container.name) ? "init container" : "container"
+                if let names = fill(&container.resources.requests, from: item.defaultRequest) {
+                    notes.append("\(names) request for \(role) \(container.name)")
+                }
+                if let names = fill(&container.resources.limits, from: item.default) {
+                    notes.append("\(names) limit for \(role) \(container.name)")
+                }
+            }
+        }
+        guard !notes.isEmpty else { return }
+        pod.metadata.annotations["kubernetes.io/limit-ranger"] =
+            "LimitRanger plugin set: " + notes.joined(separator: "; ")
+        request.object = pod.json
+    }
+
+    func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {
+        var faults: [String] = []
+        let spec: CoreV1.PodSpec = CoreV1.Pod(request.object).spec
+        for item in try await items(request, session) {
+            if item.type == request.kind.kind, request.kind == .pod {
+                faults += check(item, spec.peak { $0.requests }, spec.peak { $0.limits })
+            } else if item.type == request.kind.kind {
+                let claim = CoreV1.PersistentVolumeClaim(request.object)
+                let requests: ResourceAmounts = amounts(claim.spec.resources.requests)
+                faults += check(item, requests, requests)
+            } else if item.type == "Container" {
+                for container in spec.containers + spec.initContainers {
+                    let resources: CoreV1.ResourceRequirements = container.resources
+                    faults += check(item, amounts(resources.requests), amounts(resources.limits))
+                }
+            }
+        }
+        if !faults.isEmpty { throw request.forbidden(faults.joined(separator: "; ")) }
+    }
+
+    private func items(
+        _ request: AdmissionRequest, _ session: AdmissionSession
+    ) async throws(APIError) -> [CoreV1.LimitRangeItem] {
+        try await session.list(.limitRange, namespace: request.namespace)
+            .flatMap { CoreV1.LimitRange($0).spec.limits }
+    }
+
+    /// Returns the names that were missing, or nil.
+    private func fill(_ list: inout JSONObject, from defaults: JSONObject) -> String? {
+        let missing: [String] = defaults.keys.filter { list[$0] == nil }.sorted()
+        for name in missing { list[name] = defaults[name] }
+        return missing.isEmpty ? nil : missing.joined(separator: ", ")
+    }
+
+    private func check(
+        _ item: CoreV1.LimitRangeItem, _ requests: ResourceAmounts, _ limits: ResourceAmounts
+    ) -> [String] {
+        var faults: [String] = []
+        for (name, bound) in amounts(item.min) {
+            let rule = "minimum \(name) usage per \(item.type) is \(bound)"
+            guard let request = requests[name] else {
+                faults.append("\(rule), but there is no request")
+                continue
+            }
+            let least: Quantity = min(request, limits[name] ?? request)
+            if least < bound { faults.append("\(rule), but \(least) is specified") }
+        }
+        for (name, bound) in amounts(item.max) {
+            let rule = "maximum \(name) usage per \(item.type) is \(bound)"
+            guard let limit = limits[name] else {
+                faults.append("\(rule), but there is no limit")
+                continue
+            }
+            let most: Quantity = max(limit, requests[name] ?? limit)
+            if most > bound { faults.append("\(rule), but \(most) is specified") }
+        }
+        for (name, bound) in amounts(item.maxLimitRequestRatio) {
+            let rule = "maximum \(name) limit to request ratio per \(item.type) is \(bound)"
+            guard let request = requests[name], let limit = limits[name], !request.isZero,
+                !limit.isZero
+            else {
+                faults.append("\(rule), but the request or the limit is missing or zero")
+                continue
+            }
+            let allowed: Int128 = Int128(request.milliValue) * Int128(bound.milliValue)
+            if Int128(limit.milliValue) * 1000 > allowed {
+                faults.append("\(rule), but the limit is \(limit) and the request \(request)")
+            }
+        }
+        return faults.sorted()
+    }
+}

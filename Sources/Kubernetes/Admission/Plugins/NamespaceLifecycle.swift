@@ -1,0 +1,31 @@
+import Keyspace
+import Kinds
+import Objects
+
+/// Objects are created only in active namespaces, and the system namespaces cannot be deleted.
+struct NamespaceLifecycle: MutatingAdmission {
+    private static let permanent = ["default", "kube-system", "kube-public"]
+
+    func handles(_ request: AdmissionRequest) -> Bool {
+        request.kind == .namespace
+            ? request.operation == .delete
+            : request.operation == .create && request.kind.isNamespaced
+    }
+
+    func mutate(
+        _ request: inout AdmissionRequest, _ session: AdmissionSession
+    ) async throws(APIError) {
+        if request.operation == .delete {
+            guard Self.permanent.contains(request.name) else { return }
+            throw request.forbidden("this namespace may not be deleted")
+        }
+        let name: String = request.namespace
+        guard let namespace = try await session.object(.namespace, name: name) else {
+            throw .notFound(.namespace, name)
+        }
+        if namespace.isBeingDeleted {
+            throw .namespaceTerminating(request.kind, request.name, namespace: name)
+        }
+        request.guards.append(.modRevision(key: namespace.key, equals: namespace.revision))
+    }
+}

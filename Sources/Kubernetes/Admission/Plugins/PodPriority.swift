@@ -1,0 +1,66 @@
+import Kinds
+import Objects
+import Views
+
+/// Resolves a new pod's PriorityClass.
+struct PodPriority: MutatingAdmission {
+    /// These resolve even before their objects exist.
+    private static let systemClasses: [String: Int64] = [
+        "system-node-critical": 2_000_001_000, "system-cluster-critical": 2_000_000_000,
+    ]
+
+    func handles(_ request: AdmissionRequest) -> Bool { request.writes(.pod) }
+
+    func mutate(
+        _ request: inout AdmissionRequest, _ session: AdmissionSession
+    ) async throws(APIError) {
+        var pod = CoreV1.Pod(request.object)
+        if let old = request.old {
+            let before: CoreV1.PodSpec = CoreV1.Pod(old).spec
+            pod.spec.priority = pod.spec.priority ?? before.priority
+            pod.spec.preemptionPolicy = pod.spec.preemptionPolicy ?? before.preemptionPolicy
+            request.object = pod.json
+            return
+        }
+        let name: String = pod.spec.priorityClassName
+        var chosen = SchedulingV1.PriorityClass()
+        if name.isEmpty {
+            let classes = try await session.list(.priorityClass)
+                .map { SchedulingV1.PriorityClass($0) }
+            chosen = classes.filter(\.globalDefault).min { $0.value < $1.value } ?? chosen
+            pod.spec.priorityClassName = chosen.metadata.name
+        } else if let value = Self.systemClasses[name] {
+            chosen.value = value
+        } else if let found = try await session.object(.priorityClass, name: name) {
+            chosen = SchedulingV1.PriorityClass(found)
+        } else {
+            throw request.forbidden("no PriorityClass with name \(name) was found")
+        }
+        if let given = pod.spec.priority, given != chosen.value {
+            throw request.forbidden(
+                "spec.priority is \(given), but the pod's PriorityClass gives \(chosen.value)")
+        }
+        let policy: String = chosen.preemptionPolicy ?? "PreemptLowerPriority"
+        if let given = pod.spec.preemptionPolicy, given != policy {
+            throw request.forbidden(
+                "spec.preemptionPolicy is \(given), but the pod's PriorityClass gives \(policy)")
+        }
+        pod.spec.priority = chosen.value
+        pod.spec.preemptionPolicy = policy
+        request.object = pod.json
+    }
+}
+
+/// At most one PriorityClass is the global default.
+struct SingleDefaultPriority: ValidatingAdmission {
+    func handles(_ request: AdmissionRequest) -> Bool {
+        request.writes(.priorityClass) && SchedulingV1.PriorityClass(request.object).globalDefault
+    }
+
+    func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {
+        for other in try await session.list(.priorityClass)
+        where other.name != request.name && SchedulingV1.PriorityClass(other).globalDefault {
+            throw request.forbidden("PriorityClass \(other.name) is already the global default")
+        }
+    }
+}

@@ -1,0 +1,45 @@
+import Documents
+import Kinds
+import Objects
+import Views
+
+/// Adds the finalizer that keeps a volume or claim while it is in use.
+struct StorageProtection: MutatingAdmission {
+    func handles(_ request: AdmissionRequest) -> Bool {
+        request.creates(.persistentVolumeClaim) || request.creates(.persistentVolume)
+    }
+
+    func mutate(_ request: inout AdmissionRequest, _ session: AdmissionSession) {
+        let isVolume: Bool = request.kind == .persistentVolume
+        let finalizer = isVolume ? "kubernetes.io/pv-protection" : "kubernetes.io/pvc-protection"
+        var object = Object(kind: request.kind, json: request.object)
+        if !object.finalizers.contains(finalizer) { object.finalizers.append(finalizer) }
+        request.object = object.json
+    }
+}
+
+/// A claim grows only if its StorageClass allows expansion.
+struct ClaimResize: ValidatingAdmission {
+    func handles(_ request: AdmissionRequest) -> Bool { request.writes(.persistentVolumeClaim) }
+
+    func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {
+        let claim = CoreV1.PersistentVolumeClaim(request.object)
+        guard let old = request.old,
+            claim.requestedSize > CoreV1.PersistentVolumeClaim(old).requestedSize
+        else { return }
+        let name: String = claim.storageClassForAdmission ?? ""
+        let found = try await session.object(.storageClass, name: name)
+        guard let found, StorageV1.StorageClass(found).allowVolumeExpansion == true else {
+            throw request.forbidden("the claim's StorageClass does not allow volume expansion")
+        }
+    }
+}
+
+extension CoreV1.PersistentVolumeClaim {
+    /// The deprecated annotation takes precedence over the field.
+    var storageClassForAdmission: String? {
+        metadata.annotations["volume.beta.kubernetes.io/storage-class"] ?? spec.storageClassName
+    }
+
+    var requestedSize: Quantity { Quantity(spec.resources.requests["storage"]) ?? .zero }
+}

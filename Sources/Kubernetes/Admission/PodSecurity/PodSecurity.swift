@@ -1,0 +1,81 @@
+import Documents
+import Kinds
+import Objects
+import Views
+
+/// Enforces the Pod Security Standards that a namespace's labels select.
+struct PodSecurity: ValidatingAdmission {
+    private static let workloads: Set<ResourceKind> = [
+        .deployment, .replicaSet, .statefulSet, .daemonSet, .job, .cronJob, .replicationController,
+        .podTemplate,
+    ]
+    /// Bounds for the check of existing pods when a namespace's level changes.
+    private static let podsCheckedMax = 3000
+    private static let podsNamedMax = 10
+
+    func handles(_ request: AdmissionRequest) -> Bool {
+        if request.subresource == .ephemeralContainers { return true }
+        let kind: ResourceKind = request.kind
+        guard request.writes(kind) else { return false }
+        return kind == .pod || kind == .namespace || Self.workloads.contains(kind)
+    }
+
+    func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {
+        if request.kind == .namespace { return try await validateNamespace(request, session) }
+        let pod: CoreV1.Pod = pod(in: request)
+        // An existing pod can still be relabelled or lose its finalizers.
+        if request.kind == .pod, let old = request.old, images(CoreV1.Pod(old)) == images(pod) {
+            return
+        }
+        guard let namespace = try await session.object(.namespace, name: request.namespace) else {
+            return
+        }
+        let labels: [String: String] = namespace.labels
+        if request.kind == .pod, let faults = SecurityStandard(.enforce, labels).report(pod) {
+            throw request.forbidden("violates " + faults)
+        }
+        if let faults = SecurityStandard(.warn, labels).report(pod) {
+            session.warnings.append("would violate " + faults)
+        }
+        if let faults = SecurityStandard(.audit, labels).report(pod) {
+            AuditAnnotations.add(
+                SecurityStandard.labelPrefix + "audit-violations", "would violate " + faults)
+        }
+    }
+
+    private func images(_ pod: CoreV1.Pod) -> [String] {
+        pod.spec.containersOfAllTypes.map(\.image)
+    }
+
+    private func pod(in request: AdmissionRequest) -> CoreV1.Pod {
+        var json: JSON = request.object
+        if request.kind == .pod { return CoreV1.Pod(json) }
+        if request.kind == .cronJob { json = BatchV1.CronJob(json).spec.jobTemplate.json }
+        return CoreV1.Pod(json["template"] ?? json.path("spec", "template") ?? .null)
+    }
+
+    private func validateNamespace(
+        _ request: AdmissionRequest, _ session: AdmissionSession
+    ) async throws(APIError) {
+        let labels: [String: String] = request.metadata.labels
+        let before: [String: String] = request.old?.labels ?? [:]
+        let errors = SecurityStandard.labelErrors(labels.filter { before[$0.key] != $0.value })
+        guard errors.isEmpty else { throw .invalid(.namespace, request.name, errors) }
+        let standard = SecurityStandard(.enforce, labels)
+        guard request.old != nil, standard != SecurityStandard(.enforce, before) else { return }
+        var count = 0
+        let pods = try await session.list(.pod, namespace: request.name)
+        for pod in pods.prefix(Self.podsCheckedMax) {
+            guard let faults = standard.report(CoreV1.Pod(pod)) else { continue }
+            count += 1
+            if count > Self.podsNamedMax { continue }
+            session.warnings.append("existing pod \(pod.name) violates \(faults)")
+        }
+        if count > Self.podsNamedMax {
+            session.warnings.append("\(count - Self.podsNamedMax) more pods violate the new level")
+        }
+        if pods.count > Self.podsCheckedMax {
+            session.warnings.append("only the first \(Self.podsCheckedMax) pods were checked")
+        }
+    }
+}

@@ -1,0 +1,93 @@
+public import Documents
+import Kinds
+public import Objects
+import Views
+
+/// A ResourceQuota's limits and usage. Admission and the quota controller share these rules.
+public struct Quota: Sendable {
+    let object: Object
+    let hard: ResourceAmounts
+    var used: ResourceAmounts
+    private let scopes: [CoreV1.ScopedResourceSelectorRequirement]
+
+    public init(_ object: Object) {
+        let quota = CoreV1.ResourceQuota(object)
+        self.object = object
+        hard = amounts(quota.spec.hard)
+        used = amounts(quota.status.used)
+        var scopes = quota.spec.scopeSelector.matchExpressions
+        for name in quota.spec.scopes {
+            var scope = CoreV1.ScopedResourceSelectorRequirement()
+            scope.scopeName = name
+            scope.operator = "Exists"
+            scopes.append(scope)
+        }
+        self.scopes = scopes
+    }
+
+    /// The kinds whose objects count against this quota.
+    public var kinds: Set<ResourceKind> { Set(hard.keys.compactMap(QuotaUsage.kind(using:))) }
+
+    /// The ResourceQuota with its current status.
+    public var json: JSON {
+        var quota = CoreV1.ResourceQuota(object)
+        var list = JSONObject()
+        for name in hard.keys.sorted() { list[name] = used[name].map { .string($0.canonical) } }
+        quota.status.hard = quota.spec.hard
+        quota.status.used = list
+        return quota.json
+    }
+
+    /// Computes the usage of one kind from all its objects in the namespace.
+    public mutating func recount(_ kind: ResourceKind, _ objects: [Object]) {
+        for name in hard.keys where QuotaUsage.kind(using: name) == kind { used[name] = .zero }
+        for object in objects { used.merge(usage(of: object)) { $0 + $1 } }
+    }
+
+    /// What an object uses of the limited resources.
+    public func usage(of object: Object?) -> [String: Quantity] {
+        guard let object, selects(object) else { return [:] }
+        return QuotaUsage.of(object).filter { hard[$0.key] != nil }
+    }
+
+    func selects(_ object: Object) -> Bool { scopes.allSatisfy { Self.matches($0, object) } }
+
+    private static func matches(
+        _ scope: CoreV1.ScopedResourceSelectorRequirement, _ object: Object
+    ) -> Bool {
+        if object.kind == .persistentVolumeClaim, scope.scopeName == "VolumeAttributesClass" {
+            let claim = CoreV1.PersistentVolumeClaim(object)
+            return matches(scope, className: claim.spec.volumeAttributesClassName ?? "")
+        }
+        guard object.kind == .pod else { return false }
+        let spec: CoreV1.PodSpec = CoreV1.Pod(object).spec
+        switch scope.scopeName {
+        case "Terminating": return spec.activeDeadlineSeconds != nil
+        case "NotTerminating": return spec.activeDeadlineSeconds == nil
+        case "BestEffort": return QOSClass.of(object.json) == "BestEffort"
+        case "NotBestEffort": return QOSClass.of(object.json) != "BestEffort"
+        case "PriorityClass": return matches(scope, className: spec.priorityClassName)
+        case "CrossNamespacePodAffinity":
+            return crossesNamespaces(spec.affinity.podAffinity)
+                || crossesNamespaces(CoreV1.PodAffinity(spec.affinity.podAntiAffinity.json))
+        default: return false
+        }
+    }
+
+    private static func matches(
+        _ scope: CoreV1.ScopedResourceSelectorRequirement, className: String
+    ) -> Bool {
+        switch scope.operator {
+        case "In": scope.values.contains(className)
+        case "NotIn": !scope.values.contains(className)
+        case "DoesNotExist": className.isEmpty
+        default: !className.isEmpty
+        }
+    }
+
+    private static func crossesNamespaces(_ affinity: CoreV1.PodAffinity) -> Bool {
+        var terms = affinity.requiredDuringSchedulingIgnoredDuringExecution
+        terms += affinity.preferredDuringSchedulingIgnoredDuringExecution.map(\.podAffinityTerm)
+        return terms.contains { !$0.namespaces.isEmpty || $0.namespaceSelector.exists }
+    }
+}

@@ -1,0 +1,124 @@
+import Documents
+import Keyspace
+import Kinds
+import ObjectCache
+import Objects
+import Views
+
+/// The quotas of one namespace, with the charges of one commit.
+///
+/// `status.used` changes in the same commit as the objects, guarded by the quota's revision, so
+/// concurrent writers cannot both take the last unit. The quota controller releases usage.
+struct QuotaLedger {
+    private let namespace: String
+    private let revision: Int64
+    private var quotas: [Quota]
+    private var charged: Set<Int> = []
+
+    private init(namespace: String, _ list: CachedList) {
+        self.namespace = namespace
+        revision = list.revision
+        quotas = list.objects.compactMap { $0.object }.map { Quota($0) }
+    }
+
+    /// Charges every matching quota, or throws and charges none.
+    static func charge(
+        _ request: AdmissionRequest, _ session: AdmissionSession
+    ) async throws(APIError) {
+        guard mayIncreaseUsage(request) else { return }
+        let namespace: String = request.namespace
+        var ledger: QuotaLedger
+        if let known = session.ledgers[namespace] {
+            ledger = known
+        } else {
+            let list = try await session.cachedList(.resourceQuota, namespace: namespace)
+            ledger = QuotaLedger(namespace: namespace, list)
+        }
+        let object = Object(kind: request.kind, json: request.object)
+        for index in ledger.quotas.indices where ledger.quotas[index].selects(object) {
+            var quota: Quota = ledger.quotas[index]
+            if request.creates(.pod) { try requireResources(request, quota) }
+            var increase: ResourceAmounts = quota.usage(of: object)
+            for (name, before) in quota.usage(of: request.old) { increase[name]? -= before }
+            increase = increase.filter { $0.value > .zero }
+            if increase.isEmpty { continue }
+            // A limit applies at once, also before the controller has counted its usage.
+            if increase.keys.contains(where: { quota.used[$0] == nil }) {
+                let known: ResourceAmounts = quota.used
+                let objects = try await session.list(request.kind, namespace: namespace)
+                quota.recount(request.kind, objects)
+                quota.used.merge(known) { _, stored in stored }
+            }
+            try requireRoom(for: increase, in: quota, request)
+            quota.used.merge(increase) { $0 + $1 }
+            ledger.quotas[index] = quota
+            ledger.charged.insert(index)
+        }
+        session.ledgers[namespace] = ledger
+    }
+
+    func write(to request: inout CommitRequest) {
+        let range: KeyRange = ResourceKind.resourceQuota.prefix(namespace: namespace)
+        request.guards.append(.unchanged(range, since: revision))
+        for index in charged.sorted() {
+            let stored: Object = quotas[index].object
+            // On etcd, the guard on the range does not notice a deletion.
+            request.guards.append(.modRevision(key: stored.key, equals: stored.revision))
+            request.mutations.append(
+                .put(key: stored.key, value: StoredValue.encode(quotas[index].json), lease: 0))
+        }
+    }
+
+    private static func mayIncreaseUsage(_ request: AdmissionRequest) -> Bool {
+        guard request.kind.isNamespaced, request.kind != .event else { return false }
+        guard let old = request.old else { return true }
+        if request.kind == .pod {
+            let before: Int64? = CoreV1.Pod(old).spec.activeDeadlineSeconds
+            return request.subresource == .resize
+                || before != CoreV1.Pod(request.object).spec.activeDeadlineSeconds
+        }
+        guard request.kind == .service || request.kind == .persistentVolumeClaim else {
+            return false
+        }
+        return old.json["spec"] != request.object["spec"]
+    }
+
+    private static func requireRoom(
+        for increase: ResourceAmounts, in quota: Quota, _ request: AdmissionRequest
+    ) throws(APIError) {
+        var exceeded: [String] = []
+        for (name, amount) in increase {
+            let total: Quantity = amount + (quota.used[name] ?? .zero)
+            if let limit = quota.hard[name], total > limit { exceeded.append(name) }
+        }
+        guard !exceeded.isEmpty else { return }
+        func text(_ values: ResourceAmounts) -> String {
+            exceeded.sorted().map { "\($0)=\(values[$0] ?? .zero)" }.joined(separator: ",")
+        }
+        throw request.forbidden(
+            "exceeded quota: \(quota.object.name), requested: \(text(increase)), "
+                + "used: \(text(quota.used)), limited: \(text(quota.hard))")
+    }
+
+    /// A container without a CPU or memory figure would escape a quota on it.
+    private static func requireResources(
+        _ request: AdmissionRequest, _ quota: Quota
+    ) throws(APIError) {
+        let spec: CoreV1.PodSpec = CoreV1.Pod(request.object).spec
+        var faults: [String] = []
+        for prefix in ["", "limits.", "requests."] {
+            for resource in ["cpu", "memory"] where quota.hard[prefix + resource] != nil {
+                func isSet(_ resources: CoreV1.ResourceRequirements) -> Bool {
+                    (prefix == "limits." ? resources.limits : resources.requests).contains(resource)
+                }
+                let names: [String] = spec.containersOfAllTypes.filter { !isSet($0.resources) }
+                    .map(\.name)
+                if isSet(spec.resources) || names.isEmpty { continue }
+                faults.append("\(prefix)\(resource) for: \(names.joined(separator: ","))")
+            }
+        }
+        guard !faults.isEmpty else { return }
+        throw request.forbidden(
+            "failed quota: \(quota.object.name): must specify \(faults.joined(separator: "; "))")
+    }
+}
