@@ -286,6 +286,7 @@ let package = Package(
             ]),
         tests("Documents", ["Documents", "Basics"]),
         tests("FieldManagement", objects + ["Kinds", "FieldManagement"]),
+        tests("ObjectCache", plugin + ["TestSupport"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("PKI", ["PKI", "Basics"]),
         .testTarget(

@@ -34,6 +34,46 @@ import Testing
         let expired = await cluster.ask("GET", "/api/v1/configmaps?limit=2&continue=\(token)")
         #expect(expired.status == 410)
         #expect(expired.json["reason"] == "Expired")
+        let fresh = try #require(expired.json.path("metadata", "continue")?.stringValue)
+        let resumed = await cluster.ask("GET", "/api/v1/configmaps?limit=2&continue=\(fresh)")
+        #expect(names(resumed.json) == ["c3", "c4"])
+        #expect(resumed.json.path("metadata", "remainingItemCount") == 1)
+    }
+
+    @Test func tokensExpireWithoutCompaction() async throws {
+        let cluster = try await TestCluster()
+        let now = WallTime.now().seconds
+        for (issued, status) in [(now, 200), (nil, 200), (now - 301, 410), (Int64.min, 410)] {
+            var json: JSON = ["v": "meta.k8s.io/v1", "rv": 2, "start": "a"]
+            json["issued"] = issued.map(JSON.integer)
+            let token = Base64.encode(json.bytes())
+            let answer = await cluster.ask("GET", C.configMaps + "?limit=1&continue=\(token)")
+            #expect(answer.status == status)
+            #expect((answer.json.path("metadata", "continue") != nil) == (status == 410))
+        }
+    }
+
+    /// An exact version is read from the store, and the newest from the cache.
+    @Test func cachedListsEqualStoredOnes() async throws {
+        let cluster = try await TestCluster()
+        for index in 0..<6 {
+            var pod = C.pod("p\(index)")
+            pod.set(["m": .string("v\(index % 2)")], at: "metadata", "labels")
+            if index % 3 > 0 { pod.set(.string("n\(index % 3)"), at: "spec", "nodeName") }
+            try await cluster.create(C.pods, pod)
+        }
+        let exact = "&resourceVersionMatch=Exact&resourceVersion=\(cluster.store.revision)"
+        for (query, expected) in [
+            "fieldSelector=spec.nodeName%3D": ["p0", "p3"],
+            "fieldSelector=spec.nodeName%3Dn1,spec.nodeName%3Dn2": [],
+            "fieldSelector=spec.nodeName!%3Dn1&labelSelector=m%3Dv0": ["p0", "p2"],
+            "fieldSelector=metadata.name%3Dp4,status.phase%3DPending": ["p4"],
+            "labelSelector=m%3Dv1&limit=9223372036854775807": ["p1", "p3", "p5"],
+        ] {
+            let cached = await cluster.ask("GET", "/api/v1/pods?" + query)
+            #expect(names(cached.json) == expected)
+            #expect(await cluster.ask("GET", "/api/v1/pods?" + query + exact).body == cached.body)
+        }
     }
 
     @Test func selectorsAcrossPages() async throws {
@@ -155,6 +195,20 @@ import Testing
         // What leaves is shown as it last was, at the revision at which it left.
         #expect(events[2].path("object", "metadata", "labels", "m") == "y")
         watch.stop()
+    }
+
+    @Test func extremeParameters() async throws {
+        let cluster = try await TestCluster()
+        for (index, seconds) in [99_999_999_999, Int64.max, Int64.min].enumerated() {
+            let query = "?watch=1&resourceVersion=\(cluster.store.revision)"
+            let watch = cluster.begin("GET", C.configMaps + query + "&timeoutSeconds=\(seconds)")
+            try await cluster.create(C.configMaps, C.configMap("c\(index)"))
+            #expect(shapes(await watch.events(1)) == ["ADDED c\(index)"])
+            watch.stop()
+        }
+        let future = await cluster.ask(
+            "GET", C.pods + "?watch=1&timeoutSeconds=1&resourceVersion=\(Int64.max)")
+        #expect(future.status == 200 && future.body.isEmpty)
     }
 
     @Test func goneRevisions() async throws {

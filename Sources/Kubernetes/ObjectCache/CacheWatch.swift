@@ -47,7 +47,8 @@ public final class CacheWatch: Sendable {
         while true {
             let before: State = state.withLock { $0 }
             guard !before.isCancelled, !Task.isCancelled else { throw .cancelled }
-            if before.wantsProgress, isShared, let newest: Int64 = cache.store.newestRevision {
+            let newest: Int64 = before.wantsProgress ? cache.store.newestRevision ?? 0 : 0
+            if newest > 0, isShared {
                 try await feed.read(selector.kind, atLeast: newest) { _, _ in }
             }
             var batch: CacheBatch
@@ -60,11 +61,11 @@ public final class CacheWatch: Sendable {
                 if batch.events.isEmpty, !answersProgress { await inbox.wakeup.wait() }
             } else {
                 batch = try await readStore()
-                answersProgress = batch.events.isEmpty && state.withLock { $0.wantsProgress }
+                answersProgress = state.withLock { $0.wantsProgress }
             }
             batch.events = batch.events.compactMap(select)
             if !batch.events.isEmpty { return batch }
-            if answersProgress {
+            if answersProgress, batch.revision >= newest {
                 state.withLock { $0.wantsProgress = false }
                 return batch
             }

@@ -8,6 +8,8 @@ public struct APIError: Error, Sendable, Hashable, CustomStringConvertible {
     public var message: String
     /// The `details` of the Status: name, group, kind, uid, causes, retryAfterSeconds.
     public var details: JSON?
+    /// Continues a list whose token expired, at the newest revision.
+    public var continueToken: String?
 
     public init(code: Int, reason: String, message: String, details: JSON? = nil) {
         self.code = code
@@ -25,6 +27,7 @@ public struct APIError: Error, Sendable, Hashable, CustomStringConvertible {
             "message": .string(message),
         ]
         if !reason.isEmpty { json["reason"] = .string(reason) }
+        if let continueToken { json["metadata"] = ["continue": .string(continueToken)] }
         json["details"] = details
         json["code"] = .integer(Int64(code))
         return json

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Keyspace
+import ObjectCache
 import Objects
 import Store
 
@@ -37,11 +38,11 @@ extension ResourceService {
         let selection = try Selection(context)
         var limit: Int64 = 0
         if let text = query["limit"] {
-            guard let number = Int64(text), number >= 0 else {
+            guard let number = Int64(text) else {
                 throw .badRequest(
                     "strconv.ParseInt: parsing \"\(text)\": invalid syntax")
             }
-            limit = number
+            limit = min(max(0, number), Int64(Int32.max))
         }
         let token = try query["continue"].map { text throws(APIError) in
             try ContinueToken(parsing: text)
@@ -51,7 +52,47 @@ extension ResourceService {
                 "specifying resource version is not allowed when using continue")
         }
         if options.version == 0, token == nil { limit = 0 }
-        return try await collect(selection, options, limit: limit, token: token)
+        if let token {
+            guard !token.isExpired(now: .now()) else { throw token.expiry }
+        } else if selection.isSelective, options.exactVersion(limit: limit) == nil,
+            let list: CachedList = try await cachedList(selection, options)
+        {
+            return try firstPage(of: list, selection, limit: Int(limit))
+        }
+        do throws(APIError) {
+            return try await collect(selection, options, limit: limit, token: token)
+        } catch {
+            throw error.code == 410 ? token?.expiry ?? error : error
+        }
+    }
+
+    /// The selected objects, or nil if the cache is behind the requested version.
+    func cachedList(
+        _ selection: Selection, _ options: ResourceVersionOptions
+    ) async throws(APIError) -> CachedList? {
+        // Version 0 must be served without a quorum, which loading a kind may need.
+        if options.version == 0, cache.version(of: [selection.selector.kind]) == nil { return nil }
+        do throws(StoreError) {
+            let list: CachedList = try await cache.list(
+                selection.selector, options.version == nil ? .current : .local)
+            return list.revision >= options.version ?? 0 ? list : nil
+        } catch {
+            guard options.version == nil else { return nil }
+            throw APIError(error)
+        }
+    }
+
+    private func firstPage(
+        of list: CachedList, _ selection: Selection, limit: Int
+    ) throws(APIError) -> Page {
+        var page: Page = Page(revision: list.revision, items: [])
+        for object in list.objects.prefix(limit > 0 ? limit : .max) {
+            page.items.append(try StoredItem(kind: selection.kind, keyValue: object.keyValue))
+        }
+        if page.items.count < list.objects.count {
+            page.next = selection.token(after: list.objects[limit - 1].keyValue, at: list.revision)
+        }
+        return page
     }
 
     /// Reads ranges until `limit` objects are selected; all ranges are of one revision.
@@ -60,19 +101,18 @@ extension ResourceService {
         token: ContinueToken?
     ) async throws(APIError) -> Page {
         var request = RangeRequest(
-            token == nil ? selection.watchRange : selection.range, limit: limit)
+            token == nil ? selection.selector.range : selection.range, limit: limit)
         if let token {
-            request.revision = token.revision
+            request.revision = max(0, token.revision)
             request.range.start = selection.range.start + token.start
             guard selection.range.contains(request.range.start) else {
                 throw .badRequest("continue key is not valid: it lies outside of the list")
             }
-        } else if let version = options.version, version > 0,
-            options.match == .exact || (options.match == nil && limit > 0)
-        {
+        } else if let version = options.exactVersion(limit: limit) {
             request.revision = version
         }
         request.isSerializable = request.revision > 0 || options.version != nil
+        if limit > 0, !selection.isEverything { request.limit = max(limit, 500) }
         var page = Page(revision: request.revision, items: [])
         while true {
             let response = try await firstRange(request, options, isPinned: request.revision > 0)
@@ -80,13 +120,11 @@ extension ResourceService {
             request.revision = page.revision
             request.isSerializable = true
             for (index, keyValue) in response.keyValues.enumerated() {
-                let item = try StoredItem(kind: selection.kind, keyValue: keyValue)
-                guard try selection.matches(item) else { continue }
-                page.items.append(item)
+                guard selection.matches(keyValue) else { continue }
+                page.items.append(try StoredItem(kind: selection.kind, keyValue: keyValue))
                 let isLast = index == response.keyValues.count - 1 && !response.more
                 if limit > 0, page.items.count == Int(limit), !isLast {
-                    let next = keyValue.key[selection.range.start.count...] + [0]
-                    page.next = ContinueToken(revision: page.revision, start: Bytes(next))
+                    page.next = selection.token(after: keyValue, at: page.revision)
                     if selection.isEverything {
                         page.remaining = response.count - Int64(index) - 1
                     }
@@ -98,7 +136,7 @@ extension ResourceService {
         }
     }
 
-    private func firstRange(
+    func firstRange(
         _ request: RangeRequest, _ options: ResourceVersionOptions, isPinned: Bool
     ) async throws(APIError) -> RangeResponse {
         var request = request
@@ -112,7 +150,7 @@ extension ResourceService {
             guard newest.revision < version else { return newest }
             throw APIError.resourceVersionTooLarge(asked: version, current: newest.revision)
         } catch let error as StoreError {
-            guard error.code == .futureRevision else { throw Self.listError(error, request) }
+            guard error.code == .futureRevision else { throw APIError(error) }
             // This replica may be behind: ask for what is committed.
             do {
                 if request.isSerializable {
@@ -120,7 +158,7 @@ extension ResourceService {
                     return try await store.range(request)
                 }
             } catch {
-                if error.code != .futureRevision { throw Self.listError(error, request) }
+                if error.code != .futureRevision { throw APIError(error) }
             }
             let current = (try? await store.status())?.revision ?? 0
             throw .resourceVersionTooLarge(asked: request.revision, current: current)
@@ -129,12 +167,5 @@ extension ResourceService {
         } catch {
             throw .internalError("\(error)")
         }
-    }
-
-    private static func listError(_ error: StoreError, _ request: RangeRequest) -> APIError {
-        guard error.code == .compacted else { return APIError(error) }
-        return .expired(
-            "The provided continue parameter is too old to display a consistent list result. You "
-                + "can start a new list without the continue parameter.")
     }
 }

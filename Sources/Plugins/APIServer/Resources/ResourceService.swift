@@ -3,12 +3,14 @@ import Documents
 import HTTP
 import Keyspace
 import Kinds
+import ObjectCache
 import Objects
 import Store
 
 /// REST over the store, one way for all kinds: the verbs stand in the extensions.
 struct ResourceService: Sendable {
     let store: any Store
+    let cache: ObjectCache
     let allocator: ServiceAllocator
     let eventLeases: EventLeases
     let metrics: Metrics

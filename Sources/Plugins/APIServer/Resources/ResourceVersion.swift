@@ -55,6 +55,11 @@ struct ResourceVersionOptions: Sendable {
         }
     }
 
+    /// The revision that a list must be read at. A limit without a match rule implies `Exact`.
+    func exactVersion(limit: Int64) -> Int64? {
+        version != 0 && (match == .exact || (match == nil && limit > 0)) ? version : nil
+    }
+
     private func checkWatch(_ query: QueryParameters) throws(APIError) {
         let sendsInitial = query.has("sendInitialEvents")
         if sendsInitial, match == nil {

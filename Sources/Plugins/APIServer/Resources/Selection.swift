@@ -1,46 +1,61 @@
-import Documents
+import Basics
 import Keyspace
 import Kinds
+import ObjectCache
 import Objects
 
 /// Which objects of a kind a list, watch or collection delete is about.
 struct Selection: Sendable {
+    /// The served kind. The selector has the stored one.
     let kind: ResourceKind
+    /// The collection, to which continue tokens are relative.
     let range: KeyRange
-    private let labels: LabelSelector
-    private let fields: FieldSelector
+    let selector: ObjectSelector
+    let isEverything: Bool
 
     init(_ context: RequestContext) throws(APIError) {
-        kind = context.kind
-        let namespace = kind.isNamespaced ? context.info.namespace : ""
+        let kind: ResourceKind = context.kind
+        let labels: LabelSelector
+        var fields: FieldSelector
         do {
             labels = try LabelSelector(parsing: context.query["labelSelector"] ?? "")
             fields = try FieldSelector(parsing: context.query["fieldSelector"] ?? "")
-                .checked(for: kind.kind)
+                .checked(for: kind)
         } catch {
             throw .badRequest(error.message)
         }
-        range = kind.prefix(namespace: namespace.isEmpty ? nil : namespace)
-        // A single name needs no scan of the collection.
-        single = fields.requiredName.flatMap { [kind] name in
-            kind.isNamespaced && namespace.isEmpty
-                ? nil : kind.key(namespace: namespace, name: name)
+        self.kind = kind
+        range = kind.prefix(namespace: context.info.namespace)
+        isEverything = labels.isEverything && fields.isEverything
+        // Indexed fields are compared without decoding the object.
+        let name: String? = Self.takeEquality("metadata.name", from: &fields)
+        let node: String? = kind == .pod ? Self.takeEquality("spec.nodeName", from: &fields) : nil
+        var filter: (@Sendable (CachedObject) -> Bool)?
+        if !fields.isEverything {
+            filter = { [fields] cached in
+                cached.object.map { fields.matches(object: $0.json) } ?? false
+            }
         }
+        selector = ObjectSelector(
+            kind.storageKind, namespace: context.info.namespace, name: name, node: node,
+            labels: labels, filter: filter)
     }
 
-    /// The one key that can match.
-    private let single: [UInt8]?
+    /// Whether the store would return objects that the cache's indexes can leave out.
+    var isSelective: Bool { !isEverything && selector.range.end != .single }
 
-    /// Where a watch looks: the single key if there is one.
-    var watchRange: KeyRange { single.map(KeyRange.key) ?? range }
-
-    var isEverything: Bool { labels.isEverything && fields.isEverything }
-
-    func matches(_ item: StoredItem) throws(APIError) -> Bool {
-        isEverything ? true : matches(try item.object().json)
+    func matches(_ keyValue: KeyValue) -> Bool {
+        isEverything || selector.matches(CachedObject(keyValue, kind: selector.kind))
     }
 
-    func matches(_ json: JSON) -> Bool {
-        labels.matches(object: json) && fields.matches(object: json)
+    func token(after last: KeyValue, at revision: Int64) -> ContinueToken {
+        ContinueToken(
+            revision: revision, start: Bytes(last.key[range.start.count...]) + [0],
+            issued: WallTime.now().seconds)
+    }
+
+    private static func takeEquality(_ field: String, from fields: inout FieldSelector) -> String? {
+        let index: Int? = fields.requirements.firstIndex { $0.field == field && $0.isEqual }
+        return index.map { fields.requirements.remove(at: $0).value }
     }
 }

@@ -2,6 +2,7 @@ import Basics
 public import HTTP
 import Kinds
 import NIOCore
+public import ObjectCache
 public import Objects
 public import Store
 
@@ -25,19 +26,24 @@ public final class APIServer: Sendable {
 
     /// Tunnels of node agents: `HTTPServer.start(onTunnel: server.tunnels.accept)`.
     public let tunnels = AgentTunnels()
+    /// Serves watches and selective lists. Other parts of the process share it.
+    public let cache: ObjectCache
     private let options: Options
     private let service: ResourceService
     private let health: HealthChecks
     private let metrics = Metrics()
     private let documents: Documents
 
-    public init(store: any Store, options: Options = Options()) {
+    public init(store: any Store, cache: ObjectCache? = nil, options: Options = Options()) {
+        let cache: ObjectCache = cache ?? ObjectCache(store: store, log: options.log)
+        self.cache = cache
         self.options = options
         guard let allocator = ServiceAllocator(cidr: options.serviceRange) else {
             preconditionFailure("service range \(options.serviceRange) is not an IPv4 range")
         }
         service = ResourceService(
-            store: store, allocator: allocator, eventLeases: EventLeases(), metrics: metrics,
+            store: store, cache: cache, allocator: allocator, eventLeases: EventLeases(),
+            metrics: metrics,
             tunnels: tunnels)
         health = HealthChecks(store: store)
         documents = Documents()

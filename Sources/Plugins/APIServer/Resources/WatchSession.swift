@@ -1,0 +1,98 @@
+import Basics
+import Documents
+import HTTP
+import Keyspace
+import ObjectCache
+import Objects
+
+/// Writes the events of one watch to its client, several in each write.
+struct WatchSession {
+    private static let flushBytes: Int = 64 << 10
+
+    let kind: ResourceKind
+    let representation: Representation
+    let writer: HTTPResponseWriter
+    /// A table's columns go out with the first event only.
+    private var hasSentHeaders: Bool = false
+    private var out: Bytes = []
+
+    init(kind: ResourceKind, representation: Representation, writer: HTTPResponseWriter) {
+        self.kind = kind
+        self.representation = representation
+        self.writer = writer
+    }
+
+    func start() {
+        writer.start(
+            status: 200,
+            headers: ["content-type": "application/json", "cache-control": "no-cache, private"])
+    }
+
+    /// An object that leaves the selection is shown as it last was, at the event's revision.
+    mutating func send(_ event: CacheEvent) async throws {
+        guard var keyValue: KeyValue = (event.new ?? event.old)?.keyValue else { return }
+        keyValue.modRevision = event.revision
+        let type: String = event.new == nil ? "DELETED" : event.old == nil ? "ADDED" : "MODIFIED"
+        try await send(type, keyValue)
+    }
+
+    mutating func send(_ type: String, _ keyValue: KeyValue) async throws {
+        let start: Int = out.count
+        do throws(APIError) {
+            try append(type, try StoredItem(kind: kind, keyValue: keyValue))
+            hasSentHeaders = true
+        } catch {
+            out.removeSubrange(start...)
+            append("ERROR", json: error.status)
+        }
+        if out.count >= Self.flushBytes { try await flush() }
+    }
+
+    mutating func sendError(_ error: APIError) async throws {
+        append("ERROR", json: error.status)
+        try await flush()
+    }
+
+    mutating func sendBookmark(_ revision: Int64, endsInitial: Bool) async throws {
+        var metadata: JSON = ["resourceVersion": .string(String(revision))]
+        if endsInitial { metadata["annotations"] = ["k8s.io/initial-events-end": "true"] }
+        var object: JSON = [
+            "kind": .string(kind.kind), "apiVersion": .string(kind.apiVersion),
+            "metadata": metadata,
+        ]
+        switch representation.form {
+        case .full: break
+        case .metadata: object = representation.metadataJSON(object)
+        case .table:
+            object = representation.table(
+                kind.kind, [], metadata: metadata, withHeaders: false)
+            // Clients read the annotations of a table's bookmark from its only row.
+            if endsInitial {
+                let row: JSON = [
+                    "cells": [], "object": representation.metadataJSON(["metadata": metadata]),
+                ]
+                object["rows"] = [row]
+            }
+        }
+        append("BOOKMARK", json: object)
+        try await flush()
+    }
+
+    mutating func flush() async throws {
+        guard !out.isEmpty else { return }
+        defer { out = [] }
+        try await writer.write(out)
+    }
+
+    private mutating func append(_ type: String, _ item: StoredItem) throws(APIError) {
+        out += "{\"type\":\"\(type)\",\"object\":".utf8
+        try representation.append(item, to: &out, withHeaders: !hasSentHeaders)
+        out += "}\n".utf8
+    }
+
+    private mutating func append(_ type: String, json: JSON) {
+        out += "{\"type\":\"\(type)\",\"object\":".utf8
+        json.write(to: &out)
+        out += "}\n".utf8
+    }
+}
