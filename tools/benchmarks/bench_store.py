@@ -1,7 +1,6 @@
 """The store under loads that memory has to stand: see tools/bench."""
 
 import contextlib
-import datetime
 import os
 import pathlib
 import signal
@@ -62,17 +61,11 @@ def say(line):
 
 
 def record():
-    """Puts what was said into docs/PERFORMANCE.md, in the section of the command."""
-    path = ROOT / "docs" / "PERFORMANCE.md"
-    text = path.read_text()
+    """Saves the command and its output as docs/performance/NAME.txt."""
     words = [word for word in sys.argv[1:] if not word.startswith("/")]
-    name = " ".join(word for word in words[:2] if not word.startswith("-"))
-    begin, end = f"<!-- tools/bench {name} -->\n", "<!-- end -->\n"
-    before, rest = text.split(begin, 1)
-    command = f"`tools/bench {' '.join(words)}`"
-    entry = f"{command}, {datetime.date.today()}, {os.cpu_count()} cores:\n\n```\n"
-    entry += "".join(line + "\n" for line in LINES) + "```\n"
-    path.write_text(before + begin + entry + end + rest.split(end, 1)[1])
+    name = "-".join(word for word in words[:2] if not word.startswith("-"))
+    lines = [f"tools/bench {' '.join(words)} ({os.cpu_count()} cores)", "", *LINES, ""]
+    (ROOT / "docs" / "performance" / f"{name}.txt").write_text("\n".join(lines))
 
 
 def verdict(value, goal):

@@ -2,7 +2,6 @@
 
 import csv
 import dataclasses
-import datetime
 import math
 import os
 import pathlib
@@ -110,6 +109,15 @@ class Table:
             lines.append(self.mean_line())
         return lines
 
+    def markdown(self, section: str) -> str:
+        text = "| figure | Martlet | etcd | ratio | server CPU ratio |\n|---|---|---|---|---|\n"
+        for name, row in self.of(section).items():
+            values = " | ".join(f"{value:,.0f}" if value >= 1000 else f"{value:.3g}"
+                                for value in map(row.median, KINDS))
+            cpu = f"{row.ratio('cpu'):.2f}x" if row.cost() else ""
+            text += f"| {name} | {values} | {row.ratio():.2f}x{row.verdict()} | {cpu} |\n"
+        return text + (f"\n{self.mean_line()}\n" if section == "heat" else "")
+
     def mean_line(self):
         rows = self.of("heat").values()
         mean, cpu = (
@@ -154,8 +162,7 @@ def record(table, lines, arguments, folder=FOLDER):
     words = [word for word in arguments if word != "--only" and word not in SECTIONS]
     for section, said in lines.items():
         command = " ".join(["tools/bench store", *words, "--only", section])
-        entry = f"`{command}`, {datetime.date.today()}, {os.cpu_count()} cores:\n\n```\n"
-        entry += "\n".join(said) + "\n```\n"
+        entry = f"`{command}`, {os.cpu_count()} cores, {said[0]}:\n\n{table.markdown(section)}"
         begin, end = f"<!-- tools/bench store --only {section} -->\n", "<!-- end -->\n"
         before, rest = text.split(begin, 1)
         text = before + begin + entry + end + rest.split(end, 1)[1]
