@@ -9,32 +9,28 @@ struct RaftFuzz: ParsableCommand {
         commandName: "raft-fuzz",
         abstract: "Runs clusters of the production Raft, log and keyspace under faults.",
         discussion: """
-            Each seed is one cluster in one deterministic process: 1 to 7 replicas that run the \
-            production core, log, keyspace and watches; clients and watchers; a network that \
-            loses, delays, duplicates, reorders and clogs; partitions, crashes, power cuts that \
-            tear the log, failing, full and lying disks, lost directories, clocks that drift and \
-            jump. Checked: docs/SIMULATOR.md.
-
-            Exit codes: 0 ok, 1 a fault struck nobody in a thousand seeds or more, 127 crash, \
-            128 liveness, 129 correctness.
+            Each seed deterministically simulates 1 to 7 replicas with clients and watchers, under \
+            network faults, crashes, power cuts, disk faults and clock drift. See \
+            docs/SIMULATOR.md for the checks. Exit codes: 0 ok, 1 a fault was never exercised in \
+            1,000 or more seeds, 127 crash, 128 liveness violation, 129 correctness violation.
             """)
 
     private static let stepsUsual = 8_000
 
     @Option(help: "First seed.") var firstSeed: UInt64 = 1
-    @Option(help: "How many seeds.") var seeds: UInt64 = 200
-    @Option(help: "Events of a seed before it is healed.") var steps = RaftFuzz.stepsUsual
-    @Option(help: "Go on with further seeds for so long.") var minutes: UInt64?
+    @Option(help: "Number of seeds.") var seeds: UInt64 = 200
+    @Option(help: "Events per seed before faults stop.") var steps = RaftFuzz.stepsUsual
+    @Option(help: "Run further seeds for this many minutes.") var minutes: UInt64?
     @Option(help: "Run only this seed.") var seed: UInt64?
-    @Flag(help: "Print what happens, line by line.") var trace = false
-    @Option(help: "Faults to leave out, with commas between.") var without = ""
-    @Flag(inversion: .prefixedNo, help: "Look for what a failing seed can do without.")
+    @Flag(help: "Print every event.") var trace = false
+    @Option(help: "Comma-separated faults to disable.") var without = ""
+    @Flag(inversion: .prefixedNo, help: "Minimize a failing seed.")
     var shrink = true
     #if MUTANTS
-        @Option(help: "Put this bug back (docs/MUTANTS.md).") var mutant: UInt8?
-        @Flag(help: "List the bugs that can be put back.") var listMutants = false
+        @Option(help: "Enable this bug (docs/MUTANTS.md).") var mutant: UInt8?
+        @Flag(help: "List the available mutants.") var listMutants = false
     #endif
-    @Option(help: "Processes at a time.") var workers = 2
+    @Option(help: "Number of worker processes.") var workers = 2
     @Flag(help: .hidden) var worker = false
 
     func validate() throws {

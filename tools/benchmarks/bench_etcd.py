@@ -272,11 +272,12 @@ def run(arguments):
 def add_command(commands):
     command = commands.add_parser("store")
     command.add_argument("--rounds", type=int, default=5)
-    command.add_argument("--long-rounds", type=int, default=3, help="of " + " and ".join(LONG))
-    command.add_argument("--members", type=int, help="of each cluster; 3 by default, 1 for list")
+    command.add_argument("--long-rounds", type=int, default=3,
+                         help="rounds for " + " and ".join(LONG))
+    command.add_argument("--members", type=int, help="cluster size (default: 3, or 1 for list)")
     command.add_argument("--milliseconds", type=int, default=2000)
     command.add_argument("--only", action="append", choices=SECTIONS)
     command.add_argument("--record", action="store_true")
     command.add_argument("--scale", type=float, default=1,
-                         help="share of the keys and leases, to try this out")
+                         help="fraction of the keys and leases, for a quick trial")
     command.set_defaults(run=run)

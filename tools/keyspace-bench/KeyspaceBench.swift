@@ -13,7 +13,7 @@ struct KeyspaceBench: ParsableCommand {
 }
 
 struct Place: ParsableArguments {
-    @Argument(help: "Directory of the keyspace; made if it is absent.") var directory: String
+    @Argument(help: "Keyspace directory; created if absent.") var directory: String
 
     func open() throws -> Keyspace {
         _ = unsafe mkdir(directory, 0o700)
@@ -116,11 +116,11 @@ struct Open: ParsableCommand {
 
 struct Compaction: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Update the same keys again and again, and compact as kube-apiserver does.")
+        abstract: "Update keys repeatedly and compact as kube-apiserver does.")
 
     @OptionGroup var place: Place
-    @Option(help: "Keys that exist.") var keys = 100_000
-    @Option(help: "Updates in all.") var updates = 10_000_000
+    @Option(help: "Number of keys.") var keys = 100_000
+    @Option(help: "Total updates.") var updates = 10_000_000
     @Option(help: "Updates between compactions.") var every = 300_000
     @Option var valueBytes = 256
 
@@ -160,7 +160,7 @@ struct Compaction: ParsableCommand {
 
 struct Leases: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let many leases with a key each end at once.")
+        abstract: "Expire many leases at once, each with one key.")
 
     @OptionGroup var place: Place
     @Option var leases = 100_000

@@ -6,10 +6,10 @@ import Keyspace
 /// The part of a restart after a power cut that grows with the data.
 struct Rebuild: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Make a keyspace anew from a snapshot file, which is made first if it is absent.")
+        abstract: "Rebuild a keyspace from a snapshot file, creating the file if absent.")
 
     @OptionGroup var place: Place
-    @Option(help: "Size of all values; half of it compresses, as objects do.") var megabytes = 1000
+    @Option(help: "Total size of the values, half of it compressible.") var megabytes = 1000
     @Option var valueBytes = 1_000_000
 
     func run() throws {

@@ -7,24 +7,24 @@ import Keyspace
 struct MartletDump: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "martlet-dump",
-        abstract: "Shows what a replica's directory or a snapshot file holds, and checks it.",
+        abstract: "Inspect and verify a replica directory, snapshot or log archive.",
         usage: "martlet-dump PATH ACTION [OPERANDS] [OPTIONS]",
         discussion: """
             PATH is DATA-DIR/replica-I, live or stopped, its keyspace directory, a snapshot file \
-            (which is unpacked to a temporary directory first), an archive of the log, or a folder \
-            of snapshots and archives. Nothing is changed. Where something is damaged, what is \
-            intact is shown, and the exit code is 1.
+            (which is unpacked to a temporary directory first), a log archive, or a folder \
+            of snapshots and archives. It is never modified. If it is damaged, the \
+            intact data is shown, and the exit code is 1.
 
               stat             sizes, revisions, log and snapshots; keys and dead space by prefix
               keys [PREFIX]    keys and bytes by prefix; with PREFIX the keys themselves
-              get KEY          one key as it stands, or as it stood at --revision
+              get KEY          one key, now or at --revision
               history KEY      every retained change of a key
               diff REV1 REV2   keys added, changed and removed between two revisions
               log              the Raft log: index, term, time and what each entry does
-              hash             one number for the state at --revision
+              hash             a hash of the state at --revision
               export [PREFIX]  a JSON document per key, with etcd's field names
               verify           every checksum; exit code 0: clean, 1: damage, 2: unreadable
-              repair NEW-DIR   writes what is intact to a new folder; only with --yes
+              repair NEW-DIR   salvage intact data into a new folder; requires --yes
             """)
 
     enum Action: String, ExpressibleByArgument, CaseIterable {
@@ -34,16 +34,16 @@ struct MartletDump: ParsableCommand {
     @Argument(help: "A replica's directory, a snapshot file, an archive.")
     var path: String
 
-    @Argument(help: "What to do.")
+    @Argument(help: "One of the actions above.")
     var action: Action
 
-    @Argument(help: "A key, a prefix, two revisions or a folder, as ACTION has it.")
+    @Argument(help: "A key, a prefix, two revisions or a directory, depending on ACTION.")
     var operands: [String] = []
 
     @Option(help: "Read at this revision instead of the newest (get, hash, export).")
     var revision: Int64 = 0
 
-    @Option(help: "Entries A..B, A.. or A alone (log).")
+    @Option(help: "Index range: A..B, A.. or A (log).")
     var index: String?
 
     @Option(help: "Only entries of this term (log).")
@@ -55,7 +55,7 @@ struct MartletDump: ParsableCommand {
     @Option(help: "Only entries that write this key (log).")
     var key: String?
 
-    @Option(help: "Keys or entries to show at most (keys, history, diff, log, export).")
+    @Option(help: "Maximum number of keys or entries (keys, history, diff, log, export).")
     var limit: Int = .max
 
     @Flag(help: "One JSON document per line instead of text.")
@@ -64,7 +64,7 @@ struct MartletDump: ParsableCommand {
     @Flag(help: "Show the data of Secrets.")
     var showSecrets = false
 
-    @Flag(help: "Do it (repair).")
+    @Flag(help: "Confirm writing NEW-DIR (repair).")
     var yes = false
 
     func validate() throws {

@@ -15,18 +15,18 @@ struct StoreBench: AsyncParsableCommand {
     @Option(help: "\(Workload.Kind.allCases.map(\.rawValue).joined(separator: ", ")).")
     var workload = Workload.Kind.put
     @Option(help: "Connections.") var connections = 50
-    @Option(help: "Requests under way on each connection; watchers for the workload watch.")
+    @Option(help: "Concurrent requests per connection, or watchers for the watch workload.")
     var streams = 20
-    @Option(help: "How long to load, in milliseconds; what is under way then is waited for.")
+    @Option(help: "Duration in milliseconds; in-flight requests are then awaited.")
     var milliseconds: UInt64 = 3_000
-    @Option(help: "Requests at most; 0 is no limit.") var requests = 0
-    @Option(help: "Bytes of a value.") var valueBytes = 256
-    @Option(help: "Keys that are chosen among.") var keys = 10_000
-    @Option(help: "Eighths of the requests that read, for mixed.") var reads = 4
-    @Option(help: "Keys of one answer, for list; 0 is all.") var page: Int64 = 0
-    @Option(help: "Seed of the choice of keys.") var seed: UInt64 = 1
-    @Option(help: "Puts under way, for watch.") var writers = 1
-    @Option(help: "A user's token, as Authenticate gives it.") var token = ""
+    @Option(help: "Maximum number of requests; 0 for no limit.") var requests = 0
+    @Option(help: "Value size in bytes.") var valueBytes = 256
+    @Option(help: "Number of keys.") var keys = 10_000
+    @Option(help: "Reads per eight requests (mixed).") var reads = 4
+    @Option(help: "Keys per page (list); 0 for all.") var page: Int64 = 0
+    @Option(help: "Random seed.") var seed: UInt64 = 1
+    @Option(help: "Concurrent puts (watch).") var writers = 1
+    @Option(help: "Token from Authenticate.") var token = ""
 
     static func start() async { await main() }
 

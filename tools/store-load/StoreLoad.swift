@@ -13,17 +13,17 @@ import Store
 struct StoreLoad: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "store-load",
-        abstract: "Load a new store, and check that what clients saw can be explained.",
+        abstract: "Load a new store and check the clients' history for consistency.",
         discussion: "The store must be new. Exits 0, or 129 with the violation.")
 
     @Option(help: "Comma-separated HOST:PORT of every replica.") var endpoints: String
-    @Option(help: "Folder with ca.crt, client.crt and client.key; without it plaintext.")
+    @Option(help: "Directory with ca.crt, client.crt and client.key (default: no TLS).")
     var pki: String?
-    @Option(help: "How long to load, in seconds.") var seconds = 60
-    @Option(help: "Clients; each has one operation under way.") var clients = 6
-    @Option(help: "Keys.") var keys = 12
-    @Option(help: "Seed of what the clients do.") var seed: UInt64 = 1
-    @Option(help: "A client that heard nothing for so long goes on.")
+    @Option(help: "Duration in seconds.") var seconds = 60
+    @Option(help: "Number of clients, each with one operation in flight.") var clients = 6
+    @Option(help: "Number of keys.") var keys = 12
+    @Option(help: "Random seed.") var seed: UInt64 = 1
+    @Option(help: "Request timeout in milliseconds.")
     var timeoutMilliseconds: Int64 = 1_000
 
     static func start() async { await main() }

@@ -5,9 +5,9 @@ import Basics
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "agent", abstract: "Run the agent of one node.",
-        discussion: "`martlet up` lays the data directory out and runs these for you.")
+        discussion: "`martlet up` creates the data directory and starts the agents for you.")
 
-    @Option(help: "Folder that holds the cluster.")
+    @Option(help: "Cluster data directory.")
     var dataDir = ".martlet"
 
     @Option(help: "Name of the node.")

@@ -3,7 +3,7 @@ import ArgumentParser
 /// How replicas look after themselves, for `martlet up` and `martlet server`.
 struct CheckOptions: ParsableArguments {
     /// etcd's name; there it is off by default.
-    @Option(help: "Compare the replicas' states so often: 20s, 10m; 0s for never.")
+    @Option(help: "Interval between replica hash checks, such as 10m; 0s disables them.")
     var corruptCheckTime = "20s"
 
     func validate() throws {

@@ -5,12 +5,12 @@ import ArgumentParser
 struct ExternalStoreOptions: ParsableArguments {
     @Option(
         help: """
-            Keep the state in this etcd cluster, and run no replicas: comma-separated, for example \
+            Use an external etcd instead of replicas: comma-separated URLs, such as \
             https://10.0.0.1:2379 [--etcd-servers].
             """)
     var storeEndpoints: String?
 
-    @Option(help: "Authority of the etcd servers' certificates, a PEM file [--etcd-cafile].")
+    @Option(help: "CA certificate for etcd, a PEM file [--etcd-cafile].")
     var storeCacert: String?
 
     @Option(help: "Client certificate for etcd, a PEM file [--etcd-certfile].")
@@ -21,7 +21,7 @@ struct ExternalStoreOptions: ParsableArguments {
 
     @Option(
         help: """
-            Compact etcd so often, as kube-apiserver does: 30s, 5m; 0: never \
+            Interval between etcd compactions, such as 5m; 0 disables them \
             [--etcd-compaction-interval].
             """)
     var storeCompactionInterval = "5m"

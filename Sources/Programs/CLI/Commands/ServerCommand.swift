@@ -8,12 +8,13 @@ struct ServerCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "server", abstract: "Run one server of a cluster.",
         discussion: """
-            `martlet up` lays the data directory out and runs these for you. Without --replica, \
-            --store-endpoints makes it a control plane over an etcd cluster; without either, \
-            etcd's flags and ETCD_ variables say what to run: docs/etcd-flags.md.
+            `martlet up` creates the data directory and starts the servers for you. With \
+            --store-endpoints instead of --replica, this runs a control plane on an external etcd. \
+            With neither, it runs a store member configured by etcd's flags and ETCD_ variables \
+            (docs/etcd-flags.md).
             """)
 
-    @Option(help: "Folder that holds the cluster.")
+    @Option(help: "Cluster data directory.")
     var dataDir: String?
 
     @Option(help: "Number of the replica to run.")
@@ -24,8 +25,8 @@ struct ServerCommand: AsyncParsableCommand {
 
     @Flag(
         help: """
-            As leader, answer reads without asking the others for half an election timeout after \
-            they answered. Rests on clocks that run at one speed; all replicas or none.
+            Let the leader serve reads for half an election timeout without contacting a quorum. \
+            Requires bounded clock drift. Set it on all replicas or none.
             """)
     var readLeases = false
 

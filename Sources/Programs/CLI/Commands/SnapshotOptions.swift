@@ -2,19 +2,18 @@ import ArgumentParser
 
 /// Snapshots by the clock, for `martlet up` and `martlet server`.
 struct SnapshotOptions: ParsableArguments {
-    @Option(help: "Take a snapshot so often: 30s, 10m, 6h, 1d; with --archive by default 6h.")
+    @Option(help: "Snapshot interval, such as 30s, 10m, 6h or 1d (default with --archive: 6h).")
     var snapshotEvery: String?
 
     @Option(help: "Snapshots to keep.")
     var snapshotKeep = 10
 
-    @Option(help: "Folder for snapshots and archives; by default DATA-DIR/snapshots.")
+    @Option(help: "Directory for snapshots and archives (default: DATA-DIR/snapshots).")
     var snapshotDir: String?
 
     @Flag(
         help: """
-            Archive the log beside the snapshots, for restores to a revision or a time. What is \
-            older than the oldest snapshot kept goes.
+            Archive the log for point-in-time restore, back to the oldest retained snapshot.
             """)
     var archive = false
 

@@ -6,23 +6,23 @@ struct UpCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "up", abstract: "Run a cluster on this machine until Ctrl-C.")
 
-    @Option(help: "Folder that holds the cluster.")
+    @Option(help: "Cluster data directory.")
     var dataDir = ".martlet"
 
     @Option(
         help: """
-            Store replicas, or with --store-endpoints servers: 1, 3 or 5. Without it as many as \
-            there are, and 3 for a new cluster.
+            Number of replicas (servers, with --store-endpoints): 1, 3 or 5. Defaults to the \
+            current number, or 3 for a new cluster.
             """)
     var replicas: Int?
 
-    @Option(help: "Node agents.")
+    @Option(help: "Number of node agents.")
     var nodes = 1
 
     @Option(help: "Container runtime of the agents; only `process` is there yet.")
     var runtime = "process"
 
-    @Option(help: "IPv4 addresses of this machine, comma-separated, one a replica, to listen on.")
+    @Option(help: "Local IPv4 addresses to listen on, comma-separated, one per replica.")
     var hosts: String?
 
     @Option(help: "Store client port of replica 1; replica i has port + 10*(i-1).")
@@ -31,13 +31,13 @@ struct UpCommand: ParsableCommand {
     @Option(help: "API port of replica 1; replica i has port + (i-1).")
     var apiPort = 6443
 
-    @Flag(help: "Only the store: no API server, controllers, scheduler and agents.")
+    @Flag(help: "Run only the store, without the Kubernetes components.")
     var storeOnly = false
 
-    @Flag(help: "No TLS on the store ports; needs --store-only.")
+    @Flag(help: "Disable TLS on the store ports; requires --store-only.")
     var plaintext = false
 
-    @Flag(help: "Leaders answer reads without asking the others for a while; rests on clocks.")
+    @Flag(help: "Serve reads under a leader lease; requires bounded clock drift.")
     var readLeases = false
 
     @OptionGroup var checks: CheckOptions

@@ -8,9 +8,9 @@ public enum EtcdFlagPage {
     }
 
     private static let head = """
-        # etcd's flags at `martlet server`
+        # etcd flags for `martlet server`
 
-        Without `--replica`, `martlet server` is one member of a store, described by etcd's flags:
+        Without `--replica`, `martlet server` runs one store member configured by etcd's flags:
 
         ```
         martlet server --name infra1 --data-dir infra1.etcd \\
@@ -22,30 +22,29 @@ public enum EtcdFlagPage {
           --initial-cluster-token etcd-cluster-1 --initial-cluster-state new
         ```
 
-        Each flag has its variable, `ETCD_INITIAL_CLUSTER` for `--initial-cluster`; a flag goes
-        before its variable, and a variable that etcd does not know is remarked on in the log.
-        `--experimental-` before a flag's name is the same flag. Plaintext is for loopback only.
-        The ids of members and cluster are those that etcd would make of the same flags.
+        Each flag has an environment variable, such as `ETCD_INITIAL_CLUSTER`. Flags take
+        precedence, and unknown variables are logged. The `--experimental-` prefix is accepted on
+        any flag. Plaintext is allowed only on loopback. Cluster and member ids match those that
+        etcd derives from the same flags.
 
-        A new cluster begins when all of its members are there; etcd's begins with a majority. A
-        member without a data directory asks the others first. If its cluster has begun it does not
-        vote, whatever its flags say, until `martlet store member replace NAME` has rebuilt it.
+        A new cluster needs all its members to start, where etcd needs a majority. A member without
+        data asks its peers first. If the cluster has already started, it does not vote until
+        `martlet store member replace NAME` has rebuilt it, regardless of its flags.
 
-        A member is added to a cluster with `etcdctl member add`, or `martlet store member add`, and
-        started with what that prints, `--initial-cluster-state existing` among it. It votes once it
-        has caught up.
+        To add a member, run `etcdctl member add` or `martlet store member add` and start it with
+        the printed settings, including `--initial-cluster-state existing`. It votes once it has
+        caught up.
 
-        Let a supervisor start it again, as `martlet up` does with its own: where it finds damage it
-        ends with exit code 1, and mends itself from its peers when it starts. For systemd that is
-        `Restart=on-failure` with `RestartPreventExitStatus=70 71 72`.
+        Run members under a supervisor. One that finds corruption exits with code 1 and repairs
+        itself on restart. For systemd, use `Restart=on-failure` and
+        `RestartPreventExitStatus=70 71 72`.
 
-        A cluster of kubeadm begins with one member, whose flags go on to name nobody it could ask.
-        If its data directory is lost, start it with `--initial-cluster-state existing` and with
-        all members in `--initial-cluster`.
+        The first member of a kubeadm cluster has no peers in its flags. If it loses its data, start
+        it with `--initial-cluster-state existing` and all members in `--initial-cluster`.
 
         This table is printed by `martlet server --describe-etcd-flags`.
 
-        | flag | here | |
+        | flag | support | notes |
         |---|---|---|
 
         """

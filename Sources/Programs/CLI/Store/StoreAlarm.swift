@@ -5,10 +5,10 @@ import Store
 /// `martlet store alarm`: as `etcdctl alarm`.
 struct StoreAlarm: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "alarm", abstract: "Alarms of the store: NOSPACE and CORRUPT.",
+        commandName: "alarm", abstract: "List and clear the NOSPACE and CORRUPT alarms.",
         discussion: """
-            The store clears an alarm by itself when there is space again, or when all replicas \
-            agree. docs/runbooks/full-disk.md and docs/runbooks/corrupt-disk.md.
+            Alarms clear automatically once space is available or all replicas agree. See \
+            docs/runbooks/full-disk.md and docs/runbooks/corrupt-disk.md.
             """,
         subcommands: [StoreAlarmList.self, StoreAlarmDisarm.self])
 
@@ -21,7 +21,7 @@ struct StoreAlarm: ParsableCommand {
 
 struct StoreAlarmList: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "list", abstract: "Print the alarms that are on; nothing if there are none.")
+        commandName: "list", abstract: "List active alarms.")
 
     @OptionGroup var connection: StoreConnectionOptions
 
@@ -36,8 +36,8 @@ struct StoreAlarmList: AsyncParsableCommand {
 
 struct StoreAlarmDisarm: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "disarm", abstract: "Clear all alarms, and print those that were on.",
-        discussion: "What is not mended raises its alarm again.")
+        commandName: "disarm", abstract: "Clear and print all active alarms.",
+        discussion: "An alarm is raised again if its cause remains.")
 
     @OptionGroup var connection: StoreConnectionOptions
 

@@ -7,7 +7,7 @@ import Store
 /// `martlet store`: the store's client, and its maintenance.
 struct StoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "store", abstract: "Read, write and look after the store.",
+        commandName: "store", abstract: "Read, write and administer the store.",
         subcommands: [
             StoreGet.self, StorePut.self, StoreDelete.self, StoreWatch.self, StoreCompact.self,
             StoreStatusCommand.self, StoreMember.self, StoreTransferLeader.self, StoreSnapshot.self,
@@ -28,12 +28,12 @@ struct StoreGet: AsyncParsableCommand {
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument(help: "Key, or prefix with --prefix.") var key: String
-    @Flag(help: "Every key that begins with KEY.") var prefix = false
+    @Flag(help: "Match all keys that start with KEY.") var prefix = false
     @Flag(help: "Print keys only.") var keysOnly = false
     @Flag(help: "Print values only.") var printValueOnly = false
     @Option(help: "Revision to read at; 0 is the newest.") var rev: Int64 = 0
-    @Option(help: "Keys at most; 0 for all.") var limit: Int64 = 0
-    @Flag(help: "Read the replica's own state, perhaps stale.") var serializable = false
+    @Option(help: "Maximum number of keys; 0 for no limit.") var limit: Int64 = 0
+    @Flag(help: "Read the replica's local state, which may be stale.") var serializable = false
 
     func run() async throws {
         try await reportingErrors {
@@ -56,12 +56,12 @@ func keyRange(_ key: String, prefix: Bool) -> KeyRange {
 struct StorePut: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "put", abstract: "Write a key.",
-        discussion: "With --stdin, writes each line `KEY VALUE` and answers each with a line.")
+        discussion: "With --stdin, reads `KEY VALUE` lines and prints one result per line.")
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument var key: String?
     @Argument var value: String?
-    @Option(help: "Lease that the key hangs on, in hexadecimal.") var lease: String?
+    @Option(help: "Lease id to attach, in hexadecimal.") var lease: String?
     @Flag(help: "Read lines `KEY VALUE` from standard input.") var stdin = false
 
     func validate() throws {
@@ -106,11 +106,11 @@ struct StorePut: AsyncParsableCommand {
 
 struct StoreDelete: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "del", abstract: "Delete keys; prints how many there were.")
+        commandName: "del", abstract: "Delete keys and print their number.")
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument var key: String
-    @Flag(help: "Every key that begins with KEY.") var prefix = false
+    @Flag(help: "Match all keys that start with KEY.") var prefix = false
 
     func run() async throws {
         try await reportingErrors {
@@ -132,8 +132,8 @@ struct StoreWatch: AsyncParsableCommand {
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument var key: String
-    @Flag(help: "Every key that begins with KEY.") var prefix = false
-    @Option(help: "First revision to print; 0 for what comes after now.") var rev: Int64 = 0
+    @Flag(help: "Match all keys that start with KEY.") var prefix = false
+    @Option(help: "First revision to print; 0 for new changes only.") var rev: Int64 = 0
 
     func run() async throws {
         try await reportingErrors {
@@ -153,7 +153,7 @@ struct StoreWatch: AsyncParsableCommand {
 
 struct StoreCompact: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "compact", abstract: "Forget what was overwritten up to a revision.")
+        commandName: "compact", abstract: "Discard history before a revision.")
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument var revision: Int64

@@ -8,13 +8,13 @@ import Store
 
 /// How a store command finds the store: a data directory, or endpoints as etcdctl has them.
 struct StoreConnectionOptions: ParsableArguments {
-    @Option(help: "Folder of the cluster; its ports and certificates are used.")
+    @Option(help: "Cluster data directory, which supplies endpoints and certificates.")
     var dataDir = ".martlet"
 
     @Option(help: "Comma-separated endpoints instead, for example https://127.0.0.1:2379.")
     var endpoints: String?
 
-    @Option(help: "Authority of the servers' certificates (PEM file).")
+    @Option(help: "CA certificate of the servers (PEM file).")
     var cacert: String?
 
     @Option(help: "Client certificate (PEM file).")

@@ -38,18 +38,17 @@ struct StoreMemberList: AsyncParsableCommand {
 
 struct StoreMemberAdd: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "add", abstract: "Take a new replica in.",
+        commandName: "add", abstract: "Add a replica.",
         discussion: """
-            It receives as a learner until it has caught up and votes from then on. In a data \
-            directory of martlet up the name is the next replica-N: it is laid out there, and \
-            martlet server --replica N runs it. Any other is started on its host with etcd's \
-            flags, which are printed.
+            The replica is a learner until it has caught up. Under `martlet up`, name it with the \
+            next replica-N and run it with `martlet server --replica N`. For any other name, this \
+            prints the etcd flags with which to start it on its host.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument(help: "Name of the replica, for example replica-4.") var name: String
-    @Argument(help: "Where it listens for its peers: HOST:PORT.") var address: String
-    @Flag(help: "It stays a learner until it is promoted.") var learner = false
+    @Argument(help: "Peer address, as HOST:PORT.") var address: String
+    @Flag(help: "Keep it a learner until it is promoted.") var learner = false
 
     func run() async throws {
         try await reportingErrors {
@@ -74,7 +73,7 @@ struct StoreMemberAdd: AsyncParsableCommand {
 
 struct StoreMemberRemove: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "remove", abstract: "Take a replica out of the cluster, also the leader.")
+        commandName: "remove", abstract: "Remove a replica, which may be the leader.")
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument(help: "Name or id of the member.") var member: String
@@ -94,7 +93,7 @@ struct StoreMemberRemove: AsyncParsableCommand {
 
 struct StoreMemberPromote: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "promote", abstract: "Make a learner that keeps up a voter.")
+        commandName: "promote", abstract: "Promote an up-to-date learner to voter.")
 
     @OptionGroup var connection: StoreConnectionOptions
     @Argument(help: "Name or id of the member.") var member: String
@@ -111,10 +110,10 @@ struct StoreMemberPromote: AsyncParsableCommand {
 
 struct StoreMemberSet: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set", abstract: "Change to any set of voters at once.",
+        commandName: "set", abstract: "Replace the set of voters in one change.",
         discussion: """
-            Newcomers, which run already and are given as NAME=HOST:PORT, catch up first; then one \
-            change replaces the old set by the new one. Whoever is not named is removed.
+            Start new members first and give them as NAME=HOST:PORT. The change happens once they \
+            have caught up. Unlisted members are removed.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
@@ -139,10 +138,10 @@ struct StoreMemberSet: AsyncParsableCommand {
 
 struct StoreTransferLeader: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "transfer-leader", abstract: "Hand leadership to another replica.")
+        commandName: "transfer-leader", abstract: "Transfer leadership to another replica.")
 
     @OptionGroup var connection: StoreConnectionOptions
-    @Argument(help: "Name or id of the member; without it the fittest.") var member: String?
+    @Argument(help: "Name or id of the member (default: the best candidate).") var member: String?
 
     func run() async throws {
         try await reportingErrors {

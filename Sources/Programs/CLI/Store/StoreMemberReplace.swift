@@ -8,10 +8,10 @@ import Store
 struct StoreMemberReplace: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "replace", abstract: "Rebuild a replica that lost its directory.",
-        discussion: "The cluster runs; the replica gets a new member id and its peers' data.")
+        discussion: "Needs a running cluster. The replica gets a new id and its peers' data.")
 
     @OptionGroup var connection: StoreConnectionOptions
-    @Argument(help: "Name or id of the member, or its number, as 2 of replica-2.")
+    @Argument(help: "Name, id or number of the member, such as 2 for replica-2.")
     var member: String
 
     private var reference: MemberReference { MemberReference(member) }

@@ -5,10 +5,10 @@ import HTTP
 
 struct StoreScrub: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "scrub", abstract: "Read and check everything that the replicas have on disk.",
+        commandName: "scrub", abstract: "Verify all data on the replicas' disks.",
         discussion: """
-            Keyspace file, free list and log of every replica, now; by themselves they do it once \
-            an hour. A replica that finds damage rebuilds itself.
+            Checks each replica's keyspace, free list and log. This also runs automatically every \
+            hour. A replica that finds corruption rebuilds itself.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions

@@ -8,15 +8,15 @@ import Keyspace
 
 struct StoreExport: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "export", abstract: "Write a snapshot for etcd of the running cluster.",
+        commandName: "export", abstract: "Export the running cluster as an etcd snapshot.",
         discussion: """
-            FILE is what `etcdctl snapshot save` makes: `etcdutl snapshot restore` and `martlet \
-            store import` take it. It is made whole, checked and synced, or not at all. `martlet \
-            store snapshot save` makes a smaller one, which only Martlet reads.
+            FILE is verified and written atomically. `etcdutl snapshot restore` and `martlet store \
+            import` accept it. `martlet store snapshot save` writes a smaller file that only \
+            Martlet reads.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
-    @Argument(help: "File to make.") var file: String
+    @Argument(help: "Output file.") var file: String
 
     func run() async throws {
         try await reportingErrors {

@@ -6,22 +6,21 @@ import Keyspace
 
 struct StoreImport: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "import", abstract: "Lay out a new cluster from a snapshot of etcd.",
+        commandName: "import", abstract: "Create a cluster from an etcd snapshot.",
         discussion: """
-            FILE is what `etcdctl snapshot save` makes of an etcd 3.x. Revisions, versions, \
-            leases, users, roles and all history that the file retains stay as they are. The \
-            folder is absent or empty before; `martlet up --data-dir` starts the new cluster, \
-            which has an id of its own.
+            FILE comes from `etcdctl snapshot save` on etcd 3.x. Revisions, versions, leases, \
+            users, roles and history are preserved; the cluster id is new. The data directory must \
+            be absent or empty. Start the cluster with `martlet up --data-dir`.
             """)
 
-    @Argument(help: "Snapshot file of etcd.") var file: String
-    @Option(help: "Folder of the new cluster.") var dataDir: String
+    @Argument(help: "etcd snapshot file.") var file: String
+    @Option(help: "Data directory of the new cluster.") var dataDir: String
     @Option(help: "Store replicas: 1, 3 or 5.") var replicas = 3
-    @Option(help: "Raise the revision by so much, so that none is used twice; marks as compacted.")
+    @Option(help: "Add this to the revision to avoid reuse; implies --mark-compacted.")
     var bumpRevision: Int64 = 0
-    @Flag(help: "Compact up to the newest revision: older watches are refused.")
+    @Flag(help: "Compact to the newest revision, so that older watches are rejected.")
     var markCompacted = false
-    @Flag(help: "Take a file without a hash, as a stopped member has it in member/snap/db.")
+    @Flag(help: "Accept a file without a hash, such as a stopped member's member/snap/db.")
     var skipHashCheck = false
 
     func validate() throws {

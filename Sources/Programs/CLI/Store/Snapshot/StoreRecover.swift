@@ -9,22 +9,23 @@ import WriteAheadLog
 
 struct StoreRecover: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "recover", abstract: "Make a new cluster of one surviving replica.",
+        commandName: "recover", abstract: "Create a new cluster from one surviving replica.",
         discussion: """
-            For when a majority of the replicas is gone for good and nothing runs. The old folders \
-            are set aside, never removed. Writes that only the lost replicas had are lost, also \
-            when they were acknowledged: a snapshot or an archive may have more.
+            Use this when a majority is permanently lost. Stop the cluster first. The old \
+            directories are moved, not deleted. Writes that never reached the survivor are lost, \
+            even if acknowledged; a snapshot or archive may be more recent.
             """)
 
-    @Option(help: "Folder of the cluster.") var dataDir = ".martlet"
-    @Flag(help: "Yes: the lost replicas must never come back.") var forceNewCluster = false
-    @Option(help: "Number of the surviving replica; by default the one that got furthest.")
+    @Option(help: "Cluster data directory.") var dataDir = ".martlet"
+    @Flag(help: "Confirm that the lost replicas will never be restarted.") var forceNewCluster =
+        false
+    @Option(help: "Number of the surviving replica (default: the most up to date).")
     var replica: Int?
-    @Option(help: "Replicas of the new cluster: 1, 3 or 5; by default as many as before.")
+    @Option(help: "Replicas in the new cluster: 1, 3 or 5 (default: unchanged).")
     var replicas: Int?
-    @Flag(help: "Leave out entries that the survivor does not know to be committed.")
+    @Flag(help: "Drop entries that are not known to be committed.")
     var committedOnly = false
-    @Option(help: "Raise the revision by so much, so that none is used twice.")
+    @Option(help: "Add this to the revision to avoid reuse.")
     var bumpRevision: Int64 = 0
 
     func validate() throws {

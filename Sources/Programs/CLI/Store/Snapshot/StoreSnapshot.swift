@@ -29,14 +29,14 @@ func snapshotStatus(_ path: String) throws(CommandError) -> SnapshotFile.Status 
 
 struct StoreSnapshotStatus: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "status", abstract: "Check a snapshot file and say what it holds.",
-        discussion: "Exit code 0: in order; 1: damaged; 2: no snapshot, or unreadable.")
+        commandName: "status", abstract: "Verify a snapshot file and print a summary.",
+        discussion: "Exit codes: 0 valid, 1 damaged, 2 unreadable or not a snapshot.")
 
     @Argument(help: "Snapshot file.") var file: String
-    @Flag(help: "One JSON document, with etcdutl's field names where it has them.")
+    @Flag(help: "Print JSON, using etcdutl's field names where they exist.")
     var json = false
     @Option(
-        name: [.customShort("w"), .customLong("write-out")], help: "table or json, as etcdutl.")
+        name: [.customShort("w"), .customLong("write-out")], help: "Output format: table or json.")
     var writeOut = "table"
 
     func validate() throws {
@@ -90,7 +90,7 @@ struct StoreSnapshotStatus: ParsableCommand {
 struct StoreSnapshotVerify: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "verify", abstract: "Check every byte of a snapshot file.",
-        discussion: "Exit code 0: in order; 1: damaged; 2: no snapshot, or unreadable.")
+        discussion: "Exit codes: 0 valid, 1 damaged, 2 unreadable or not a snapshot.")
 
     @Argument(help: "Snapshot file.") var file: String
 

@@ -6,27 +6,27 @@ import Keyspace
 
 struct StoreSnapshotRestore: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restore", abstract: "Lay out a new cluster from a snapshot.",
+        commandName: "restore", abstract: "Create a cluster from a snapshot.",
         discussion: """
-            The folder is absent or empty before; `martlet up --data-dir` starts the new \
-            cluster, which has an id of its own. With --to-revision, --to-time or --archive the \
-            archived log behind the snapshot is applied to it.
+            The data directory must be absent or empty. The cluster gets a new id; start it with \
+            `martlet up --data-dir`. --to-revision, --to-time and --archive replay the archived \
+            log on top of the snapshot.
             """)
 
-    @Argument(help: "Snapshot file, or a folder of such files of which the best is taken.")
+    @Argument(help: "Snapshot file, or a directory from which to pick the newest suitable one.")
     var file: String
-    @Option(help: "Folder of the new cluster.") var dataDir: String
+    @Option(help: "Data directory of the new cluster.") var dataDir: String
     @Option(help: "Store replicas: 1, 3 or 5.") var replicas = 3
-    @Option(help: "Exactly the state at this revision.") var toRevision: Int64?
-    @Option(help: "Exactly the state at this time (UTC), as 2026-11-22T20:47:39.5Z.")
+    @Option(help: "Restore to this revision.") var toRevision: Int64?
+    @Option(help: "Restore to this time (UTC), such as 2026-11-22T20:47:39.5Z.")
     var toTime: String?
-    @Option(help: "Folder of the archived log; may be given more than once.")
+    @Option(help: "Log archive directory; repeatable.")
     var archive: [String] = []
     /// etcdutl takes it only together with --mark-compacted: a watch from a revision between the
     /// two would miss what the old cluster had there, without a word.
-    @Option(help: "Raise the revision by so much, so that none is used twice; marks as compacted.")
+    @Option(help: "Add this to the revision to avoid reuse; implies --mark-compacted.")
     var bumpRevision: Int64 = 0
-    @Flag(help: "Compact up to the newest revision: older watches are refused.")
+    @Flag(help: "Compact to the newest revision, so that older watches are rejected.")
     var markCompacted = false
 
     func validate() throws {

@@ -10,13 +10,13 @@ struct StoreSnapshotSave: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "save", abstract: "Save a snapshot of the running cluster to a file.",
         discussion: """
-            Any replica will do. A broken connection is taken up again where it ended, and so is \
-            a save that was ended itself, within ten minutes (FILE.part and FILE.part.from are \
-            what it left). FILE is made whole, checked and synced, or not at all.
+            Works through any replica and resumes after a broken connection. An interrupted save \
+            can be rerun within ten minutes and resumes from FILE.part and FILE.part.from. FILE is \
+            verified and written atomically.
             """)
 
     @OptionGroup var connection: StoreConnectionOptions
-    @Argument(help: "File to make.") var file: String
+    @Argument(help: "Output file.") var file: String
 
     func run() async throws {
         try await reportingErrors {
