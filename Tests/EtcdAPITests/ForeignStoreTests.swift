@@ -126,6 +126,66 @@ struct ForeignStoreTests {
         #expect(parts.isEmpty)
     }
 
+    /// Creates pods, each of which needs its namespace, and then updates their owner.
+    private func scaleUp(pods: Int) -> CommitRequest {
+        var request = CommitRequest(
+            guards: [.createRevision(key: bytes("/martlet/leaders/x"), equals: 0)], mutations: [])
+        for key in (0..<pods).map({ "/registry/pods/n/\($0)" }) + ["/registry/replicasets/n/r"] {
+            request.guards.append(.modRevision(key: bytes("/registry/namespaces/n"), equals: 0))
+            request.guards.append(.modRevision(key: bytes(key), equals: 0))
+            request.mutations.append(put(key))
+        }
+        return request
+    }
+
+    @Test func `Later parts compare the fence, what was read, the owner and their own object`() {
+        var parts = CommitParts(scaleUp(pods: 500))
+        #expect(parts.compared.count == 503)
+        for pod in 1..<500 {
+            parts.committed(at: Int64(pod))
+            #expect(parts.compared == [0, 1, 2 + 2 * pod, 1002])
+        }
+    }
+
+    @Test func `A stale sibling stops a commit before its first write`() async throws {
+        try await withForeign { remote, store in
+            let last = try await store.put("/registry/pods/n/17", "1")
+            let response = try await remote.commit(scaleUp(pods: 20))
+            #expect(response == .guardFailed(index: 36, revision: last))
+            #expect(try await store.range(RangeRequest(.all)).revision == last)
+        }
+    }
+
+    private func large(_ sizes: Int...) -> CommitRequest {
+        CommitRequest(
+            mutations: sizes.enumerated().map { index, size in
+                let value = Bytes(repeating: 1, count: size)
+                return .put(key: bytes("/registry/kind\(index)/a"), value: value, lease: 0)
+            })
+    }
+
+    @Test func `Large objects go in parts of their own, and an oversized one is named so`()
+        async throws
+    {
+        try await withForeign { remote, _ in
+            let response = try await remote.commit(large(1_100_000, 800_000, 800_000, 10))
+            #expect(response == .committed(first: 2, last: 4))
+            for size in [1_700_000, 2_500_000] {
+                let error = await #expect(throws: StoreError.self) {
+                    _ = try await remote.commit(large(size))
+                }
+                #expect(error?.code == .tooLarge)
+            }
+        }
+    }
+
+    @Test func `Parts shrink down to one object`() {
+        var parts = CommitParts(large(60_000, 60_000, 60_000, 60_000))
+        var counts = [parts.mutations.count]
+        while parts.shrink() { counts.append(parts.mutations.count) }
+        #expect(counts == [4, 2, 1])
+    }
+
     @Test func `Too many guards name the flag that helps`() async throws {
         try await withForeign { remote, _ in
             let guards = (0..<129).map { Guard.modRevision(key: bytes("k\($0)"), equals: 0) }

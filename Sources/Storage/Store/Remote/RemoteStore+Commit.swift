@@ -35,13 +35,18 @@ extension RemoteStore {
     private func commit(
         _ parts: CommitParts, first: Int64?, _ done: @escaping Completion<CommitResponse>
     ) {
-        let guards = parts.guards
+        let indices = parts.compared
+        let guards = indices.map { parts.guards[$0] }
         let transaction = TransactionRequest(
             compares: guards.map(compare), success: parts.mutations.map(operation),
             failure: guards.map { .range(probe($0)) })
         self.transaction(transaction) { result in
             switch result {
             case .failure(let error):
+                var parts = parts
+                if error.code == .tooLarge, parts.shrink() {
+                    return self.commit(parts, first: first, done)
+                }
                 done(.failure(explain(error, transaction)))
             case .success(let response) where response.succeeded:
                 var parts = parts
@@ -53,7 +58,7 @@ extension RemoteStore {
                     self.commit(parts, first: first, done)
                 }
             case .success(let response):
-                done(.success(guardFailed(guards, response)))
+                done(.success(guardFailed(guards, at: indices, response)))
             }
         }
     }
@@ -105,9 +110,9 @@ private func probe(_ condition: CommitRequest.Guard) -> RangeRequest {
 /// Which guard did not hold, and a revision after which it is seen why: that of the key it found,
 /// which a watch is sure to show. Of a key that is gone etcd tells nothing.
 private func guardFailed(
-    _ guards: [CommitRequest.Guard], _ response: TransactionResponse
+    _ guards: [CommitRequest.Guard], at indices: [Int], _ response: TransactionResponse
 ) -> CommitResponse {
-    for (index, (condition, answer)) in zip(guards, response.responses).enumerated() {
+    for (index, (condition, answer)) in zip(indices, zip(guards, response.responses)) {
         guard case .range(let range) = answer else { continue }
         let first = range.keyValues.first
         let holds =

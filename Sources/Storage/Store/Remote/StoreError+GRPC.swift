@@ -20,6 +20,7 @@ extension StoreError {
             case .notFound: .notFound
             case .alreadyExists: .alreadyExists
             case .failedPrecondition: .failedPrecondition
+            case .resourceExhausted where message.contains("message larger than max"): .tooLarge
             case .resourceExhausted:
                 message == StoreError.noSpace.message ? .noSpace : .overloaded
             case .deadlineExceeded: .timeout
