@@ -1,11 +1,11 @@
-import Basics
+package import Basics
 import EtcdMessages
-import Keyspace
+package import Keyspace
 import NIOCore
 
 /// Events as bytes of an answer, kept for the next watcher: those that are alike get the same
 /// array, one behind the other.
-final class EventEncoding: @unchecked Sendable {
+package final class EventEncoding: @unchecked Sendable {
     // Sendable because one event loop uses it.
 
     /// More is not kept: the next event may be long in coming.
@@ -13,7 +13,9 @@ final class EventEncoding: @unchecked Sendable {
 
     private var last: (events: [Event], bytes: Bytes) = ([], [])
 
-    func bytes(_ events: [Event]) -> Bytes {
+    package init() {}
+
+    package func bytes(_ events: [Event]) -> Bytes {
         if events.isSameArray(as: last.events) { return last.bytes }
         let bytes = Event.watchResponseBytes(events)
         last = bytes.count <= Self.keptBytesMax ? (events, bytes) : ([], [])
