@@ -183,7 +183,7 @@ let package = Package(
         floor("Plugins/NodeAgent", plugin + network + ["CMartlet", "CRI", crypto]),
         floor("Plugins/ServiceProxy", plugin + network),
         floor("Plugins/ClusterDNS", plugin + [nioCore, nioPosix]),
-        floor("Plugins/Ingress", plugin + network),
+        floor("Plugins/Ingress", plugin + network + ["PKI"]),
         // C only: otherwise every pod's shim would load the Swift runtime.
         .executableTarget(
             name: "martlet-shim", path: "Sources/Programs/martlet-shim",
@@ -317,6 +317,7 @@ let package = Package(
                 "Objects",
                 "Informers", nioCore, nioPosix, nioEmbedded,
             ]),
+        tests("Ingress", plugin + network + ["Ingress", nioEmbedded]),
         tests("CLI", ["CLI", "Basics", "Store"]),
         tests("FuzzTargets", ["FuzzTargets", "Basics"]),
         tests("StoreJudgement", ["StoreJudgement", "Simulator", "Basics", "Keyspace"]),

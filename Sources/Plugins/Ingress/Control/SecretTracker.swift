@@ -1,0 +1,132 @@
+import Basics
+import Informers
+import Keyspace
+import Kinds
+import Objects
+import PKI
+import Store
+import Views
+
+/// Follows the TLS Secrets that Ingresses name, each by its key, and keeps the selector current.
+actor SecretTracker {
+    private struct Entry {
+        let task: Task<Void, Never>
+        var isLoaded = false
+        var certificate: ServerCertificate?
+        var problem: (reason: String, text: String)?
+    }
+
+    /// Each watch takes a stream of the store connection. Further Secrets are polled.
+    private static let watchesMax = 500
+
+    private let store: any Store
+    private let selector: CertificateSelector
+    private var uses: [RoutePlan.CertificateUse] = []
+    private var entries: [ObjectReference: Entry] = [:]
+    private var watches = 0
+    private var published = HostTable<ServerCertificate>()
+    private(set) var warnings: [EventRecord] = []
+
+    init(store: any Store, selector: CertificateSelector) {
+        self.store = store
+        self.selector = selector
+    }
+
+    /// Whether the first read of every Secret has ended.
+    var isLoaded: Bool { entries.values.allSatisfy(\.isLoaded) }
+
+    func follow(_ uses: [RoutePlan.CertificateUse]) {
+        self.uses = uses
+        let wanted = Set(uses.map(\.secret))
+        for secret in entries.keys where !wanted.contains(secret) {
+            entries.removeValue(forKey: secret)?.task.cancel()
+        }
+        for secret in wanted where entries[secret] == nil {
+            entries[secret] = Entry(task: Task { await track(secret) })
+        }
+        publish()
+    }
+
+    private func track(_ secret: ObjectReference) async {
+        let range = KeyRange.key(secret.kind.key(namespace: secret.namespace, name: secret.name))
+        var failures = 0
+        while !Task.isCancelled {
+            do {
+                let response = try await store.range(RangeRequest(range))
+                failures = 0
+                try load(response.keyValues.first, as: secret)
+                if watches < Self.watchesMax {
+                    try await waitForChange(of: range, after: response.revision)
+                } else {
+                    try await Task.sleep(for: .seconds(10))
+                }
+            } catch {
+                failures += 1
+                if failures == 4, !Task.isCancelled {
+                    entries[secret]?.isLoaded = true
+                    entries[secret]?.problem = ("InvalidSecret", "cannot be read: \(error)")
+                    publish()
+                }
+                try? await Task.sleep(for: .milliseconds(200 * min(failures, 10)))
+            }
+        }
+    }
+
+    private func waitForChange(of range: KeyRange, after revision: Int64) async throws {
+        let watch = store.watch(WatchRequest(range, startRevision: revision + 1))
+        watches += 1
+        defer {
+            watches -= 1
+            watch.cancel()
+        }
+        try await withTaskCancellationHandler {
+            while try await watch.next().events.isEmpty {}
+        } onCancel: {
+            watch.cancel()
+        }
+    }
+
+    /// An invalid update leaves the previous certificate in use.
+    private func load(_ stored: KeyValue?, as secret: ObjectReference) throws {
+        guard !Task.isCancelled, var entry = entries[secret] else { return }
+        entry.isLoaded = true
+        if let stored {
+            let object = try Object.decode(stored)
+            do {
+                let certificate = try ServerCertificate(CoreV1.Secret(object.json))
+                let invalidity = CertificatePair.invalidity(certificate.chainPEM, at: .now())
+                entry.certificate = certificate
+                entry.problem = invalidity.map { ("InvalidSecret", "has a certificate that \($0)") }
+            } catch {
+                entry.problem = ("InvalidSecret", "is invalid: \(error.reason)")
+            }
+        } else {
+            entry.certificate = nil
+            entry.problem = ("SecretNotFound", "not found")
+        }
+        entries[secret] = entry
+        publish()
+    }
+
+    private func publish() {
+        var table = HostTable<ServerCertificate>()
+        warnings = []
+        for use in uses {
+            guard let entry = entries[use.secret] else { continue }
+            for host in use.hosts where table.values[host] == nil {
+                table.values[host] = entry.certificate
+            }
+            guard let problem = entry.problem else { continue }
+            let message = "TLS Secret \"\(use.secret.name)\" \(problem.text)"
+            warnings.append(EventRecord(.warning, problem.reason, message, about: use.ingress))
+        }
+        // While an Ingress moves to another Secret, its hosts keep their certificates.
+        for use in uses where entries[use.secret]?.isLoaded == false {
+            for host in use.hosts where table.values[host] == nil {
+                table.values[host] = published.values[host]
+            }
+        }
+        published = table
+        selector.update(table)
+    }
+}

@@ -1,0 +1,125 @@
+import Basics
+import HTTP
+import Informers
+public import NIOCore
+public import ObjectCache
+public import Store
+
+public struct IngressOptions: Sendable {
+    public var listenAddresses: [String]
+    /// Nil switches a port off.
+    public var port: Int?
+    public var tlsPort: Int?
+    /// Published in `status.loadBalancer` of each served Ingress.
+    public var statusAddresses: [String]
+    /// The `source.host` of Events.
+    public var hostName: String
+
+    public init(
+        listenAddresses: [String], port: Int?, tlsPort: Int?, statusAddresses: [String],
+        hostName: String
+    ) {
+        self.listenAddresses = listenAddresses
+        self.port = port
+        self.tlsPort = tlsPort
+        self.statusAddresses = statusAddresses
+        self.hostName = hostName
+    }
+}
+
+/// The ingress controller of one host: a reverse proxy that follows the cluster's Ingresses.
+public struct IngressPlugin: Sendable {
+    public struct ListenFailure: Sendable {
+        public let port: Int
+        public let isTLS: Bool
+        public let message: String
+    }
+
+    private let options: IngressOptions
+    private let store: any Store
+    private let cache: ObjectCache
+    private let proxy: Proxy
+    private let log: @Sendable (String) -> Void
+    private var listeners: [any Channel] = []
+    /// The ports as bound.
+    public private(set) var port: Int?
+    public private(set) var tlsPort: Int?
+    public private(set) var failures: [ListenFailure] = []
+
+    /// Binds the ports that it can, and lists the others in `failures`.
+    public static func start(
+        _ options: IngressOptions, store: any Store, cache: ObjectCache, group: any EventLoopGroup,
+        log: @escaping @Sendable (String) -> Void
+    ) async -> IngressPlugin {
+        var plugin = IngressPlugin(
+            options: options, store: store, cache: cache, proxy: Proxy(group: group, log: log),
+            log: log)
+        if let port = options.port { plugin.port = await plugin.listen(port, isTLS: false) }
+        if let port = options.tlsPort { plugin.tlsPort = await plugin.listen(port, isTLS: true) }
+        return plugin
+    }
+
+    private mutating func listen(_ port: Int, isTLS: Bool) async -> Int? {
+        var bound: Int?
+        for host in options.listenAddresses {
+            do {
+                let channel = try await proxy.listen(host: host, port: bound ?? port, isTLS: isTLS)
+                listeners.append(channel)
+                bound = channel.localAddress?.port
+            } catch {
+                let reason = ConnectFailure.text(error).trimmingPrefix("connect: ")
+                let message = "cannot listen on \(host):\(port): \(reason)"
+                failures.append(ListenFailure(port: port, isTLS: isTLS, message: message))
+            }
+        }
+        return bound
+    }
+
+    /// Serves until the task is cancelled, then lets open requests end. The last known routes
+    /// stay in use while the store is unreachable.
+    public func run() async {
+        let secrets = SecretTracker(store: store, selector: proxy.certificates)
+        let status = StatusWriter(
+            store: store, hosts: listeners.isEmpty ? [] : options.statusAddresses,
+            ports: [port, tlsPort].compactMap { $0 }, log: log)
+        let routeWarnings = Locked<[EventRecord]>([])
+        let (wakeUps, wake) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+        await withDiscardingTaskGroup { tasks in
+            tasks.addTask {
+                while (try? await Task.sleep(for: .seconds(1))) != nil {
+                    await proxy.tick()
+                    wake.yield()
+                }
+            }
+            tasks.addTask {
+                var writer = WarningWriter(store: store, hostName: options.hostName, log: log)
+                for await _ in wakeUps {
+                    await status.write()
+                    let warnings = await secrets.warnings + routeWarnings.withLock { $0 }
+                    await writer.report(warnings, now: .now())
+                }
+            }
+            var current: RoutePlan?
+            await ViewFollower(cache: cache, kinds: RoutePlan.kinds).run { view, changes in
+                if let current, !changes.contains(where: current.isAffected) { return }
+                let plan = RoutePlan(view)
+                await proxy.update(plan.router)
+                await secrets.follow(plan.certificates)
+                await status.plan(view, served: plan.ingresses)
+                routeWarnings.withLock { $0 = plan.warnings }
+                wake.yield()
+                if current == nil { await accept(after: secrets) }
+                current = plan
+            }
+        }
+        for listener in listeners { try? await listener.close().get() }
+        await proxy.drain()
+        await secrets.follow([])
+    }
+
+    /// After a restart, clients wait for routes and certificates instead of getting wrong ones.
+    private func accept(after secrets: SecretTracker) async {
+        while await !secrets.isLoaded, (try? await Task.sleep(for: .milliseconds(10))) != nil {}
+        for listener in listeners { try? await listener.setOption(.autoRead, value: true).get() }
+    }
+}

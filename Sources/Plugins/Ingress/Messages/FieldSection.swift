@@ -1,0 +1,155 @@
+import HTTP
+import NIOCore
+
+/// Why the proxy answers a request itself.
+package struct Refusal: Error, Equatable {
+    package let status: Int
+    package let message: String
+
+    init(_ status: Int, _ message: String) {
+        self.status = status
+        self.message = message
+    }
+}
+
+/// Checks header fields, copies those that a proxy passes on, and notes what the others say.
+struct FieldSection {
+    private static let connectionOptionsMax = 32
+
+    private(set) var host: ByteWindow?
+    private(set) var contentLength: Int?
+    private(set) var isChunked = false
+    private(set) var saysClose = false
+    private(set) var saysKeepAlive = false
+    private(set) var saysUpgrade = false
+    private(set) var namesWebSocket = false
+    private(set) var expectsContinue = false
+    private(set) var acceptsTrailers = false
+    /// Further fields that `Connection` limits to one hop.
+    private var hopNames: [ByteWindow] = []
+
+    init(_ lines: ByteWindow, isRequest: Bool, copyingTo text: inout ByteBuffer) throws {
+        let start = text.writerIndex
+        var rest = lines
+        // Successive lines that pass unchanged are copied in one step.
+        var run = rest
+        while true {
+            let remaining = rest.count
+            let line = rest.takeLine()
+            let passes = try !line.isEmpty && read(line, isRequest: isRequest)
+            if passes, remaining - rest.count == line.count + 2 { continue }
+            if run.count > remaining { text.write(run.part(to: run.count - remaining)) }
+            run = rest
+            if line.isEmpty { break }
+            if passes { text.writeLine(line) }
+        }
+        if isChunked, contentLength != nil {
+            throw Refusal(400, "both Content-Length and Transfer-Encoding")
+        }
+        if !hopNames.isEmpty { removeHopFields(from: &text, after: start) }
+    }
+
+    /// Returns whether the field is passed on.
+    private mutating func read(_ line: ByteWindow, isRequest: Bool) throws -> Bool {
+        guard let colon = line.find(.colon) else { throw Refusal(400, "header without a colon") }
+        let (name, value) = (line.part(to: colon), line.part(from: colon + 1).trimmed)
+        guard name.isToken, value.isFieldValue else { throw Refusal(400, "invalid header") }
+        if name.equals("content-length") {
+            guard let length = value.number(radix: 10), contentLength == nil else {
+                throw Refusal(400, "invalid Content-Length")
+            }
+            contentLength = length
+        } else if name.equals("transfer-encoding") {
+            guard value.equals("chunked") else { throw Refusal(501, "unknown Transfer-Encoding") }
+            guard !isChunked else { throw Refusal(400, "repeated Transfer-Encoding") }
+            isChunked = true
+        } else if name.equals("connection") {
+            try readConnection(value)
+        } else if name.equals("upgrade") {
+            namesWebSocket = value.equals("websocket")
+        } else if name.equals("te") {
+            acceptsTrailers = value.equals("trailers")
+        } else if isRequest, name.equals("host") {
+            guard host == nil else { throw Refusal(400, "repeated Host") }
+            host = value
+        } else if isRequest, name.equals("expect") {
+            guard value.equals("100-continue") else { throw Refusal(417, "unknown expectation") }
+            expectsContinue = true
+        } else if !name.equals("keep-alive"), !name.equals("proxy-connection") {
+            return !isRequest || !Self.isReserved(name)
+        }
+        return false
+    }
+
+    /// Fields that a backend trusts to come from the proxy. CGI reads `_` and `-` alike.
+    private static func isReserved(_ name: ByteWindow) -> Bool {
+        func names(_ text: StaticString) -> Bool {
+            name.equals(text) { $0 == UInt8(ascii: "_") ? UInt8(ascii: "-") : $0.lowered }
+        }
+        if name[0].lowered != UInt8(ascii: "x") { return names("forwarded") || names("proxy") }
+        return names("x-forwarded-for") || names("x-forwarded-host") || names("x-forwarded-port")
+            || names("x-forwarded-proto") || names("x-forwarded-scheme") || names("x-real-ip")
+    }
+
+    private mutating func readConnection(_ value: ByteWindow) throws {
+        var rest = value
+        while !rest.isEmpty {
+            let option = rest.take(until: UInt8(ascii: ",")).trimmed
+            if option.equals("keep-alive") {
+                saysKeepAlive = true
+            } else if option.equals("close") {
+                saysClose = true
+            } else if option.equals("upgrade") {
+                saysUpgrade = true
+            } else if hopNames.count < Self.connectionOptionsMax {
+                hopNames.append(option)
+            } else {
+                throw Refusal(400, "too many Connection options")
+            }
+        }
+    }
+
+    private func removeHopFields(from text: inout ByteBuffer, after start: Int) {
+        let names = Set(hopNames.map { $0.string.lowercased() })
+        let copied = text
+        text.moveWriterIndex(to: start)
+        copied.withWindow { window in
+            var rest = window.part(from: start)
+            while !rest.isEmpty {
+                let line = rest.takeLine()
+                let name = line.part(to: line.find(.colon)).string.lowercased()
+                if !names.contains(name) { text.writeLine(line) }
+            }
+        }
+    }
+}
+
+extension ByteBuffer {
+    mutating func writeLine(_ line: ByteWindow) {
+        write(line)
+        writeStaticString("\r\n")
+    }
+
+    /// The HTTP/2 layer or `FieldSection` must have checked the fields.
+    mutating func writeFields(_ headers: HTTPHeaders) {
+        for field in headers { writeString("\(field.name): \(field.value)\r\n") }
+    }
+
+    mutating func writeContentLength(_ length: Int) {
+        writeStaticString("Content-Length: ")
+        writeString(String(length))
+        writeStaticString("\r\n")
+    }
+}
+
+extension HTTPHeaders {
+    /// Reads checked field lines.
+    init(lines: ByteWindow) {
+        self.init()
+        var rest = lines
+        while case var line = rest.takeLine(), !line.isEmpty {
+            let name = line.take(until: .colon)
+            add(name.string, line.trimmed.string)
+        }
+    }
+}

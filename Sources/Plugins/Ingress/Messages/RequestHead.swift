@@ -1,0 +1,158 @@
+package import Basics
+import HTTP
+package import NIOCore
+
+/// The client's connection, as backends are told of it.
+package struct Origin: Sendable {
+    /// Stands in for the Host of an HTTP/1.0 request without one.
+    fileprivate let authority: ByteBuffer
+    fileprivate let fields: ByteBuffer
+
+    package init(client: String, local: String, port: Int, isTLS: Bool) {
+        let host = local.utf8.contains(.colon) ? "[\(local)]" : local
+        authority = ByteBuffer(string: "\(host):\(port)")
+        fields = ByteBuffer(
+            string: "\r\nX-Forwarded-For: \(client)\r\nX-Real-IP: \(client)\r\n"
+                + "X-Forwarded-Port: \(port)\r\nX-Forwarded-Proto: \(isTLS ? "https" : "http")\r\n")
+    }
+}
+
+/// A checked request head, rewritten for a backend.
+package struct RequestHead {
+    /// The complete HTTP/1.1 head to send.
+    package private(set) var text: ByteBuffer
+    /// Lower case, without port or trailing dot.
+    package let host: String
+    /// Normalized; `text` has the path as it came.
+    package let path: Bytes
+    package let framing: Framing
+    let isHead: Bool
+    let isIdempotent: Bool
+    let isHTTP10: Bool
+    let keepsAlive: Bool
+    let isWebSocket: Bool
+    let expectsContinue: Bool
+    private let acceptsTrailers: Bool
+
+    package init(_ head: ByteBuffer, from origin: Origin) throws {
+        self = try origin.authority.withWindow { local in
+            try head.withWindow { try RequestHead($0, local: local, forwarded: origin.fields) }
+        }
+    }
+
+    /// An HTTP/2 request goes through the same checks and rewriting.
+    init(_ head: HTTPRequestHead, isBodyless: Bool, from origin: Origin) throws {
+        var headers = head.headers
+        headers.set("host", head.authority)
+        let cookies = headers.all("cookie")
+        if cookies.count > 1 { headers.set("cookie", cookies.joined(separator: "; ")) }
+        if !isBodyless, headers["content-length"] == nil {
+            headers.add("transfer-encoding", "chunked")
+        }
+        let query = head.query.isEmpty ? "" : "?" + head.query
+        var text = ByteBuffer(string: "\(head.method) \(head.path)\(query) HTTP/1.1\r\n")
+        text.writeFields(headers)
+        try self.init(text, from: origin)
+    }
+
+    private init(_ head: ByteWindow, local: ByteWindow, forwarded: ByteBuffer) throws {
+        var lines = head
+        var version = lines.takeLine()
+        let method = version.take(until: .space)
+        var target = version.take(until: .space)
+        let isHTTP10 = try version.isHTTP10()
+        guard method.isToken, target.allSatisfy({ $0 > .space && $0 != 0x7f }),
+            target.find(UInt8(ascii: "#")) == nil
+        else { throw Refusal(400, "invalid request line") }
+        guard !method.equals("connect") else { throw Refusal(405, "CONNECT is not supported") }
+        let named = target.first == .slash ? nil : try Self.takeAuthority(&target)
+        let rawPath = target.part(to: target.find(UInt8(ascii: "?")))
+        guard let path = normalizedPath(rawPath.isEmpty ? [.slash] : rawPath.bytes) else {
+            throw Refusal(400, "invalid path")
+        }
+
+        var text = ByteBufferAllocator().buffer(capacity: head.count + 256)
+        text.write(method)
+        text.writeStaticString(rawPath.isEmpty ? " /" : " ")
+        text.write(target)
+        text.writeStaticString(" HTTP/1.1\r\n")
+        let fields = try FieldSection(lines, isRequest: true, copyingTo: &text)
+        guard isHTTP10 || fields.host != nil else { throw Refusal(400, "missing Host") }
+        if isHTTP10, fields.isChunked { throw Refusal(400, "Transfer-Encoding in HTTP/1.0") }
+        let authority = named ?? fields.host ?? local
+        text.writeStaticString("Host: ")
+        text.write(authority)
+        text.writeStaticString("\r\nX-Forwarded-Host: ")
+        text.write(authority)
+        text.writeImmutableBuffer(forwarded)
+        if let length = fields.contentLength { text.writeContentLength(length) }
+        if fields.isChunked { text.writeStaticString("Transfer-Encoding: chunked\r\n") }
+        let framing: Framing = fields.isChunked ? .chunked : .length(fields.contentLength ?? 0)
+        // Any other upgrade, such as h2c, would let later requests bypass the routes.
+        isWebSocket = fields.saysUpgrade && fields.namesWebSocket && framing == .length(0)
+        if isWebSocket { text.writeStaticString("Connection: Upgrade\r\nUpgrade: websocket\r\n") }
+        text.writeStaticString("\r\n")
+
+        self.text = text
+        self.path = path
+        self.framing = framing
+        self.isHTTP10 = isHTTP10
+        host = try Self.hostName(authority)
+        isHead = method.equals("HEAD") { $0 }
+        if !isHead, method.equals("head") { throw Refusal(400, "methods are case-sensitive") }
+        isIdempotent =
+            method.equals("get") || method.equals("head") || method.equals("put")
+            || method.equals("delete") || method.equals("options")
+        keepsAlive = !fields.saysClose && (!isHTTP10 || fields.saysKeepAlive)
+        expectsContinue = fields.expectsContinue && !isHTTP10
+        acceptsTrailers = fields.acceptsTrailers
+    }
+
+    /// Reduces `http://host/path` to its path.
+    private static func takeAuthority(_ target: inout ByteWindow) throws -> ByteWindow {
+        let scheme = target.take(until: .slash)
+        guard scheme.equals("http:") || scheme.equals("https:"), target.first == .slash else {
+            throw Refusal(400, "invalid request target")
+        }
+        let rest = target.part(from: 1)
+        let end = rest.firstIndex { $0 == .slash || $0 == UInt8(ascii: "?") } ?? rest.count
+        target = rest.part(from: end)
+        return rest.part(to: end)
+    }
+
+    private static func hostName(_ authority: ByteWindow) throws -> String {
+        let isIPv6 = authority.first == UInt8(ascii: "[")
+        let end = isIPv6 ? authority.find(UInt8(ascii: "]")).map { $0 + 1 } : authority.find(.colon)
+        var name = authority.part(to: end)
+        var isValid = name.isToken
+        if isIPv6, let end { isValid = IPAddress(name.part(from: 1, to: end - 1).string) != nil }
+        let port = authority.part(from: name.count)
+        guard isValid, port.isEmpty || port[0] == .colon,
+            port.count <= 1 || port.part(from: 1).number(radix: 10) != nil
+        else { throw Refusal(400, "invalid Host") }
+        if name.last == UInt8(ascii: ".") { name = name.part(to: name.count - 1) }
+        return name.allSatisfy { $0 == $0.lowered } ? name.string : name.string.lowercased()
+    }
+
+    var http2Request: HTTPClientRequest {
+        text.withWindow { window in
+            var lines = window
+            var line = lines.takeLine()
+            var headers = HTTPHeaders(lines: lines)
+            if acceptsTrailers { headers.add("te", "trailers") }
+            let method = line.take(until: .space).string
+            return HTTPClientRequest(
+                method: method, target: line.take(until: .space).string, headers: headers,
+                authority: headers["host"])
+        }
+    }
+}
+
+extension ByteWindow {
+    /// Throws for anything but the two versions of HTTP/1.
+    func isHTTP10() throws -> Bool {
+        if equals("HTTP/1.1", folding: { $0 }) { return false }
+        if equals("HTTP/1.0", folding: { $0 }) { return true }
+        throw Refusal(400, "expected HTTP/1.0 or HTTP/1.1")
+    }
+}

@@ -1,0 +1,115 @@
+import Basics
+import HTTP
+import NIOCore
+import NIOPosix
+
+/// The connections of one event loop to one endpoint.
+final class EndpointPool: @unchecked Sendable {
+    // Sendable because it is used on the worker's event loop only.
+    private static let idleMax = 512
+
+    let endpoint: Endpoint
+    let worker: Worker
+    /// Most recently used last.
+    private var idle: [HTTP1Upstream] = []
+    private var multiplexed: [HTTPClientConnection] = []
+    /// Exchanges that wait for the one HTTP/2 connection being dialled.
+    private var waiting: [Exchange] = []
+    private var openChannels = 0
+    private var penaltySeconds = 0
+    private var http2IdleSeconds = 0
+
+    init(_ endpoint: Endpoint, worker: Worker) {
+        self.endpoint = endpoint
+        self.worker = worker
+    }
+
+    var isPenalized: Bool { penaltySeconds > 0 }
+    var isUnused: Bool { openChannels == 0 && !isPenalized }
+
+    func tick() {
+        if isPenalized { penaltySeconds -= 1 }
+        http2IdleSeconds += 1
+        if http2IdleSeconds > Timeouts.idleHTTP2Backend { closeHTTP2() }
+    }
+
+    func connectHTTP1(_ exchange: Exchange, mayReuse: Bool) {
+        if mayReuse, let connection = idle.popLast() { return exchange.connected(connection) }
+        dial { result in
+            do {
+                let connection = HTTP1Upstream(pool: self)
+                try result.get().pipeline.syncOperations.addHandler(connection)
+                if exchange.isOver { connection.close() } else { exchange.connected(connection) }
+            } catch {
+                exchange.upstreamFailed(.unreachable, ConnectFailure.text(error))
+            }
+        }
+    }
+
+    func release(_ connection: HTTP1Upstream) {
+        guard idle.count < Self.idleMax, !worker.isDraining else { return connection.close() }
+        idle.append(connection)
+    }
+
+    func forget(_ connection: HTTP1Upstream) { idle.removeAll { $0 === connection } }
+
+    func connectHTTP2(_ exchange: Exchange) {
+        http2IdleSeconds = 0
+        multiplexed.removeAll { connection in
+            if !connection.takesRequests { connection.closeWhenIdle() }
+            return !connection.takesRequests
+        }
+        if let connection = multiplexed.first(where: { !$0.isFull }) {
+            return exchange.connected(HTTP2Upstream(connection, isReused: true))
+        }
+        waiting.append(exchange)
+        if waiting.count == 1 { dial(dialledHTTP2) }
+    }
+
+    private func dialledHTTP2(_ result: Result<any Channel, any Error>) {
+        let exchanges = waiting
+        waiting = []
+        do {
+            let connection = try HTTPClientConnection(
+                channel: result.get(), authority: "HTTP/2", limits: .ingress)
+            multiplexed.append(connection)
+            for exchange in exchanges where !exchange.isOver {
+                if connection.takesRequests, connection.isFull {
+                    connectHTTP2(exchange)
+                } else {
+                    exchange.connected(HTTP2Upstream(connection, isReused: false))
+                }
+            }
+        } catch {
+            let reason = ConnectFailure.text(error)
+            for exchange in exchanges { exchange.upstreamFailed(.unreachable, reason) }
+        }
+    }
+
+    /// Open streams continue.
+    func closeHTTP2() {
+        for connection in multiplexed { connection.closeWhenIdle() }
+        multiplexed = []
+    }
+
+    private func dial(_ done: @escaping (Result<any Channel, any Error>) -> Void) {
+        let address: SocketAddress
+        do {
+            address = try SocketAddress(
+                packedIPAddress: ByteBuffer(bytes: endpoint.address.bytes), port: Int(endpoint.port)
+            )
+        } catch {
+            return done(.failure(error))
+        }
+        openChannels += 1
+        let connected = ClientBootstrap(group: worker.loop)
+            .connectTimeout(.seconds(Timeouts.connect))
+            .channelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ingress)
+            .connect(to: address)
+        connected.flatMap { $0.closeFuture }.whenComplete { _ in self.openChannels -= 1 }
+        connected.assumeIsolated().whenComplete { result in
+            self.penaltySeconds = (try? result.get()) == nil ? Timeouts.penalty : 0
+            done(result)
+        }
+    }
+}

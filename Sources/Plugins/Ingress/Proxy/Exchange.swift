@@ -1,0 +1,225 @@
+import HTTP
+import NIOCore
+
+/// One side of an exchange: a connection in HTTP/1, a stream in HTTP/2.
+protocol Peer: AnyObject {
+    /// When this turns true again, the peer tells its exchange.
+    var isWritable: Bool { get }
+    func sendBody(_ bytes: ByteBuffer)
+    func flush()
+    /// The other side may have room for more of this side's body.
+    func resumeReading()
+    /// Ends the exchange as incomplete.
+    func abort()
+}
+
+/// The client's side.
+protocol Downstream: Peer {
+    func sendHead(_ head: ResponseHead)
+    func endResponse(trailers: HTTPHeaders)
+}
+
+/// The backend's side.
+protocol Upstream: Peer {
+    func begin(_ exchange: Exchange)
+    func endRequest()
+}
+
+extension Downstream {
+    func send(_ refusal: Refusal, answersHead: Bool) {
+        let body = ByteBuffer(string: "\(refusal.status) \(refusal.message)\n")
+        let headers: HTTPHeaders = [
+            "content-type": "text/plain; charset=utf-8", "content-length": "\(body.readableBytes)",
+        ]
+        let head = try? ResponseHead(
+            status: refusal.status, headers: headers, isComplete: answersHead,
+            answersHead: answersHead)
+        guard let head else { return abort() }
+        sendHead(head)
+        if !answersHead { sendBody(body) }
+        endResponse(trailers: [:])
+    }
+}
+
+/// One request and its response: chooses an endpoint, relays both bodies, and retries where that
+/// is safe. Used on one event loop.
+final class Exchange {
+    enum Failure {
+        /// There was no connection, so the backend cannot have acted on the request.
+        case unreachable
+        /// The backend says that it did not act on the request.
+        case refused
+        /// A pooled connection ended without a response. The endpoint may be healthy.
+        case stale
+        /// A new connection ended without a response.
+        case lost
+        case invalidResponse
+    }
+
+    private static let replayBytesMax = 64 * 1024
+    private static let attemptsMax = 8
+    /// Limits how many endpoints one request that crashes its backend can reach.
+    private static let deliveriesMax = 3
+
+    let request: RequestHead
+    private let worker: Worker
+    /// Nil once the exchange is over.
+    private var downstream: (any Downstream)?
+    private var upstream: (any Upstream)?
+    private var endpoint: Endpoint?
+    private var failed: [Endpoint] = []
+    /// The body so far, while `canReplay`.
+    private var body: ByteBuffer?
+    private var canReplay = true
+    private var hasRequestEnded = false
+    private var hasResponse = false
+    private var hasPaused = false
+    private var usesHTTP2 = false
+    private var attempts = 0
+    private var deliveries = 0
+    private var idleSeconds = 0
+
+    init(_ request: RequestHead, from downstream: any Downstream, on worker: Worker) {
+        self.request = request
+        self.downstream = downstream
+        self.worker = worker
+    }
+
+    var isOver: Bool { downstream == nil }
+
+    // MARK: Choosing an endpoint
+
+    /// Each attempt uses the newest routes.
+    func attempt() {
+        guard !isOver else { return }
+        guard let index = worker.router.route(host: request.host, path: request.path) else {
+            return refuse(Refusal(404, "no Ingress rule matches this host and path"))
+        }
+        guard let pool = worker.nextPool(ofBackend: index, excluding: failed) else {
+            return noEndpointLeft()
+        }
+        attempts += 1
+        endpoint = pool.endpoint
+        usesHTTP2 = worker.router.backends[index].speaksHTTP2 && !request.isWebSocket
+        if usesHTTP2 {
+            pool.connectHTTP2(self)
+        } else {
+            pool.connectHTTP1(self, mayReuse: attempts == 1)
+        }
+    }
+
+    private func noEndpointLeft() {
+        guard attempts > 0 else {
+            return refuse(Refusal(503, "the backend Service is missing or has no ready endpoints"))
+        }
+        guard !hasPaused else { return refuse(Refusal(502, "no endpoint of the backend answered")) }
+        // A pod can stop a moment before its replacement appears in the routes.
+        hasPaused = true
+        worker.loop.assumeIsolated().scheduleTask(in: .milliseconds(250)) { self.attempt() }
+    }
+
+    func connected(_ new: any Upstream) {
+        upstream = new
+        new.begin(self)
+        // Any call on a peer can fail the attempt and start the next one.
+        if upstream === new, let body { new.sendBody(body) }
+        if upstream === new, hasRequestEnded { new.endRequest() }
+        if upstream === new, hasRequestEnded || body != nil || request.framing != .length(0) {
+            new.flush()
+            downstream?.resumeReading()
+        }
+    }
+
+    func upstreamFailed(_ failure: Failure, _ reason: String) {
+        upstream = nil
+        guard !isOver, let endpoint else { return }
+        var retries = canReplay && attempts < Self.attemptsMax && failure != .invalidResponse
+        if failure == .stale || failure == .lost {
+            deliveries += 1
+            retries = retries && request.isIdempotent && deliveries < Self.deliveriesMax
+        }
+        let blamesEndpoint = failure == .unreachable || failure == .lost
+        if blamesEndpoint { failed.append(endpoint) }
+        if blamesEndpoint || !retries { worker.log("\(request.host): \(endpoint): \(reason)") }
+        if retries { attempt() } else { refuse(Refusal(502, "the backend failed: \(reason)")) }
+    }
+
+    // MARK: The request
+
+    var wantsRequestBody: Bool {
+        upstream?.isWritable ?? (body?.readableBytes ?? 0 < Self.replayBytesMax)
+    }
+
+    func requestBody(_ bytes: ByteBuffer) {
+        guard !isOver else { return }
+        idleSeconds = 0
+        let total = (body?.readableBytes ?? 0) + bytes.readableBytes
+        if upstream != nil, total > Self.replayBytesMax { forgetBody() }
+        if canReplay { body.setOrWriteImmutableBuffer(bytes) }
+        upstream?.sendBody(bytes)
+    }
+
+    func requestEnded() {
+        hasRequestEnded = true
+        upstream?.endRequest()
+    }
+
+    func flushRequest() { upstream?.flush() }
+    func upstreamBecameWritable() { downstream?.resumeReading() }
+
+    private func forgetBody() {
+        canReplay = false
+        body = nil
+    }
+
+    // MARK: The response
+
+    var wantsResponseBody: Bool { downstream?.isWritable ?? true }
+
+    func responseHead(_ head: ResponseHead) {
+        idleSeconds = 0
+        hasResponse = true
+        forgetBody()
+        downstream?.sendHead(head)
+    }
+
+    func responseBody(_ bytes: ByteBuffer) {
+        idleSeconds = 0
+        downstream?.sendBody(bytes)
+    }
+
+    func responseEnded(trailers: HTTPHeaders) {
+        upstream = nil
+        downstream.take()?.endResponse(trailers: trailers)
+    }
+
+    func flushResponse() { downstream?.flush() }
+    func downstreamBecameWritable() { upstream?.resumeReading() }
+
+    // MARK: Ending early
+
+    /// The client is gone.
+    func cancel() {
+        downstream = nil
+        forgetBody()
+        upstream.take()?.abort()
+    }
+
+    func refuse(_ refusal: Refusal) {
+        guard let client = downstream else { return }
+        cancel()
+        if hasResponse { client.abort() } else { client.send(refusal, answersHead: request.isHead) }
+    }
+
+    func tick() {
+        idleSeconds += 1
+        // A gRPC stream may send its headers only with its first message.
+        let isStreaming = hasResponse || usesHTTP2
+        guard idleSeconds > (isStreaming ? Timeouts.stream : Timeouts.response) else { return }
+        if !hasRequestEnded, wantsRequestBody {
+            refuse(Refusal(408, "the request body did not arrive in time"))
+        } else {
+            refuse(Refusal(504, "the backend did not answer in time"))
+        }
+    }
+}

@@ -1,0 +1,150 @@
+import HTTP
+import NIOCore
+
+/// What HTTP/1 connections to clients and to backends share: reading only when there is room,
+/// framing a body, joining small writes, and closing without losing output.
+class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised {
+    typealias InboundIn = ByteBuffer
+    typealias OutboundIn = ByteBuffer
+
+    /// Larger pieces are written without a copy.
+    private static let joinedBytesMax = 4096
+
+    final let worker: Worker
+    final var exchange: Exchange?
+    final var reader = MessageReader()
+    final var output = ByteBuffer()
+    final var sendsChunks = false
+    /// Nil once closed.
+    final private(set) var context: ChannelHandlerContext?
+    final private(set) var isWritable = true
+    final private(set) var isClosing = false
+    private var needsFlush = false
+    private var isReadHeld = false
+    private var blockedSeconds = 0
+
+    init(worker: Worker) { self.worker = worker }
+
+    // MARK: For subclasses
+
+    var wantsInput: Bool { true }
+    func processInput() {}
+    func becameWritable() {}
+    /// Called once. A clean close is the peer's orderly end of the stream.
+    func closed(isClean: Bool) {}
+
+    func drain() { if exchange == nil { closeAfterOutput() } }
+
+    func tick() {
+        blockedSeconds = isWritable && !isClosing ? 0 : blockedSeconds + 1
+        if blockedSeconds > Timeouts.write { close() }
+    }
+
+    // MARK: The channel
+
+    final func handlerAdded(context: ChannelHandlerContext) {
+        self.context = context
+        worker.add(self)
+    }
+
+    final func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard !isClosing else { return }
+        reader.append(Self.unwrapInboundIn(data))
+        processInput()
+    }
+
+    final func channelReadComplete(context: ChannelHandlerContext) {}
+
+    final func read(context: ChannelHandlerContext) {
+        if isClosing || wantsInput { context.read() } else { isReadHeld = true }
+    }
+
+    final func resumeReading() {
+        guard isReadHeld, isClosing || wantsInput else { return }
+        isReadHeld = false
+        context?.read()
+    }
+
+    final func channelWritabilityChanged(context: ChannelHandlerContext) {
+        isWritable = context.channel.isWritable
+        guard isWritable else { return }
+        blockedSeconds = 0
+        // This can be the middle of a flush, where a new request must not begin.
+        context.eventLoop.assumeIsolated().execute { self.becameWritable() }
+    }
+
+    final func channelInactive(context: ChannelHandlerContext) { detach(isClean: true) }
+    final func handlerRemoved(context: ChannelHandlerContext) { detach(isClean: false) }
+    final func errorCaught(context: ChannelHandlerContext, error: any Error) { close() }
+
+    // MARK: Sending
+
+    final func sendBody(_ bytes: ByteBuffer) {
+        guard bytes.readableBytes > 0 else { return }
+        if sendsChunks { output.writeString(String(bytes.readableBytes, radix: 16) + "\r\n") }
+        if output.readableBytes + bytes.readableBytes > Self.joinedBytesMax { writeOutput() }
+        if bytes.readableBytes > Self.joinedBytesMax {
+            needsFlush = true
+            context?.write(NIOAny(bytes), promise: nil)
+        } else {
+            output.writeImmutableBuffer(bytes)
+        }
+        if sendsChunks { output.writeStaticString("\r\n") }
+    }
+
+    final func endBody(trailers: HTTPHeaders) {
+        guard sendsChunks else { return }
+        sendsChunks = false
+        output.writeStaticString("0\r\n")
+        output.writeFields(trailers)
+        output.writeStaticString("\r\n")
+    }
+
+    private func writeOutput() {
+        guard output.readableBytes > 0 else { return }
+        needsFlush = true
+        let bytes = output
+        output.moveReaderIndex(to: bytes.writerIndex)
+        context?.write(NIOAny(bytes), promise: nil)
+        if bytes.writerIndex > Self.joinedBytesMax { output = ByteBuffer() }
+    }
+
+    final func flush() {
+        writeOutput()
+        guard needsFlush else { return }
+        needsFlush = false
+        context?.flush()
+        // Keeps the memory if the socket took everything.
+        if output.readableBytes == 0 { output.clear() }
+    }
+
+    // MARK: Closing
+
+    /// - Parameter lingers: the peer may still be sending. Closing at once would reset the
+    ///   connection, and the peer could lose the response.
+    final func closeAfterOutput(lingers: Bool = false) {
+        guard !isClosing else { return }
+        isClosing = true
+        writeOutput()
+        resumeReading()
+        context?.writeAndFlush(NIOAny(ByteBuffer())).assumeIsolated().whenComplete { _ in
+            guard lingers else { return self.close() }
+            self.blockedSeconds = Timeouts.write - Timeouts.linger
+            self.context?.close(mode: .output, promise: nil)
+        }
+    }
+
+    final func close() {
+        let context = context
+        detach(isClean: false)
+        context?.close(promise: nil)
+    }
+
+    private func detach(isClean: Bool) {
+        guard context != nil else { return }
+        context = nil
+        isClosing = true
+        closed(isClean: isClean)
+        worker.remove(self)
+    }
+}

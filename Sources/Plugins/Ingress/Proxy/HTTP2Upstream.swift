@@ -1,0 +1,91 @@
+import HTTP
+import NIOCore
+
+/// One request on a shared HTTP/2 connection to a backend.
+final class HTTP2Upstream: HTTPResponseReceiver, Upstream, @unchecked Sendable {
+    // Sendable because it is used on the connection's event loop only.
+    private let connection: HTTPClientConnection
+    private let isReused: Bool
+    private var stream: (any HTTPClientStream)?
+    private var exchange: Exchange?
+    private var hasRequestEnded = false
+    private var unconsumedBytes = 0
+    private(set) var isWritable = true
+
+    init(_ connection: HTTPClientConnection, isReused: Bool) {
+        self.connection = connection
+        self.isReused = isReused
+    }
+
+    func begin(_ exchange: Exchange) {
+        self.exchange = exchange
+        hasRequestEnded = exchange.request.framing == .length(0)
+        stream = connection.open(
+            exchange.request.http2Request, endsRequest: hasRequestEnded, receiver: self)
+    }
+
+    func sendBody(_ bytes: ByteBuffer) {
+        guard let stream else { return }
+        stream.send(bytes.compacted)
+        guard isWritable, stream.bufferedBytes >= HTTPLimits.streamHighWaterBytes else { return }
+        isWritable = false
+        stream.whenWritable {
+            self.isWritable = true
+            self.exchange?.upstreamBecameWritable()
+        }
+    }
+
+    func endRequest() {
+        hasRequestEnded = true
+        stream?.end()
+    }
+
+    /// The connection flushes at the end of each turn of the event loop.
+    func flush() {}
+
+    func abort() {
+        exchange = nil
+        stream.take()?.cancel()
+    }
+
+    func resumeReading() {
+        guard unconsumedBytes > 0, exchange?.wantsResponseBody ?? true else { return }
+        stream?.consumed(unconsumedBytes)
+        unconsumedBytes = 0
+    }
+
+    func receiveHead(status: Int, headers: HTTPHeaders) {
+        receiveHead(status: status, headers: headers, endsStream: false)
+    }
+
+    func receiveHead(status: Int, headers: HTTPHeaders, endsStream: Bool) {
+        guard let exchange else { return }
+        let head = try? ResponseHead(
+            status: status, headers: headers, isComplete: endsStream,
+            answersHead: exchange.request.isHead)
+        guard let head else {
+            abort()
+            return exchange.upstreamFailed(.invalidResponse, "invalid response headers")
+        }
+        exchange.responseHead(head)
+        exchange.flushResponse()
+    }
+
+    func receive(_ bytes: ByteBuffer) {
+        unconsumedBytes += bytes.readableBytes
+        exchange?.responseBody(bytes)
+        exchange?.flushResponse()
+        resumeReading()
+    }
+
+    func receiveEnd(trailers: HTTPHeaders) {
+        let exchange = exchange.take()
+        if !hasRequestEnded { abort() }
+        exchange?.responseEnded(trailers: trailers)
+    }
+
+    func failed(_ error: HTTPError) {
+        let lost: Exchange.Failure = isReused && error.code == .closed ? .stale : .lost
+        exchange.take()?.upstreamFailed(error.code == .refused ? .refused : lost, error.message)
+    }
+}

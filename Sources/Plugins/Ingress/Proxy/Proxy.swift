@@ -1,0 +1,70 @@
+import HTTP
+package import NIOCore
+import NIOPosix
+import NIOSSL
+
+/// The data path: listening sockets and one worker for each event loop.
+package final class Proxy: Sendable {
+    let certificates = CertificateSelector()
+    private let group: any EventLoopGroup
+    private let workers: [Worker]
+    private let log: @Sendable (String) -> Void
+
+    package init(group: any EventLoopGroup, log: @escaping @Sendable (String) -> Void) {
+        let throttled = ThrottledLog(log)
+        let log: @Sendable (String) -> Void = { throttled.line($0) }
+        self.group = group
+        self.log = log
+        workers = group.makeIterator().map { Worker(loop: $0, log: log) }
+    }
+
+    /// Binds. Clients wait in the kernel's queue until the channel's `autoRead` is switched on.
+    package func listen(host: String, port: Int, isTLS: Bool) async throws -> any Channel {
+        let tls = isTLS ? try certificates.makeContext() : nil
+        return try await ServerBootstrap(group: group)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelOption(.backlog, value: 4096)
+            .serverChannelOption(.autoRead, value: false)
+            .serverChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    let limit = HTTPLimits.ingress.connectionsMax
+                    try channel.pipeline.syncOperations.addHandler(
+                        AcceptLimiter(connectionsMax: limit, log: self.log))
+                }
+            }
+            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .childChannelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ingress)
+            .childChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture { try self.serve(channel, tls: tls) }
+            }
+            .bind(host: host, port: port).get()
+    }
+
+    private func serve(_ channel: any Channel, tls: NIOSSLContext?) throws {
+        guard let worker = workers.first(where: { $0.loop === channel.eventLoop }) else {
+            preconditionFailure("a connection on an event loop of another group")
+        }
+        let origin = Origin(
+            client: channel.remoteAddress?.ipAddress ?? "unknown",
+            local: channel.localAddress?.ipAddress ?? "localhost",
+            port: channel.localAddress?.port ?? 0, isTLS: tls != nil)
+        let pipeline = channel.pipeline.syncOperations
+        if let tls { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
+        try pipeline.addHandler(HTTP1Downstream(origin: origin, worker: worker))
+    }
+
+    /// Returns when new requests use the routes.
+    package func update(_ router: Router) async {
+        for worker in workers { try? await worker.loop.submit { worker.update(router) }.get() }
+    }
+
+    /// Advances every timeout by one second.
+    package func tick() async {
+        for worker in workers { try? await worker.loop.submit { worker.tick() }.get() }
+    }
+
+    package func drain() async {
+        let all = workers.map { worker in worker.loop.flatSubmit { worker.drain() } }
+        for drained in all { try? await drained.get() }
+    }
+}

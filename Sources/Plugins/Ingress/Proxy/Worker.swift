@@ -1,0 +1,119 @@
+import HTTP
+import NIOCore
+
+/// In seconds.
+enum Timeouts {
+    /// For the TLS handshake and for a request head.
+    static let head = 30
+    static let idleClient = 75
+    /// Below the five seconds after which Node.js and Apache close idle connections.
+    static let idleBackend = 3
+    static let idleHTTP2Backend = 60
+    static let connect: Int64 = 2
+    /// How long an unreachable endpoint is avoided.
+    static let penalty = 3
+    static let response = 60
+    static let stream = 3600
+    /// For a peer that reads nothing.
+    static let write = 300
+    /// For the rest of a request that has been answered.
+    static let linger = 10
+    static let drain: Int64 = 3
+}
+
+/// Something with timeouts. One sweep each second is cheaper than timers for each request.
+protocol Supervised: AnyObject {
+    func tick()
+    /// The proxy is stopping: close once the open requests have ended.
+    func drain()
+    func close()
+}
+
+/// The state of the proxy on one event loop. Requests never leave their loop, and take no locks.
+final class Worker: @unchecked Sendable {
+    // Sendable because it is used on `loop` only.
+    let loop: any EventLoop
+    let log: @Sendable (String) -> Void
+    private(set) var router = Router()
+    private var cursors: [Int] = []
+    private var pools: [Endpoint: EndpointPool] = [:]
+    private var members: [ObjectIdentifier: any Supervised] = [:]
+    private var drained: EventLoopPromise<Void>?
+    private(set) var isDraining = false
+
+    init(loop: any EventLoop, log: @escaping @Sendable (String) -> Void) {
+        self.loop = loop
+        self.log = log
+    }
+
+    /// Open exchanges keep their backend connections.
+    func update(_ router: Router) {
+        self.router = router
+        cursors += repeatElement(0, count: max(0, router.backends.count - cursors.count))
+    }
+
+    /// Round robin. An endpoint that was just unreachable is the last resort.
+    func nextPool(ofBackend index: Int, excluding failed: [Endpoint]) -> EndpointPool? {
+        let endpoints = router.backends[index].endpoints
+        var lastResort: EndpointPool?
+        for _ in endpoints.indices {
+            cursors[index] = (cursors[index] + 1) % endpoints.count
+            let endpoint = endpoints[cursors[index]]
+            if failed.contains(endpoint) { continue }
+            guard let pool = pools[endpoint] else {
+                pools[endpoint] = EndpointPool(endpoint, worker: self)
+                return pools[endpoint]
+            }
+            if !pool.isPenalized { return pool }
+            lastResort = pool
+        }
+        return lastResort
+    }
+
+    func add(_ member: any Supervised) { members[ObjectIdentifier(member)] = member }
+
+    func remove(_ member: any Supervised) {
+        members[ObjectIdentifier(member)] = nil
+        if members.isEmpty { drained.take()?.succeed() }
+    }
+
+    func tick() {
+        for member in Array(members.values) { member.tick() }
+        for pool in Array(pools.values) { pool.tick() }
+        pools = pools.filter { !$0.value.isUnused }
+    }
+
+    /// Lets open requests end for a short time, then closes everything.
+    func drain() -> EventLoopFuture<Void> {
+        isDraining = true
+        let promise = loop.makePromise(of: Void.self)
+        drained = promise
+        let timer = loop.scheduleTask(in: .seconds(members.isEmpty ? 0 : Timeouts.drain)) {
+            promise.succeed()
+        }
+        for member in Array(members.values) { member.drain() }
+        return promise.futureResult.map {
+            timer.cancel()
+            for member in Array(self.members.values) { member.close() }
+            for pool in self.pools.values { pool.closeHTTP2() }
+            self.pools = [:]
+        }
+    }
+}
+
+extension HTTPLimits {
+    /// For both sides. Streams times window bounds what one connection can make the proxy hold.
+    static let ingress: HTTPLimits = {
+        var limits = HTTPLimits()
+        limits.concurrentStreamsMax = 128
+        limits.streamWindowBytes = 256 * 1024
+        limits.writeTimeoutSeconds = Int64(Timeouts.write)
+        limits.pingSeconds = nil
+        return limits
+    }()
+}
+
+extension RecvByteBufferAllocator where Self == AdaptiveRecvByteBufferAllocator {
+    /// The default shrinks until a typical head fills it, which costs a second read.
+    static var ingress: Self { Self(minimum: 4096, initial: 4096, maximum: 65536) }
+}

@@ -1,0 +1,129 @@
+import Basics
+import Documents
+import HTTP
+import Ingress
+import NIOCore
+import NIOPosix
+import Testing
+
+/// The proxy between real sockets, with its clock in the test's hands.
+@Suite(.timeLimit(.minutes(2)))
+struct ProxyTests {
+    private struct Setup {
+        let proxy: Proxy
+        let port: Int
+        let client: HTTPClientConnection
+    }
+
+    private let loop = MultiThreadedEventLoopGroup.singleton.next()
+
+    private func withProxy(
+        _ appProtocol: String, endpoints: Int = 1,
+        backend respond: @escaping AsyncHTTPHandler.Respond,
+        _ body: (Setup) async throws -> Void
+    ) async throws {
+        var objects = [
+            ingress("i", ["defaultBackend": backend("s")]), service("s", appProtocol: appProtocol),
+        ]
+        var servers: [HTTPServer] = []
+        for _ in 0..<endpoints {
+            let server = try await HTTPServer.start(
+                host: "127.0.0.1", port: 0, group: loop,
+                handler: AsyncHTTPHandler(bodyBytesMax: 8 << 20, respond: respond))
+            servers.append(server)
+            objects.append(slice(of: "s", port: server.port))
+        }
+        let proxy = Proxy(group: loop) { _ in }
+        await proxy.update(makePlan(objects).router)
+        let listener = try await proxy.listen(host: "127.0.0.1", port: 0, isTLS: false)
+        try await listener.setOption(.autoRead, value: true).get()
+        let port = try #require(listener.localAddress?.port)
+        let client = try await HTTPClientConnection.connect(
+            host: "127.0.0.1", port: port, group: loop)
+        try await body(Setup(proxy: proxy, port: port, client: client))
+        client.close()
+        try await listener.close().get()
+        await proxy.drain()
+        for server in servers { await server.stop() }
+    }
+
+    @Test(arguments: ["http", "kubernetes.io/h2c"])
+    func `Bodies around every buffer size arrive whole`(appProtocol: String) async throws {
+        try await withProxy(appProtocol) { request, writer in
+            let headers: HTTPHeaders = [
+                "x-http2": "\(request.head.isHTTP2)",
+                "x-cookie": request.head.headers["cookie"] ?? "",
+            ]
+            writer.start(status: 200, headers: headers)
+            try? await writer.write(request.body)
+            writer.finish()
+        } _: { setup in
+            let request = HTTPClientRequest(
+                method: "POST", target: "/",
+                headers: HTTPHeaders([("cookie", "a"), ("cookie", "b")]))
+            for size in [0, 1, 4096, 4097, 65_536, 65_537, 1_500_000] {
+                let body = (0..<size).map { UInt8($0 % 251) }
+                let response = try await setup.client.request(request, body: body)
+                let isEqual = response.body == body
+                #expect(isEqual, "\(size) bytes")
+                #expect(response.headers["x-http2"] == "\(appProtocol != "http")")
+                #expect(response.headers["x-cookie"] == "a; b")
+            }
+        }
+    }
+
+    @Test(
+        arguments: ["http", "h2c"],
+        [("GET", 0, 3), ("PUT", 65_536, 3), ("PUT", 900_000, 1), ("POST", 1, 1)])
+    func `Only requests that are safe to repeat reach a second endpoint`(
+        appProtocol: String, sample: (method: String, size: Int, deliveries: Int)
+    ) async throws {
+        let sizes = Locked<[Int]>([])
+        try await withProxy(appProtocol, endpoints: 5) { request, writer in
+            sizes.withLock { $0.append(request.body.count) }
+            writer.abort()
+        } _: { setup in
+            let response = try await setup.client.request(
+                HTTPClientRequest(method: sample.method, target: "/"),
+                body: Bytes(repeating: 0, count: sample.size))
+            #expect(response.status == 502)
+            let expected = Array(repeating: sample.size, count: sample.deliveries)
+            #expect(sizes.withLock { $0 } == expected)
+        }
+    }
+
+    @Test func `A silent backend gives 504, and its request is cancelled`() async throws {
+        let (events, event) = AsyncStream<String>.makeStream()
+        try await withProxy("http") { _, writer in
+            event.yield("arrived")
+            await withCheckedContinuation { gone in writer.onCancel { gone.resume() } }
+            event.yield("cancelled")
+        } _: { setup in
+            async let response = setup.client.request(HTTPClientRequest(target: "/"))
+            var iterator = events.makeAsyncIterator()
+            #expect(await iterator.next() == "arrived")
+            for _ in 0...60 { await setup.proxy.tick() }
+            let status = try await response.status
+            #expect(status == 504)
+            #expect(await iterator.next() == "cancelled")
+        }
+    }
+
+    @Test(arguments: ["", "GET / HTTP/1.1\r\nHo", "PUT / HTTP/1.0\r\nContent-Length: 9\r\n\r\n"])
+    func `A client that stops sending is disconnected`(start: String) async throws {
+        try await withProxy("http") { _, _ in
+            Issue.record("an incomplete request reached the backend")
+        } _: { setup in
+            let channel = try await ClientBootstrap(group: loop)
+                .connect(host: "127.0.0.1", port: setup.port).get()
+            try await channel.writeAndFlush(ByteBuffer(string: start)).get()
+            var seconds = 0
+            while channel.isActive {
+                try Task.checkCancellation()
+                await setup.proxy.tick()
+                seconds += 1
+            }
+            #expect(seconds > 30)
+        }
+    }
+}
