@@ -16,7 +16,7 @@ struct ForeignStoreTests {
     ) async throws {
         try await withRemoteStore(
             changing: { router in
-                router.unary("/martlet.Store/Commit") { _, _, reply in
+                router.unary("/martlet.Store/Commit", messageBytesMax: 8 << 20) { _, _, reply in
                     reply(GRPCStatus(.unimplemented, "unknown service martlet.Store"))
                 }
             }, body)
