@@ -101,7 +101,7 @@ import Testing
             "paths", "/apis/apps/v1/namespaces/{namespace}/deployments/{name}", "patch")
         #expect(
             patch?["parameters"]?.elements.contains { $0["name"] == "fieldValidation" } == true)
-        #expect(await cluster.ask("GET", "/openapi/v2").status == 404)
+        #expect(await cluster.ask("GET", "/openapi/v3/apis//apps/v1").status == 404)
     }
 
     @Test(arguments: [

@@ -57,12 +57,6 @@ public enum RequestBody {
             duplicates: duplicates)
     }
 
-    /// A stored object in the form that requests get, so that the two can be compared. Older
-    /// releases and controllers omit some zeros.
-    public static func normalized(_ json: JSON, _ kind: ResourceKind) -> JSON {
-        (try? conform(json, expected: kind, fieldValidation: .ignore).json) ?? json
-    }
-
     /// Checks the body of a server-side apply. Values become canonical, but no field is added or
     /// dropped, because each one is a claim of ownership.
     public static func configuration(

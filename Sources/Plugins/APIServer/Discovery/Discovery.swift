@@ -1,42 +1,68 @@
-public import Documents
+import Documents
 import Kinds
-public import Objects
+import Objects
 
 /// The documents by which clients learn what the server has; all are pure functions of the kinds.
-public enum Discovery {
+enum Discovery {
     /// A group and version with the kinds that it serves.
-    public struct GroupVersion: Sendable, Hashable {
-        public let group: String
-        public let version: String
-        public let kinds: [ResourceKind]
+    struct GroupVersion: Sendable, Hashable {
+        let group: String
+        let version: String
+        let kinds: [ResourceKind]
 
         /// `v1` or `apps/v1`.
-        public var name: String { group.isEmpty ? version : "\(group)/\(version)" }
+        var name: String { group.isEmpty ? version : "\(group)/\(version)" }
         /// `api/v1` or `apis/apps/v1`.
-        public var path: String { (group.isEmpty ? "api/" : "apis/") + name }
+        var path: String { (group.isEmpty ? "api/" : "apis/") + name }
     }
 
-    /// The core group first, the others in the order of the kinds.
-    public static let groupVersions: [GroupVersion] = {
-        var names: [(String, String)] = [("", "v1")]
-        for kind in Kinds.all
-        where !names.contains(where: { $0 == (kind.group, kind.version) }) {
-            names.append((kind.group, kind.version))
-        }
-        return names.map { group, version in
-            GroupVersion(
-                group: group, version: version,
-                kinds: Kinds.all.filter { $0.group == group && $0.version == version }
-                    .sorted { $0.plural < $1.plural })
-        }
-    }()
+    /// The group, version and kind of a request or response body.
+    struct KindName {
+        let group: String
+        let version: String
+        let kind: String
 
-    private static var namedGroups: [GroupVersion] { groupVersions.filter { !$0.group.isEmpty } }
+        init(_ group: String, _ version: String, _ kind: String) {
+            self.group = group
+            self.version = version
+            self.kind = kind
+        }
+
+        var message: String {
+            "api.\(group.isEmpty ? "core" : group.prefix { $0 != "." }).\(version).\(kind)"
+        }
+
+        var json: JSON { ["group": .string(group), "version": .string(version), "kind": .string(kind)] }
+    }
+
+    /// The versions of each group, in the order of the registry. A version that stores its objects
+    /// comes first and is the preferred one.
+    private static var groups: [[GroupVersion]] {
+        let served: [ResourceKind] = Kinds.served
+        return distinct(served.map(\.group)).map { group in
+            let kinds: [ResourceKind] = served.filter { $0.group == group }
+            let stored: [ResourceKind] = kinds.filter { $0.storageKind == $0 }
+            return distinct((stored + kinds).map(\.version)).map { version in
+                GroupVersion(
+                    group: group, version: version,
+                    kinds: kinds.filter { $0.version == version }.sorted { $0.plural < $1.plural })
+            }
+        }
+    }
+
+    static var groupVersions: [GroupVersion] { Array(groups.joined()) }
+
+    private static var namedGroups: [[GroupVersion]] { groups.filter { !$0[0].group.isEmpty } }
+
+    private static func distinct(_ names: [String]) -> [String] {
+        var seen: Set<String> = []
+        return names.filter { seen.insert($0).inserted }
+    }
 
     // MARK: - One document per path
 
     /// `/api`
-    public static func apiVersions(serverAddress: String) -> JSON {
+    static func apiVersions(serverAddress: String) -> JSON {
         [
             "kind": "APIVersions", "versions": ["v1"],
             "serverAddressByClientCIDRs": [
@@ -46,7 +72,7 @@ public enum Discovery {
     }
 
     /// `/apis`
-    public static var groupList: JSON {
+    static var groupList: JSON {
         [
             "kind": "APIGroupList", "apiVersion": "v1",
             "groups": .array(namedGroups.map { groupJSON($0) }),
@@ -54,8 +80,8 @@ public enum Discovery {
     }
 
     /// `/apis/GROUP`; nil for a group that is not served.
-    public static func group(_ name: String) -> JSON? {
-        guard let found = namedGroups.first(where: { $0.group == name }) else { return nil }
+    static func group(_ name: String) -> JSON? {
+        guard let found = namedGroups.first(where: { $0[0].group == name }) else { return nil }
         var json: JSON = ["kind": "APIGroup", "apiVersion": "v1"]
         for member in groupJSON(found).objectValue ?? JSONObject() {
             json[member.key] = member.value
@@ -63,24 +89,19 @@ public enum Discovery {
         return json
     }
 
-    private static func groupJSON(_ group: GroupVersion) -> JSON {
-        let version: JSON = [
-            "groupVersion": .string(group.name), "version": .string(group.version),
-        ]
+    private static func groupJSON(_ group: [GroupVersion]) -> JSON {
+        let versions: [JSON] = group.map {
+            ["groupVersion": .string($0.name), "version": .string($0.version)]
+        }
         return [
-            "name": .string(group.group), "versions": [version], "preferredVersion": version,
+            "name": .string(group[0].group), "versions": .array(versions),
+            "preferredVersion": versions[0],
         ]
     }
 
     /// `/api/v1` and `/apis/GROUP/VERSION`
-    public static func resourceList(_ groupVersion: GroupVersion) -> JSON {
+    static func resourceList(_ groupVersion: GroupVersion) -> JSON {
         var resources: [JSON] = []
-        if groupVersion.group.isEmpty {
-            resources.append([
-                "name": "bindings", "singularName": "binding", "namespaced": true,
-                "kind": "Binding", "verbs": ["create"],
-            ])
-        }
         for kind in groupVersion.kinds {
             var resource: JSON = [
                 "name": .string(kind.plural), "singularName": .string(kind.singular),
@@ -89,7 +110,7 @@ public enum Discovery {
             ]
             if !kind.shortNames.isEmpty { resource["shortNames"] = strings(kind.shortNames) }
             if !kind.categories.isEmpty { resource["categories"] = strings(kind.categories) }
-            resource["storageVersionHash"] = .string(storageVersionHash(kind))
+            if kind.isStored { resource["storageVersionHash"] = .string(storageVersionHash(kind.storageKind)) }
             resources.append(resource)
             for part in kind.subresources {
                 resources.append(subresourceJSON(kind, part))
@@ -119,17 +140,15 @@ public enum Discovery {
     // MARK: - Aggregated
 
     /// `/api` (the core group) and `/apis` (all others) in one document each.
-    public static func aggregated(core: Bool) -> JSON {
-        let items = groupVersions.filter { $0.group.isEmpty == core }.map { groupVersion in
-            let version: JSON = [
-                "version": .string(groupVersion.version),
-                "resources": .array(groupVersion.kinds.map(aggregatedResource)),
-                "freshness": "Current",
-            ]
-            return [
-                "metadata": ["name": .string(groupVersion.group), "creationTimestamp": .null],
-                "versions": [version],
-            ] as JSON
+    static func aggregated(core: Bool) -> JSON {
+        let items: [JSON] = groups.filter { $0[0].group.isEmpty == core }.map { group in
+            let versions: [JSON] = group.map {
+                [
+                    "version": .string($0.version),
+                    "resources": .array($0.kinds.map(aggregatedResource)), "freshness": "Current",
+                ]
+            }
+            return ["metadata": ["name": .string(group[0].group)], "versions": .array(versions)]
         }
         return [
             "kind": "APIGroupDiscoveryList", "apiVersion": "apidiscovery.k8s.io/v2",
@@ -140,7 +159,7 @@ public enum Discovery {
     private static func aggregatedResource(_ kind: ResourceKind) -> JSON {
         var json: JSON = [
             "resource": .string(kind.plural),
-            "responseKind": kindJSON(kind.group, kind.version, kind.kind),
+            "responseKind": responseKind(kind, .none).json,
             "scope": .string(kind.isNamespaced ? "Namespaced" : "Cluster"),
             "singularResource": .string(kind.singular), "verbs": strings(kind.verbs),
         ]
@@ -152,7 +171,7 @@ public enum Discovery {
                     let shown = responseKind(kind, part)
                     return [
                         "subresource": .string(part.rawValue),
-                        "responseKind": kindJSON(shown.group, shown.version, shown.kind),
+                        "responseKind": shown.json,
                         "verbs": strings(verbs(of: part)),
                     ]
                 })
@@ -162,28 +181,23 @@ public enum Discovery {
 
     // MARK: - Facts
 
-    public static func verbs(of part: Subresource) -> [String] {
+    static func verbs(of part: Subresource) -> [String] {
         switch part {
-        case .binding, .eviction: ["create"]
+        case .binding, .eviction, .token: ["create"]
         case .log: ["get"]
         case .finalize: ["update"]
         default: ["get", "patch", "update"]
         }
     }
 
-    private static func responseKind(
-        _ kind: ResourceKind, _ part: Subresource
-    ) -> (group: String, version: String, kind: String) {
+    static func responseKind(_ kind: ResourceKind, _ part: Subresource) -> KindName {
         switch part {
-        case .scale: ("autoscaling", "v1", "Scale")
-        case .binding: ("", "v1", "Binding")
-        case .eviction: ("policy", "v1", "Eviction")
-        default: (kind.group, kind.version, kind.kind)
+        case .scale: KindName("autoscaling", "v1", "Scale")
+        case .binding: KindName("", "v1", "Binding")
+        case .eviction: KindName("policy", "v1", "Eviction")
+        case .token: KindName("authentication.k8s.io", "v1", "TokenRequest")
+        default: KindName(kind.group, kind.version, kind.kind)
         }
-    }
-
-    static func kindJSON(_ group: String, _ version: String, _ kind: String) -> JSON {
-        ["group": .string(group), "version": .string(version), "kind": .string(kind)]
     }
 
     private static func strings(_ values: [String]) -> JSON { .array(values.map(JSON.string)) }

@@ -3,116 +3,93 @@ import Objects
 
 extension OpenAPI {
     /// The paths of every kind, with the parameters that clients look for before they use them.
-    func paths(_ groupVersion: Discovery.GroupVersion) -> JSON {
+    var paths: JSON {
         var paths = JSONObject()
-        let base = "/" + groupVersion.path + "/"
-        for kind in groupVersion.kinds {
-            let scope = kind.isNamespaced ? "namespaces/{namespace}/" : ""
-            let collection = base + scope + kind.plural
-            paths[collection] = collectionItem(kind)
-            if kind.isNamespaced {
-                paths[base + kind.plural] = [
-                    "get": operation(kind, "list", Self.listParameters, isArray: true)
-                ]
+        for kind in kinds {
+            let base: String = "/\(kind.group.isEmpty ? "api" : "apis")/\(kind.apiVersion)/"
+            let scope: String = kind.isNamespaced ? "namespaces/{namespace}/" : ""
+            let collection: String = base + scope + kind.plural
+            let ofCollection: Set<String> = ["list", "create", "deletecollection"]
+            func add(_ path: String, _ verbs: [String], _ part: Subresource = .none) {
+                paths[path] = item(path, kind, verbs, part)
             }
-            paths[collection + "/{name}"] = objectItem(kind)
-            for part in kind.subresources where part == .status || part == .scale {
-                paths["\(collection)/{name}/\(part.rawValue)"] = objectItem(kind, part)
+            if kind.isNamespaced, kind.verbs.contains("list") { add(base + kind.plural, ["list"]) }
+            add(collection, kind.verbs.filter(ofCollection.contains))
+            add(collection + "/{name}", kind.verbs.filter { !ofCollection.contains($0) })
+            for part in kind.subresources where part != .log {
+                add("\(collection)/{name}/\(part.rawValue)", Discovery.verbs(of: part), part)
             }
         }
         return .object(paths)
     }
 
-    private static let writeParameters = ["dryRun", "fieldManager", "fieldValidation", "pretty"]
+    private static let writeParameters = ["dryRun", "fieldManager", "fieldValidation"]
     private static let listParameters = [
-        "allowWatchBookmarks", "continue", "fieldSelector", "labelSelector", "limit", "pretty",
+        "allowWatchBookmarks", "continue", "fieldSelector", "labelSelector", "limit",
         "resourceVersion", "resourceVersionMatch", "sendInitialEvents", "timeoutSeconds", "watch",
     ]
     private static let deleteParameters = [
-        "dryRun", "gracePeriodSeconds", "orphanDependents", "pretty", "propagationPolicy",
+        "dryRun", "gracePeriodSeconds", "orphanDependents", "propagationPolicy",
+    ]
+    private static let operations: [String: (method: String, action: String, query: [String])] = [
+        "get": ("get", "get", []),
+        "list": ("get", "list", listParameters),
+        "create": ("post", "post", writeParameters),
+        "update": ("put", "put", writeParameters),
+        "patch": ("patch", "patch", writeParameters + ["force"]),
+        "delete": ("delete", "delete", deleteParameters),
+        "deletecollection": ("delete", "deletecollection", deleteParameters + listParameters),
     ]
 
-    private func collectionItem(_ kind: ResourceKind) -> JSON {
-        var item: JSON = [
-            "get": operation(kind, "list", Self.listParameters, isArray: true),
-            "post": operation(kind, "post", Self.writeParameters, hasBody: true),
-            "parameters": pathParameters(kind, named: false),
-        ]
-        if kind.verbs.contains("deletecollection") {
-            item["delete"] = operation(
-                kind, "deletecollection", Self.deleteParameters + Self.listParameters)
+    private func item(
+        _ path: String, _ kind: ResourceKind, _ verbs: [String], _ part: Subresource
+    ) -> JSON? {
+        if verbs.isEmpty { return nil }
+        let variables: [String] = path.split(separator: "/").filter { $0.hasPrefix("{") }
+            .map { String($0.dropFirst().dropLast()) }
+        let group: Substring = kind.group.isEmpty ? "core" : kind.group.prefix { $0 != "." }
+        let scope: String = variables.contains("namespace") ? "Namespaced" : ""
+        let words: [String] = [String(group), kind.version, scope, kind.kind, part.rawValue]
+        let name: String = words.map { "\($0.prefix(1).uppercased())\($0.dropFirst())" }.joined()
+        var item: JSON = ["parameters": .array(variables.map { parameter($0, in: "path") })]
+        for verb in verbs {
+            guard let (method, action, query) = Self.operations[verb] else { continue }
+            var json: JSON = operation(Discovery.responseKind(kind, part), action, query)
+            json["operationId"] = .string(action + name)
+            item[method] = json
         }
         return item
     }
 
-    private func objectItem(_ kind: ResourceKind, _ part: Subresource = .none) -> JSON {
-        var item: JSON = [
-            "get": operation(kind, "get", ["pretty"], part),
-            "put": operation(kind, "put", Self.writeParameters, part, hasBody: true),
-            "patch": operation(kind, "patch", Self.writeParameters + ["force"], part),
-            "parameters": pathParameters(kind, named: true),
-        ]
-        if part == .none { item["delete"] = operation(kind, "delete", Self.deleteParameters) }
-        return item
-    }
-
-    private func pathParameters(_ kind: ResourceKind, named: Bool) -> JSON {
-        var names: [String] = []
-        if named { names.append("name") }
-        if kind.isNamespaced { names.append("namespace") }
-        return .array(
-            names.map { name in
-                [
-                    "name": .string(name), "in": "path", "required": true,
-                    "schema": ["type": "string", "uniqueItems": true],
-                ]
-            })
-    }
-
-    private func operation(
-        _ kind: ResourceKind, _ action: String, _ parameters: [String],
-        _ part: Subresource = .none, isArray: Bool = false, hasBody: Bool = false
-    ) -> JSON {
-        let shownMessage = part == .scale ? "api.autoscaling.v1.Scale" : kind.message
-        let message = isArray ? kind.message + "List" : shownMessage
-        let schema: JSON = ["$ref": .string("#/components/schemas/io.k8s." + message)]
+    private func operation(_ kind: Discovery.KindName, _ action: String, _ query: [String]) -> JSON {
+        let schema: JSON = reference(kind.message + (action == "list" ? "List" : ""))
+        var response: JSON = ["description": "OK"]
+        switch version {
+        case .v2: response["schema"] = schema
+        case .v3: response["content"] = ["application/json": ["schema": schema]]
+        }
         var json: JSON = [
-            "operationId": .string(operationID(kind, action, part)),
-            "parameters": .array(parameters.map(Self.queryParameter)),
-            "responses": [
-                "200": ["description": "OK", "content": ["application/json": ["schema": schema]]]
-            ],
-            "x-kubernetes-action": .string(action),
+            "responses": ["200": response], "x-kubernetes-action": .string(action),
+            "x-kubernetes-group-version-kind": kind.json,
         ]
-        if hasBody {
-            json["requestBody"] = ["content": ["*/*": ["schema": schema]], "required": true]
-        }
-        if action == "patch" {
-            let types = ["json-patch", "merge-patch", "strategic-merge-patch"]
-            var content = JSONObject()
-            for type in types {
-                content["application/\(type)+json"] = ["schema": ["type": "object"]]
+        var parameters: [JSON] = query.map { parameter($0, in: "query") }
+        if ["post", "put", "patch"].contains(action) {
+            let types: [String] = action == "patch" ? PatchBody.mediaTypes : ["*/*"]
+            let body: JSON = action == "patch" ? ["type": "object"] : schema
+            switch version {
+            case .v2:
+                json["consumes"] = .array(types.map(JSON.string))
+                parameters.append(["name": "body", "in": "body", "required": true, "schema": body])
+            case .v3:
+                json["requestBody"] = ["required": true]
+                for type in types { json.set(body, at: "requestBody", "content", type, "schema") }
             }
-            json["requestBody"] = ["content": .object(content), "required": true]
         }
-        json["x-kubernetes-group-version-kind"] =
-            part == .scale
-            ? Discovery.kindJSON("autoscaling", "v1", "Scale")
-            : Discovery.kindJSON(kind.group, kind.version, kind.kind)
+        json["parameters"] = .array(parameters)
         return json
     }
 
-    private func operationID(_ kind: ResourceKind, _ action: String, _ part: Subresource) -> String
-    {
-        func capitalized(_ text: some StringProtocol) -> String {
-            text.prefix(1).uppercased() + text.dropFirst()
-        }
-        let group = kind.group.isEmpty ? "Core" : capitalized(kind.group.prefix { $0 != "." })
-        return action + group + capitalized(kind.version)
-            + (kind.isNamespaced ? "Namespaced" : "") + kind.kind + capitalized(part.rawValue)
-    }
-
-    private static func queryParameter(_ name: String) -> JSON {
+    private func parameter(_ name: String, in place: String) -> JSON {
         let type: JSON
         switch name {
         case "allowWatchBookmarks", "force", "orphanDependents", "sendInitialEvents", "watch":
@@ -120,8 +97,9 @@ extension OpenAPI {
         case "gracePeriodSeconds", "limit", "timeoutSeconds": type = "integer"
         default: type = "string"
         }
-        return [
-            "name": .string(name), "in": "query", "schema": ["type": type, "uniqueItems": true],
-        ]
+        var json: JSON = ["name": .string(name), "in": .string(place)]
+        if place == "path" { json["required"] = true }
+        if version == .v2 { json["type"] = type } else { json["schema"] = ["type": type] }
+        return json
     }
 }

@@ -1,30 +1,32 @@
-public import Documents
+import Documents
 import Objects
 
-/// OpenAPI v3 documents made from the schema tables, one for each group and version: what
-/// `kubectl explain`, `apply` and `diff` need to know of the kinds.
-public struct OpenAPI {
-    public static let versionText = "v1.36.0"
+/// OpenAPI documents made from the schema tables: what `kubectl explain`, `apply` and Helm need to
+/// know of the kinds. Version 3 has a document for each group and version, version 2 one for all.
+struct OpenAPI {
+    enum Version { case v2, v3 }
 
-    private let groupVersion: Discovery.GroupVersion
-    private let kindsByMessage: [String: (group: String, version: String, kind: String)]
+    let version: Version
+    let kinds: [ResourceKind]
+    private var kindsByMessage: [String: Discovery.KindName] = [:]
 
-    public init(_ groupVersion: Discovery.GroupVersion) {
-        self.groupVersion = groupVersion
-        var kinds: [String: (group: String, version: String, kind: String)] = [:]
-        for kind in groupVersion.kinds {
-            kinds[kind.message] = (kind.group, kind.version, kind.kind)
-            kinds[kind.message + "List"] = (kind.group, kind.version, kind.listKind)
+    init(_ version: Version, kinds: [ResourceKind]) {
+        self.version = version
+        self.kinds = kinds.filter { Schema.message($0.message) != nil }
+        for kind in self.kinds {
+            var names: [Discovery.KindName] = (kind.subresources + [.none]).map {
+                Discovery.responseKind(kind, $0)
+            }
+            names.append(Discovery.KindName(kind.group, kind.version, kind.listKind))
+            for name in names { kindsByMessage[name.message] = name }
         }
-        kinds["api.autoscaling.v1.Scale"] = ("autoscaling", "v1", "Scale")
-        kinds["api.core.v1.Binding"] = ("", "v1", "Binding")
-        kinds[Self.deleteOptions] = (groupVersion.group, groupVersion.version, "DeleteOptions")
-        kinds[Self.status] = ("", "v1", "Status")
-        kindsByMessage = kinds
+        for name in ["DeleteOptions", "Status"] {
+            kindsByMessage["apimachinery.pkg.apis.meta.v1." + name] = .init("", "v1", name)
+        }
     }
 
-    static let deleteOptions = "apimachinery.pkg.apis.meta.v1.DeleteOptions"
-    static let status = "apimachinery.pkg.apis.meta.v1.Status"
+    private static let atomicMessages: Set<String> = Set(
+        Schema.messages.flatMap(\.properties).compactMap { $0.isAtomicStruct ? $0.message?.name : nil })
     private static let leaves: [(type: SchemaType, name: String, schema: JSON)] = [
         (
             .quantity, "apimachinery.pkg.api.resource.Quantity",
@@ -42,27 +44,20 @@ public struct OpenAPI {
         (.raw, "apimachinery.pkg.runtime.RawExtension", ["type": "object"]),
     ]
 
-    public var document: JSON {
-        [
-            "openapi": "3.0.0",
-            "info": ["title": "Kubernetes", "version": .string(Self.versionText)],
-            "paths": paths(groupVersion), "components": ["schemas": schemas],
-        ]
+    var document: JSON {
+        let info: JSON = ["title": "Kubernetes", "version": "v1.36.0"]
+        switch version {
+        case .v2: return ["swagger": "2.0", "info": info, "paths": paths, "definitions": schemas]
+        case .v3:
+            return ["openapi": "3.0.0", "info": info, "paths": paths, "components": ["schemas": schemas]]
+        }
     }
 
     // MARK: - Schemas
 
     private var schemas: JSON {
-        var roots = groupVersion.kinds.flatMap { [$0.message, $0.message + "List"] }
-        roots += [Self.deleteOptions, Self.status]
-        if groupVersion.kinds.contains(where: { $0.hasSubresource(.scale) }) {
-            roots.append("api.autoscaling.v1.Scale")
-        }
-        if groupVersion.kinds.contains(where: { $0.hasSubresource(.binding) }) {
-            roots.append("api.core.v1.Binding")
-        }
         var found: Set<String> = []
-        var waiting = roots.compactMap { Schema.message($0) }
+        var waiting = kindsByMessage.keys.compactMap { Schema.message($0) }
         var used: Set<SchemaType> = []
         while let message = waiting.popLast() {
             guard found.insert(message.name).inserted else { continue }
@@ -79,7 +74,12 @@ public struct OpenAPI {
             if let message = Schema.message(name) { named.append((name, schema(of: message))) }
         }
         for leaf in Self.leaves where used.contains(leaf.type) {
-            named.append((leaf.name, leaf.schema))
+            var schema: JSON = leaf.schema
+            if version == .v2, schema["oneOf"] != nil {
+                schema["oneOf"] = nil
+                schema["type"] = "string"
+            }
+            named.append((leaf.name, schema))
         }
         var object = JSONObject()
         for (name, schema) in named.sorted(by: { $0.name < $1.name }) {
@@ -90,24 +90,33 @@ public struct OpenAPI {
 
     private static func publicName(_ message: String) -> String { "io.k8s." + message }
 
-    private static func reference(_ message: String) -> JSON {
-        ["$ref": .string("#/components/schemas/" + publicName(message))]
+    func reference(_ message: String) -> JSON {
+        let place: String = version == .v2 ? "#/definitions/" : "#/components/schemas/"
+        return ["$ref": .string(place + Self.publicName(message))]
     }
 
     private func schema(of message: SchemaMessage) -> JSON {
+        if message.isStringList { return ["type": "array", "items": ["type": "string"]] }
         var properties = JSONObject()
-        if kindsByMessage[message.name] != nil {
+        if message.isKind {
             properties["apiVersion"] = ["type": "string"]
             properties["kind"] = ["type": "string"]
         }
         for field in message.properties { properties[field.name] = property(field) }
+        let name: String = message.shortName
+        for key in properties.keys {
+            let common: String? = message.isKind ? Descriptions.of("*", field: key) : nil
+            if let text = Descriptions.of(name, field: key) ?? common {
+                properties[key]?["description"] = .string(text)
+            }
+        }
         var json: JSON = ["type": "object", "properties": .object(properties)]
+        json["description"] = Descriptions.of(name).map(JSON.string)
+        if Self.atomicMessages.contains(message.name) { json["x-kubernetes-map-type"] = "atomic" }
         let required = message.properties.filter(\.isRequired).map { JSON.string($0.name) }
         if !required.isEmpty { json["required"] = .array(required) }
         if let kind = kindsByMessage[message.name] {
-            json["x-kubernetes-group-version-kind"] = [
-                Discovery.kindJSON(kind.group, kind.version, kind.kind)
-            ]
+            json["x-kubernetes-group-version-kind"] = [kind.json]
         }
         return json
     }
@@ -116,29 +125,29 @@ public struct OpenAPI {
         var json: JSON
         switch field.cardinality {
         case .single:
-            json = Self.element(field, isMember: true)
+            json = element(field, isMember: version == .v3)
         case .repeated:
-            json = ["type": "array", "items": Self.element(field, isMember: false)]
+            json = ["type": "array", "items": element(field, isMember: false)]
             if let type = field.listType { json["x-kubernetes-list-type"] = .string(type) }
             if !field.listKeys.isEmpty {
                 json["x-kubernetes-list-map-keys"] = .array(field.listKeys.map(JSON.string))
             }
         case .map:
-            json = ["type": "object", "additionalProperties": Self.element(field, isMember: false)]
-            if let type = field.mapType { json["x-kubernetes-map-type"] = .string(type) }
+            json = ["type": "object", "additionalProperties": element(field, isMember: false)]
         }
+        if let type = field.mapType { json["x-kubernetes-map-type"] = .string(type) }
         if let key = field.mergeKey { json["x-kubernetes-patch-merge-key"] = .string(key) }
         if !field.patchStrategies.isEmpty {
             json["x-kubernetes-patch-strategy"] = .string(
                 field.patchStrategies.joined(separator: ","))
         }
-        if let text = field.defaultValue, let value = try? JSON.parse(text) {
+        if version == .v3, let text = field.defaultValue, let value = try? JSON.parse(text) {
             json["default"] = value
         }
         return json
     }
 
-    private static func element(_ field: SchemaField, isMember: Bool) -> JSON {
+    private func element(_ field: SchemaField, isMember: Bool) -> JSON {
         switch field.type {
         case .string: return ["type": "string"]
         case .int32: return ["type": "integer", "format": "int32"]
@@ -150,7 +159,7 @@ public struct OpenAPI {
             let reference = reference(field.message?.name ?? "")
             return isMember ? ["allOf": [reference]] : reference
         case .quantity, .time, .microTime, .intOrString, .raw:
-            let name = leaves.first { $0.type == field.type }?.name ?? ""
+            let name = Self.leaves.first { $0.type == field.type }?.name ?? ""
             return isMember ? ["allOf": [reference(name)]] : reference(name)
         }
     }

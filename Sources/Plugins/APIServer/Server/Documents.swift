@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import HTTP
+import Kinds
 import Objects
 
 /// Discovery and OpenAPI as bytes, made when first asked for.
@@ -8,10 +9,13 @@ final class Documents: Sendable {
     private struct Document {
         var body: Bytes
         var etag: String
+        /// Of the kind registry.
+        var generation: Int
     }
 
     private static let aggregatedType =
         "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
+    private static let swaggerType = "application/com.github.proto-openapi.spec.v2"
     private let cache = Locked<[String: Document]>([:])
 
     func has(_ path: String) -> Bool { path == "/" || make(path) != nil }
@@ -23,12 +27,18 @@ final class Documents: Sendable {
         if path == "/api" || path == "/apis", Self.wantsAggregated(accept) {
             return reply(
                 document(path + " aggregated") {
-                    Discovery.aggregated(core: path == "/api")
+                    Discovery.aggregated(core: path == "/api").bytes()
                 }, headers, type: Self.aggregatedType)
         }
         guard let make = make(path) else { throw .unknownPath }
-        var response = reply(document(path, make), headers)
-        if path.hasPrefix("/openapi/v3/"), let hash = query["hash"], !hash.isEmpty {
+        if path == "/openapi/v2", accept.hasPrefix(Self.swaggerType) {
+            return reply(
+                document(path + " protobuf") { SwaggerProtobuf.encode(make()) }, headers,
+                type: Self.swaggerType + ".v1.0+protobuf")
+        }
+        let found: Document = document(path) { make().bytes() + [0x0a] }
+        var response = reply(found, headers)
+        if path.hasPrefix("/openapi/v3/"), query["hash"] == found.etag {
             response.headers.set("cache-control", "public, immutable")
         }
         return response
@@ -53,10 +63,13 @@ final class Documents: Sendable {
         case "/": return Self.paths
         case "/api": return { Discovery.apiVersions(serverAddress: "") }
         case "/apis": return { Discovery.groupList }
+        case "/openapi/v2": return { OpenAPI(.v2, kinds: Kinds.served).document }
         case "/openapi/v3": return index
         default: break
         }
         let parts = path.split(separator: "/").map(String.init)
+        // Other spellings of a path would each get their own copy in the cache.
+        guard path == "/" + parts.joined(separator: "/") else { return nil }
         if parts.count == 2, parts[0] == "apis" {
             guard let group = Discovery.group(parts[1]) else { return nil }
             return { group }
@@ -67,7 +80,7 @@ final class Documents: Sendable {
             return nil
         }
         return isOpenAPI
-            ? { OpenAPI(found).document } : { Discovery.resourceList(found) }
+            ? { OpenAPI(.v3, kinds: found.kinds).document } : { Discovery.resourceList(found) }
     }
 
     /// `/openapi/v3`: the documents with hashes, so that clients may keep them.
@@ -75,7 +88,8 @@ final class Documents: Sendable {
         var paths: JSON = [:]
         for groupVersion in Discovery.groupVersions {
             let path = "/openapi/v3/" + groupVersion.path
-            let etag = document(path) { OpenAPI(groupVersion).document }.etag
+            // Clients fetch few of the documents, so only the hashes are kept here.
+            let etag = Self.hash(OpenAPI(.v3, kinds: groupVersion.kinds).document.bytes() + [0x0a])
             paths[groupVersion.path] = ["serverRelativeURL": .string("\(path)?hash=\(etag)")]
         }
         return ["paths": paths]
@@ -86,15 +100,15 @@ final class Documents: Sendable {
         for groupVersion in Discovery.groupVersions where !groupVersion.group.isEmpty {
             paths += ["/apis/" + groupVersion.group, "/" + groupVersion.path]
         }
-        paths += ["/healthz", "/livez", "/metrics", "/openapi/v3", "/readyz", "/version"]
-        return ["paths": .array(paths.map(JSON.string))]
+        paths += ["/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version"]
+        return ["paths": .array(Set(paths).sorted().map(JSON.string))]
     }
 
-    private func document(_ key: String, _ make: () -> JSON) -> Document {
-        if let known = cache.withLock({ $0[key] }) { return known }
-        let body = make().bytes() + [0x0a]
-        let etag = Self.hash(body)
-        let document = Document(body: body, etag: etag)
+    private func document(_ key: String, _ make: () -> Bytes) -> Document {
+        let generation: Int = Kinds.registry.generation
+        if let known = cache.withLock({ $0[key] }), known.generation == generation { return known }
+        let body = make()
+        let document = Document(body: body, etag: Self.hash(body), generation: generation)
         cache.withLock { $0[key] = document }
         return document
     }

@@ -1,4 +1,5 @@
 import Basics
+import Objects
 
 /// Counters behind `/metrics`, in upstream's names.
 final class Metrics: Sendable {
@@ -32,10 +33,13 @@ final class Metrics: Sendable {
     func watchStarted() { state.withLock { $0.watches += 1 } }
     func watchEnded() { state.withLock { $0.watches -= 1 } }
 
-    /// `info.resource` must be of a known kind, lest clients make up label values.
+    private static let verbs: Set<String> = Set(ResourceKind.allVerbs + ["head", "post", "put"])
+
+    /// Labels come from fixed sets, so clients cannot add series or break the syntax.
     func requestEnded(_ info: RequestInfo, isKnown: Bool, code: Int, milliseconds: UInt64) {
+        let isKnown: Bool = isKnown && Subresource(rawValue: info.subresource) != nil
         let key = Key(
-            verb: info.verb.uppercased(), group: isKnown ? info.group : "",
+            verb: Self.verbs.contains(info.verb) ? info.verb.uppercased() : "OTHER", group: isKnown ? info.group : "",
             version: isKnown ? info.version : "", resource: isKnown ? info.resource : "",
             subresource: isKnown ? info.subresource : "", code: code)
         state.withLock {
