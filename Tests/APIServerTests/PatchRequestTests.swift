@@ -35,7 +35,7 @@ import Testing
         let cluster = try await TestCluster()
         try await cluster.create(C.configMaps, C.configMap("a"))
         let path = C.configMaps + "/a"
-        let apply = await cluster.ask("PATCH", path, [:], type: "application/apply-patch+yaml")
+        let apply = await cluster.ask("PATCH", path, [:], type: "application/apply-patch+cbor")
         #expect(apply.status == 415)
         let test = await cluster.ask(
             "PATCH", path, [["op": "test", "path": "/data", "value": 1]],
@@ -72,7 +72,7 @@ import Testing
         #expect(ignored.headers.all("warning").isEmpty)
         let strict = await cluster.ask(
             "PATCH", path + "?fieldValidation=Strict", patch, type: type)
-        #expect(strict.status == 400)
+        #expect(strict.status == 422)
         #expect(strict.message.contains("strict decoding error: unknown field \"spec.replicaz\""))
         let odd = await cluster.ask("PATCH", path + "?fieldValidation=Maybe", patch, type: type)
         #expect(odd.status == 422)

@@ -32,7 +32,9 @@ enum Discovery {
             "api.\(group.isEmpty ? "core" : group.prefix { $0 != "." }).\(version).\(kind)"
         }
 
-        var json: JSON { ["group": .string(group), "version": .string(version), "kind": .string(kind)] }
+        var json: JSON {
+            ["group": .string(group), "version": .string(version), "kind": .string(kind)]
+        }
     }
 
     /// The versions of each group, in the order of the registry. A version that stores its objects
@@ -110,7 +112,9 @@ enum Discovery {
             ]
             if !kind.shortNames.isEmpty { resource["shortNames"] = strings(kind.shortNames) }
             if !kind.categories.isEmpty { resource["categories"] = strings(kind.categories) }
-            if kind.isStored { resource["storageVersionHash"] = .string(storageVersionHash(kind.storageKind)) }
+            if kind.isStored {
+                resource["storageVersionHash"] = .string(storageVersionHash(kind.storageKind))
+            }
             resources.append(resource)
             for part in kind.subresources {
                 resources.append(subresourceJSON(kind, part))

@@ -61,7 +61,8 @@ extension OpenAPI {
         return item
     }
 
-    private func operation(_ kind: Discovery.KindName, _ action: String, _ query: [String]) -> JSON {
+    private func operation(_ kind: Discovery.KindName, _ action: String, _ query: [String]) -> JSON
+    {
         let schema: JSON = reference(kind.message + (action == "list" ? "List" : ""))
         var response: JSON = ["description": "OK"]
         switch version {

@@ -26,7 +26,9 @@ struct OpenAPI {
     }
 
     private static let atomicMessages: Set<String> = Set(
-        Schema.messages.flatMap(\.properties).compactMap { $0.isAtomicStruct ? $0.message?.name : nil })
+        Schema.messages.flatMap(\.properties).compactMap {
+            $0.isAtomicStruct ? $0.message?.name : nil
+        })
     private static let leaves: [(type: SchemaType, name: String, schema: JSON)] = [
         (
             .quantity, "apimachinery.pkg.api.resource.Quantity",
@@ -49,7 +51,10 @@ struct OpenAPI {
         switch version {
         case .v2: return ["swagger": "2.0", "info": info, "paths": paths, "definitions": schemas]
         case .v3:
-            return ["openapi": "3.0.0", "info": info, "paths": paths, "components": ["schemas": schemas]]
+            return [
+                "openapi": "3.0.0", "info": info, "paths": paths,
+                "components": ["schemas": schemas],
+            ]
         }
     }
 

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import HTTP
+import Kinds
 import Objects
 
 /// A complete answer.
@@ -11,6 +12,20 @@ struct APIResponse: Sendable {
     var body: Bytes
     /// Each goes out as a `Warning` header, which kubectl prints.
     var warnings: [String] = []
+    /// What the body was made from, if it may have to be encoded again.
+    private var document: JSON?
+
+    static let created = APIResponse(
+        status: 201,
+        json: [
+            "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success", "code": 201,
+        ])
+    /// Clients and proxies refuse responses with large headers.
+    private static let warningBytesMax: Int = 4096
+    private static let deprecations: [ResourceKind: String] = [
+        .componentStatus: "v1 ComponentStatus is deprecated in v1.19+",
+        .endpoints: "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
+    ]
 
     init(status: Int = 200, contentType: String = "application/json", body: Bytes) {
         self.status = status
@@ -20,6 +35,7 @@ struct APIResponse: Sendable {
 
     init(status: Int = 200, json: JSON) {
         self.init(status: status, body: json.bytes() + [0x0a])
+        document = json
     }
 
     init(_ error: APIError) {
@@ -38,13 +54,47 @@ struct APIResponse: Sendable {
         return copy
     }
 
+    /// A response about `kind` in the media type that the client asked for. A body that was given
+    /// as bytes comes from `Representation`, and so has that encoding already.
+    func negotiated(_ request: HTTPRequest, _ query: QueryParameters, _ kind: ResourceKind?)
+        -> APIResponse
+    {
+        guard let kind, contentType == "application/json" else { return self }
+        var copy = self
+        if let notice = Self.deprecations[kind] { copy.warnings.insert(notice, at: 0) }
+        let accept: String? = request.head.headers.first("accept")
+        guard let wanted = try? Representation(accept: accept, query: query), wanted.media != .json
+        else { return copy }
+        if let document {
+            guard let encoded = try? wanted.encode(document) else { return copy }
+            copy.body = encoded
+        }
+        copy.contentType = wanted.media.rawValue
+        return copy
+    }
+
+    /// Without repeats. If they are too long together, each is shortened and the last are dropped.
+    private var limitedWarnings: [String] {
+        var seen: Set<String> = []
+        let distinct: [String] = warnings.filter { seen.insert($0).inserted }
+        if distinct.reduce(0, { $0 + $1.utf8.count }) <= Self.warningBytesMax, distinct.count <= 64
+        {
+            return distinct
+        }
+        let shown: [String] = distinct.prefix(Self.warningBytesMax / 256).map {
+            String(decoding: $0.utf8.prefix(256), as: UTF8.self)
+        }
+        let omitted: Int = distinct.count - shown.count
+        return omitted == 0 ? shown : shown + ["\(omitted) more warnings are not shown"]
+    }
+
     func send(to writer: HTTPResponseWriter) {
         var headers = headers
         headers.set("content-type", contentType)
         if headers.first("cache-control") == nil {
             headers.set("cache-control", "no-cache, private")
         }
-        for warning in warnings { headers.add("warning", "299 - \(Self.quoted(warning))") }
+        for warning in limitedWarnings { headers.add("warning", "299 - \(Self.quoted(warning))") }
         writer.respond(status: status, headers: headers, body: body)
     }
 

@@ -27,7 +27,7 @@ struct QueryParameters: Sendable {
     /// As upstream reads booleans: present and neither `false` nor `0` is true.
     func flag(_ name: String) -> Bool {
         for item in items where item.name == name {
-            return item.value != "false" && item.value != "0"
+            return item.value.lowercased() != "false" && item.value != "0"
         }
         return false
     }
@@ -49,7 +49,7 @@ func percentDecoded(_ text: Substring, plusIsSpace: Bool = false) -> String {
             out.append(0x20)
         } else if byte == 0x25,
             let end = bytes.index(index, offsetBy: 2, limitedBy: bytes.endIndex),
-            let value = UInt8(text[index..<end], radix: 16)
+            let value = UInt8(String(decoding: bytes[index..<end], as: UTF8.self), radix: 16)
         {
             out.append(value)
             index = end

@@ -7,18 +7,21 @@ struct Representation: Sendable, Hashable {
         case none = "None", metadata = "Metadata", object = "Object"
     }
 
+    enum Media: String, Sendable, CaseIterable {
+        case json = "application/json"
+        case yaml = "application/yaml"
+        case protobuf = "application/vnd.kubernetes.protobuf"
+    }
+
     var form = Form.full
+    var media = Media.json
     /// Of `Table` and `PartialObjectMetadata`.
     var metaVersion = "v1"
     var includedObject = IncludedObject.metadata
 
     static let json = Representation()
-    static let accepted = [
-        "application/json", "application/yaml", "application/vnd.kubernetes.protobuf",
-    ]
 
-    /// The first of the client's choices that this server can give. Protobuf is answered with
-    /// JSON, which every client that asks for it reads as well.
+    /// The first of the client's choices that this server can give.
     init(accept: String?, query: QueryParameters) throws(APIError) {
         if let text = query["includeObject"] {
             guard let included = IncludedObject(rawValue: text) else {
@@ -31,7 +34,8 @@ struct Representation: Sendable, Hashable {
         guard let accept, !accept.isEmpty else { return }
         for choice in accept.split(separator: ",") {
             let parts = choice.split(separator: ";").map(trimmed)
-            guard let type = parts.first, Self.isServed(type) else { continue }
+            guard let type = parts.first, let served = Self.media(type) else { continue }
+            media = served
             var parameters: [String: String] = [:]
             for part in parts.dropFirst() {
                 let pair = part.split(separator: "=", maxSplits: 1).map(trimmed)
@@ -39,26 +43,23 @@ struct Representation: Sendable, Hashable {
             }
             guard let shape = parameters["as"] else { return }
             guard parameters["g"] == "meta.k8s.io", let version = parameters["v"],
-                version == "v1" || version == "v1beta1"
+                version == "v1" || (version == "v1beta1" && media != .protobuf)
             else { continue }
             switch shape {
-            case "Table": form = .table
+            case "Table" where media != .protobuf: form = .table
             case "PartialObjectMetadata", "PartialObjectMetadataList": form = .metadata
             default: continue
             }
             metaVersion = version
             return
         }
-        throw .notAcceptable(Self.accepted)
+        throw .notAcceptable(Media.allCases.map(\.rawValue))
     }
 
     private init() {}
 
-    private static func isServed(_ type: String) -> Bool {
-        switch type {
-        case "application/json", "application/*", "*/*", "application/vnd.kubernetes.protobuf": true
-        default: false
-        }
+    private static func media(_ type: String) -> Media? {
+        type == "*/*" || type == "application/*" ? .json : Media(rawValue: type)
     }
 }
 

@@ -17,37 +17,30 @@ struct RequestContext: Sendable {
 
     /// `dryRun=All`: everything but the write.
     func isDryRun() throws(APIError) -> Bool {
-        var options = DeleteOptions()
-        try options.setDryRun(query.all("dryRun"))
-        return options.isDryRun
+        for value in query.all("dryRun") where value != "All" {
+            throw invalidOption(.notSupported("dryRun", value, ["All"]))
+        }
+        return !query.all("dryRun").isEmpty
     }
 
     func fieldValidation() throws(APIError) -> FieldValidation {
         guard let text = query["fieldValidation"] else { return .warn }
         guard let value = FieldValidation(rawValue: text) else {
-            throw APIError(
-                code: 422, reason: "Invalid",
-                message: "\(optionsKind).meta.k8s.io \"\" is invalid: fieldValidation: "
-                    + "Unsupported value: \"\(text)\": supported values: \"\", \"Ignore\", "
-                    + "\"Strict\", \"Warn\"",
-                details: [
-                    "group": "meta.k8s.io", "kind": .string(optionsKind),
-                    "causes": [
-                        [
-                            "reason": "FieldValueNotSupported",
-                            "message": .string("Unsupported value: \"\(text)\""),
-                            "field": "fieldValidation",
-                        ]
-                    ],
-                ])
+            throw invalidOption(
+                .notSupported("fieldValidation", text, ["", "Ignore", "Strict", "Warn"]))
         }
         return value
+    }
+
+    func invalidOption(_ error: FieldError) -> APIError {
+        .invalid(kind: optionsKind, group: "meta.k8s.io", error)
     }
 
     private var optionsKind: String {
         switch info.verb {
         case "create": "CreateOptions"
         case "patch": "PatchOptions"
+        case "delete", "deletecollection": "DeleteOptions"
         default: "UpdateOptions"
         }
     }

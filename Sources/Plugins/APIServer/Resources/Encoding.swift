@@ -4,28 +4,24 @@ import Kinds
 import Objects
 
 extension Representation {
-    /// One object as the body of an answer or of a watch event.
-    func append(_ item: StoredItem, to out: inout Bytes, withHeaders: Bool = true) throws(APIError)
-    {
-        switch form {
-        case .full:
-            item.appendWire(to: &out)
-        case .metadata:
-            metadataJSON(try item.object().wireJSON).write(to: &out)
-        case .table:
-            let object = try item.object()
-            table(
-                object.kind.kind, [object.wireJSON],
-                metadata: ["resourceVersion": .string(String(item.revision))],
-                withHeaders: withHeaders
-            ).write(to: &out)
+    /// A watch has no YAML form; its JSON lines are also YAML.
+    var watchContentType: String {
+        media == .protobuf ? media.rawValue + ";stream=watch" : Media.json.rawValue
+    }
+
+    func encode(_ json: JSON) throws(APIError) -> Bytes {
+        switch media {
+        case .json: json.bytes() + [0x0a]
+        case .yaml: YAML.bytes(json)
+        case .protobuf: try Self.protobuf(json).bytes
         }
     }
 
     func body(_ item: StoredItem) throws(APIError) -> Bytes {
+        guard media == .json else { return try encode(try document(item)) }
         var out = Bytes()
         out.reserveCapacity(item.stored.value.count + 64)
-        try append(item, to: &out)
+        try appendJSON(item, to: &out)
         out.append(0x0a)
         return out
     }
@@ -33,38 +29,79 @@ extension Representation {
     /// A whole list, its metadata given.
     func list(_ kind: ResourceKind, _ items: [StoredItem], metadata: JSON) throws(APIError) -> Bytes
     {
-        var out = Bytes()
-        switch form {
-        case .full:
-            out.reserveCapacity(items.reduce(256) { $0 + $1.stored.value.count + 48 })
-            openList(kind.listKind, kind.apiVersion, metadata, &out)
-            for (index, item) in items.enumerated() {
-                if index > 0 { out.append(0x2c) }
-                item.appendWire(to: &out)
-            }
-            out += Bytes("]}".utf8)
-        case .metadata:
-            openList("PartialObjectMetadataList", "meta.k8s.io/" + metaVersion, metadata, &out)
-            for (index, item) in items.enumerated() {
-                if index > 0 { out.append(0x2c) }
-                metadataJSON(try item.object().wireJSON).write(to: &out)
-            }
-            out += Bytes("]}".utf8)
-        case .table:
+        if form == .table {
             var objects: [JSON] = []
             for item in items { objects.append(try item.object().wireJSON) }
-            table(kind.kind, objects, metadata: metadata).write(to: &out)
+            return try encode(table(kind, objects, metadata: metadata))
         }
-        out.append(0x0a)
-        return out
+        var list: JSON = [
+            "kind": .string(form == .full ? kind.listKind : "PartialObjectMetadataList"),
+            "apiVersion": .string(form == .full ? kind.apiVersion : "meta.k8s.io/" + metaVersion),
+            "metadata": metadata,
+        ]
+        switch media {
+        case .json:
+            var out = Bytes(list.bytes().dropLast())
+            if form == .full {
+                out.reserveCapacity(items.reduce(256) { $0 + $1.stored.value.count + 48 })
+            }
+            out += ",\"items\":[".utf8
+            for (index, item) in items.enumerated() {
+                if index > 0 { out.append(0x2c) }
+                try appendJSON(item, to: &out)
+            }
+            out += "]}\n".utf8
+            return out
+        case .yaml:
+            list["items"] = .array(try items.map { item throws(APIError) in try document(item) })
+            return YAML.bytes(list)
+        case .protobuf:
+            var encoder = try Self.protobuf(list)
+            for item in items { encoder.append(item: try document(item)) }
+            return encoder.bytes
+        }
     }
 
-    private func openList(
-        _ kind: String, _ apiVersion: String, _ metadata: JSON, _ out: inout Bytes
-    ) {
-        out += Bytes("{\"kind\":\"\(kind)\",\"apiVersion\":\"\(apiVersion)\",\"metadata\":".utf8)
-        metadata.write(to: &out)
-        out += Bytes(",\"items\":[".utf8)
+    func appendEvent(_ type: String, _ item: StoredItem, to out: inout Bytes, withHeaders: Bool)
+        throws(APIError)
+    {
+        if media == .protobuf { return try appendEvent(type, json: try document(item), to: &out) }
+        out += "{\"type\":\"\(type)\",\"object\":".utf8
+        try appendJSON(item, to: &out, withHeaders: withHeaders)
+        out += "}\n".utf8
+    }
+
+    func appendEvent(_ type: String, json: JSON, to out: inout Bytes) throws(APIError) {
+        if media == .protobuf { return try Self.protobuf(json).appendEvent(type, to: &out) }
+        let event: JSON = ["type": .string(type), "object": json]
+        event.write(to: &out)
+        out.append(0x0a)
+    }
+
+    private static func protobuf(_ json: JSON) throws(APIError) -> ProtobufEncoder {
+        guard let encoder = ProtobufEncoder(json) else {
+            throw .notAcceptable([Media.json.rawValue, Media.yaml.rawValue])
+        }
+        return encoder
+    }
+
+    /// Copies the stored bytes when they are what the client wants.
+    private func appendJSON(_ item: StoredItem, to out: inout Bytes, withHeaders: Bool = true)
+        throws(APIError)
+    {
+        if form == .full, item.kind.storageKind == item.kind { return item.appendWire(to: &out) }
+        try document(item, withHeaders: withHeaders).write(to: &out)
+    }
+
+    private func document(_ item: StoredItem, withHeaders: Bool = true) throws(APIError) -> JSON {
+        let stored: JSON = try item.object().wireJSON
+        switch form {
+        case .full: return item.kind.fromStorage(stored)
+        case .metadata: return metadataJSON(stored)
+        case .table:
+            let metadata: JSON = ["resourceVersion": .string(String(item.revision))]
+            return table(item.kind, [stored], metadata: metadata, withHeaders: withHeaders)
+        }
     }
 
     func metadataJSON(_ object: JSON) -> JSON {
@@ -75,16 +112,16 @@ extension Representation {
     }
 
     func table(
-        _ kind: String, _ objects: [JSON], metadata: JSON, withHeaders: Bool = true
+        _ kind: ResourceKind, _ objects: [JSON], metadata: JSON, withHeaders: Bool = true
     ) -> JSON {
-        let printer = TablePrinter.printer(for: kind)
+        let printer = kind.rules.table
         let now = WallTime.now()
         let rows = objects.map { object in
             var row: JSON = ["cells": .array(printer.cells(object, now: now))]
             switch includedObject {
             case .none: row["object"] = .null
             case .metadata: row["object"] = metadataJSON(object)
-            case .object: row["object"] = object
+            case .object: row["object"] = kind.fromStorage(object)
             }
             return row
         }

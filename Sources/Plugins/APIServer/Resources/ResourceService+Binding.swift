@@ -1,59 +1,68 @@
+import Admission
 import Basics
 import Documents
 import Kinds
 import Objects
+import Views
 
 extension ResourceService {
     /// `POST pods/NAME/binding` and `POST bindings`: gives a pod its node, once.
     func bind(_ context: RequestContext) async throws(APIError) -> APIResponse {
-        let (body, _) = try RequestBody.decode(
-            contentType: context.contentType, context.body, apiVersion: "v1",
-            kind: "Binding", fieldValidation: context.fieldValidation())
-        let given = body.path("metadata", "name")?.stringValue ?? ""
-        let name = context.info.subresource.isEmpty ? given : context.info.name
-        if !given.isEmpty, given != name {
-            throw .badRequest(
-                "the name of the object (\(given)) does not match the name on the URL (\(name))")
+        let (body, warnings) = try context.decodeBody(apiVersion: "v1", kind: "Binding")
+        var binding: Object = Object(kind: .binding, json: body)
+        if binding.name.isEmpty { binding.metadata["name"] = .string(context.info.name) }
+        try context.checkIdentity(of: binding.json)
+        let target = CoreV1.ObjectReference(body["target"] ?? .null)
+        var errors: [FieldError] = [.required("target.name")]
+        if !target.name.isEmpty {
+            errors = NameRules.dnsSubdomain(target.name).map {
+                .invalid("target.name", target.name, $0)
+            }
         }
-        let node = body.path("target", "name")?.stringValue ?? ""
-        guard !node.isEmpty else {
-            throw .invalid(.pod, name, [.required("target.name")])
+        if !target.kind.isEmpty, target.kind != "Node" {
+            errors.append(.notSupported("target.kind", target.kind, ["Node"]))
         }
-        _ = try await change(
-            .pod, namespace: context.info.namespace, name: name,
-            isDryRun: try context.isDryRun(), validates: false
+        guard errors.isEmpty else { throw .invalid(.binding, binding.name, errors) }
+        _ = try await pipeline.update(
+            .pod, namespace: context.namespace, name: binding.name, subresource: .binding,
+            try context.writeOptions()
         ) { old throws(APIError) in
-            if old.isBeingDeleted {
-                throw .conflict(
-                    .pod, name, "pod \(name) is being deleted, cannot be assigned to a host")
-            }
-            if let bound = old.spec["nodeName"]?.stringValue, !bound.isEmpty {
-                throw .conflict(
-                    .pod, name, "pod \(name) is already assigned to node \"\(bound)\"")
-            }
-            return Self.bound(old, to: node, body)
+            try Self.checkVersionAndUID(of: body, against: old)
+            return try Self.bound(old, to: target.name, annotations: binding.annotations)
         }
-        return APIResponse(
-            status: 201,
-            json: [
-                "kind": "Status", "apiVersion": "v1", "metadata": [:], "status": "Success",
-                "code": 201,
-            ])
+        return APIResponse.created.warning(warnings)
     }
 
-    private static func bound(_ pod: Object, to node: String, _ binding: JSON) -> JSON {
-        var json = pod.json
-        json.set(.string(node), at: "spec", "nodeName")
-        for member in binding.path("metadata", "annotations")?.objectValue ?? JSONObject() {
-            json.set(member.value, at: "metadata", "annotations", member.key)
+    private static func bound(
+        _ old: Object, to node: String, annotations: [String: String]
+    ) throws(APIError) -> JSON {
+        func conflict(_ reason: String) -> APIError {
+            .conflict(.pod, old.name, "pod \(old.name) \(reason)")
         }
-        var conditions = pod.status["conditions"]?.elements ?? []
-        conditions.removeAll { $0["type"] == "PodScheduled" }
-        conditions.append([
-            "type": "PodScheduled", "status": "True", "lastProbeTime": .null,
-            "lastTransitionTime": .string(WallTime.now().rfc3339),
-        ])
-        json.set(.array(conditions), at: "status", "conditions")
-        return json
+        var pod = CoreV1.Pod(old)
+        if old.isBeingDeleted { throw conflict("is being deleted, cannot be assigned to a host") }
+        guard pod.spec.nodeName.isEmpty else {
+            throw conflict("is already assigned to node \"\(pod.spec.nodeName)\"")
+        }
+        guard pod.spec.schedulingGates.isEmpty else { throw conflict("still has scheduling gates") }
+        pod.spec.nodeName = node
+        pod.status.nominatedNodeName = ""
+        pod.metadata.annotations.merge(annotations) { _, new in new }
+        pod.raiseCondition("PodScheduled", now: .now())
+        return pod.json
+    }
+}
+
+extension CoreV1.Pod {
+    mutating func raiseCondition(
+        _ type: String, reason: String = "", message: String = "", now: WallTime
+    ) {
+        var condition = CoreV1.PodCondition()
+        condition.type = type
+        condition.status = "True"
+        condition.lastTransitionTime = now
+        condition.reason = reason
+        condition.message = message
+        status.conditions = status.conditions.filter { $0.type != type } + [condition]
     }
 }

@@ -1,105 +1,63 @@
+import Admission
 import Basics
 import Documents
+import FieldManagement
 import Objects
-
-/// A patch as it came, ready to be applied as often as it takes.
-struct PatchBody: Sendable {
-    private enum Form: Sendable {
-        case json(JSONPatch)
-        case merge(JSON)
-        case strategic(JSON)
-    }
-
-    static let mediaTypes = [
-        "application/json-patch+json", "application/merge-patch+json",
-        "application/strategic-merge-patch+json",
-    ]
-
-    private let form: Form
-
-    init(contentType: String, _ body: Bytes) throws(APIError) {
-        let type = trimmed(contentType.split(separator: ";").first ?? "").lowercased()
-        guard Self.mediaTypes.contains(type) else {
-            throw .unsupportedMediaType(Self.mediaTypes)
-        }
-        let json: JSON
-        do {
-            json = try JSON.parse(body)
-        } catch {
-            throw .badRequest("error decoding patch: \(error.message)")
-        }
-        if type == Self.mediaTypes[0] {
-            do {
-                form = .json(try JSONPatch(json))
-            } catch {
-                throw APIError(error)
-            }
-            return
-        }
-        guard case .object = json else {
-            throw .badRequest("error decoding patch: the patch must be an object")
-        }
-        form = type == Self.mediaTypes[1] ? .merge(json) : .strategic(json)
-    }
-
-    func apply(to object: JSON, message: String) throws(APIError) -> JSON {
-        do {
-            switch form {
-            case .json(let patch): return try patch.apply(to: object)
-            case .merge(let patch): return MergePatch.apply(patch, to: object)
-            case .strategic(let patch):
-                return try StrategicMergePatch.apply(
-                    patch, to: object, message: Schema.message(message))
-            }
-        } catch {
-            throw APIError(error)
-        }
-    }
-}
-
-extension APIError {
-    init(_ error: PatchError) {
-        switch error.kind {
-        case .malformed: self = .badRequest(error.message)
-        case .tooLarge: self = .tooLarge(error.message)
-        case .inapplicable:
-            self = APIError(
-                code: 422, reason: "Invalid",
-                message: "the server rejected our request due to an error in our request",
-                details: [
-                    "causes": [
-                        [
-                            "reason": "UnexpectedServerResponse",
-                            "message": .string(error.message),
-                        ]
-                    ]
-                ])
-        }
-    }
-}
 
 extension ResourceService {
     func patch(
         _ context: RequestContext, subresource: Subresource = .none
     ) async throws(APIError) -> APIResponse {
-        let (kind, info) = (context.kind, context.info)
-        let patch = try PatchBody(contentType: context.contentType, context.body)
-        let validation = try context.fieldValidation()
+        let options: WriteOptions = try context.writeOptions()
+        if options.isApply { return try await apply(context, subresource, options) }
+        let kind: ResourceKind = context.kind
+        let patch = try PatchBody(context)
         var warnings: [String] = []
-        let item = try await change(
-            kind, namespace: info.namespace, name: info.name, subresource: subresource,
-            isDryRun: try context.isDryRun()
-        ) { old throws(APIError) in
-            let patched = try patch.apply(to: old.wireJSON, message: kind.message)
-            // A patch that names a version other than the current one lost its race before.
-            if try requestedVersion(patched) != old.revision {
-                throw .conflict(kind, old.name)
+        let result = try await change(context, subresource, options) { old throws(APIError) in
+            let patched = try patch.apply(
+                to: kind.fromStorage(old.wireJSON), apiVersion: kind.apiVersion, kind: kind.kind)
+            try Self.checkVersion(of: patched.json, against: old)
+            if let uid = patched.json.path("metadata", "uid")?.stringValue, uid != old.uid {
+                throw .invalid(
+                    kind, old.name, [.invalid("metadata.uid", uid, "field is immutable")])
             }
-            let checked = try RequestBody.conform(
-                patched, expected: kind, fieldValidation: validation)
-            warnings = checked.warnings
-            return checked.json
+            warnings = patched.warnings
+            return try context.storageForm(patched.json, old: old)
         }
-        return APIResponse(body: try context.representation.body(item)).warning(warnings)
+        return try context.response(result).warning(warnings)
+    }
+
+    /// Server-side apply. Ownership is kept in the stored version, whichever one the client uses.
+    private func apply(
+        _ context: RequestContext, _ subresource: Subresource, _ options: WriteOptions
+    ) async throws(APIError) -> APIResponse {
+        let kind: ResourceKind = context.kind
+        let (given, warnings) = try context.decodeConfiguration(
+            apiVersion: kind.apiVersion, kind: kind.kind)
+        var configuration: JSON = kind.toStorage(given)
+        // The client does not claim the empty fields that every conversion adds.
+        for added in kind.toStorage([:]).objectValue ?? JSONObject()
+        where configuration[added.key] == added.value { configuration[added.key] = nil }
+        let response = try await write(context, subresource, options, creates: subresource == .none)
+        {
+            old throws(APIError) in
+            if let old { try Self.checkVersion(of: given, against: old) }
+            let json: JSON = try Self.merge(configuration, into: old, context, subresource, options)
+            try context.checkServedVersion(kind.fromStorage(json), old: old)
+            return json
+        }
+        return response.warning(warnings)
+    }
+
+    static func merge(
+        _ configuration: JSON, into old: Object?, _ context: RequestContext,
+        _ subresource: Subresource, _ options: WriteOptions
+    ) throws(APIError) -> JSON {
+        let kind: ResourceKind = context.kind.storageKind
+        let manager = FieldManager(
+            kind: kind, name: options.fieldManager, subresource: subresource, now: .now())
+        let merged: JSON = try manager.apply(
+            configuration, to: old?.json, force: context.query.flag("force"))
+        return try RequestBody.conform(merged, expected: kind).json
     }
 }

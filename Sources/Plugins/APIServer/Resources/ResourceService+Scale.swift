@@ -1,5 +1,6 @@
-import Basics
+import Admission
 import Documents
+import Kinds
 import Objects
 
 extension ResourceService {
@@ -10,49 +11,44 @@ extension ResourceService {
             let item = try await readExisting(kind, namespace: info.namespace, name: info.name)
             return APIResponse(json: Self.scaleJSON(try item.object()))
         }
-        let isPatch = info.verb == "patch"
-        let patch = isPatch ? try PatchBody(contentType: context.contentType, context.body) : nil
-        let body =
-            isPatch
-            ? JSON.null
-            : try RequestBody.decode(
-                contentType: context.contentType, context.body,
-                apiVersion: "autoscaling/v1", kind: "Scale",
-                fieldValidation: context.fieldValidation()
-            ).json
-        let item = try await change(
-            kind, namespace: info.namespace, name: info.name, isDryRun: try context.isDryRun()
-        ) { old throws(APIError) in
-            let before = Self.scaleJSON(old)
-            let scale =
-                try patch.map { patch throws(APIError) in
-                    try patch.apply(to: before, message: "api.autoscaling.v1.Scale")
-                } ?? body
-            let version = try requestedVersion(scale)
-            if version != 0, version != old.revision { throw .conflict(kind, old.name) }
-            let replicas = scale.path("spec", "replicas") ?? 0
-            guard let count = replicas.intValue, count >= 0, count <= Int64(Int32.max) else {
-                throw APIError(
-                    code: 422, reason: "Invalid",
-                    message: "Scale.autoscaling \"\(old.name)\" is invalid: spec.replicas: Invalid "
-                        + "value: \(replicas): must be greater than or equal to 0",
-                    details: [
-                        "name": .string(old.name), "group": "autoscaling", "kind": "Scale",
-                        "causes": [
-                            [
-                                "reason": "FieldValueInvalid", "field": "spec.replicas",
-                                "message": .string(
-                                    "Invalid value: \(replicas): must be greater than or equal "
-                                        + "to 0"),
-                            ]
-                        ],
-                    ])
-            }
-            var json = old.json
-            json.set(.integer(count), at: "spec", "replicas")
-            return json
+        let options: WriteOptions = try context.writeOptions()
+        let version: String = "autoscaling/v1"
+        var patch: PatchBody?
+        var scale: (json: JSON, warnings: [String]) = (.null, [])
+        if options.isApply {
+            scale = try context.decodeConfiguration(apiVersion: version, kind: "Scale")
+            scale.json.update("metadata") { $0["name"] = $0["name"] ?? .string(info.name) }
+        } else if info.verb == "patch" {
+            patch = try PatchBody(context)
+        } else {
+            scale = try context.decodeBody(apiVersion: version, kind: "Scale")
+            scale.json.update("metadata") { $0["name"] = $0["name"] ?? .string(info.name) }
         }
-        return APIResponse(json: Self.scaleJSON(try item.object()))
+        let result = try await change(context, .scale, options) { old throws(APIError) in
+            if let patch {
+                scale = try patch.apply(to: Self.scaleJSON(old), apiVersion: version, kind: "Scale")
+            }
+            try context.checkIdentity(of: scale.json)
+            try Self.checkVersionAndUID(of: scale.json, against: old)
+            let replicas: JSON? = scale.json.path("spec", "replicas")
+            if let count = replicas?.intValue, count < 0 {
+                throw .invalid(
+                    kind: "Scale", group: "autoscaling", name: old.name,
+                    .invalid("spec.replicas", .integer(count), "must be greater than or equal to 0")
+                )
+            }
+            var json: JSON = options.isApply ? [:] : old.json
+            json.set(options.isApply ? replicas : replicas ?? 0, at: "spec", "replicas")
+            guard options.isApply else { return json }
+            // Applying a Scale changes only the count and its owners.
+            var merged: JSON = try Self.merge(json, into: old, context, .scale, options)
+            var spec: JSON = old.spec
+            spec["replicas"] = merged.path("spec", "replicas")
+            merged["spec"] = spec
+            return merged
+        }
+        return APIResponse(json: Self.scaleJSON(try context.item(result).object()))
+            .warning(scale.warnings + result.warnings)
     }
 
     private static func scaleJSON(_ object: Object) -> JSON {
@@ -62,7 +58,9 @@ extension ResourceService {
         ]
         metadata["creationTimestamp"] = object.metadata["creationTimestamp"]
         var status: JSON = ["replicas": object.status["replicas"] ?? 0]
-        if let selector = try? LabelSelector(object: object.spec["selector"]) {
+        var terms: JSON? = object.spec["selector"]
+        if object.kind == .replicationController { terms = ["matchLabels": terms ?? [:]] }
+        if let selector = try? LabelSelector(object: terms) {
             status["selector"] = .string(selector.description)
         }
         return [

@@ -1,3 +1,4 @@
+import Admission
 import Basics
 import Documents
 import HTTP
@@ -12,12 +13,14 @@ struct ResourceService: Sendable {
     let store: any Store
     let cache: ObjectCache
     let allocator: ServiceAllocator
-    let eventLeases: EventLeases
+    let pipeline: WritePipeline
     let metrics: Metrics
     let tunnels: AgentTunnels
 
     /// Tries of a write that loses against other writers before the client is told.
-    static let attemptsMax = 12
+    static let attemptsMax = 64
+    static let ownWrite = WriteOptions(
+        user: .system("apiserver"), fieldManager: "martlet-apiserver")
 
     // MARK: - The store, with the API's errors
 
@@ -59,17 +62,6 @@ struct ResourceService: Sendable {
         return item
     }
 
-    func item(_ object: JSON, _ kind: ResourceKind, revision: Int64) throws(APIError) -> StoredItem
-    {
-        try StoredItem(kind: kind, key: [], value: StoredValue.encode(object), revision: revision)
-    }
-
-    /// Fresh names and times: the only place where a request meets clock and chance.
-    func fresh() -> (now: WallTime, uid: String, suffix: String) {
-        var random = SystemRandomNumberGenerator()
-        return (.now(), Names.uid(using: &random), Names.suffix(using: &random))
-    }
-
     // MARK: - Verbs
 
     func handle(_ context: RequestContext, _ writer: HTTPResponseWriter) async throws(APIError)
@@ -82,6 +74,9 @@ struct ResourceService: Sendable {
             !(info.verb == "create" && !info.name.isEmpty)
         else { throw .methodNotAllowed() }
         try checkNamespaceInPath(context)
+        if context.kind == .binding { return try await bind(context) }
+        if context.kind == .componentStatus { return try await componentStatuses(context) }
+        guard context.kind.isStored else { throw .methodNotAllowed() }
         switch info.verb {
         case "get": return try await get(context)
         case "list": return try await list(context)
@@ -100,7 +95,7 @@ struct ResourceService: Sendable {
     /// A namespaced object has a path in its namespace only; collections can be read across all.
     private func checkNamespaceInPath(_ context: RequestContext) throws(APIError) {
         let info = context.info
-        if context.kind == .namespace { return }
+        if context.kind == .namespace, info.namespace == info.name { return }
         if context.kind.isNamespaced {
             if info.namespace.isEmpty, info.verb != "list", info.verb != "watch" {
                 throw info.name.isEmpty ? .methodNotAllowed() : .unknownPath
@@ -117,17 +112,18 @@ struct ResourceService: Sendable {
         guard let subresource = Subresource(rawValue: info.subresource),
             context.kind.hasSubresource(subresource)
         else { throw .unknownPath }
-        if context.kind.isNamespaced, info.namespace.isEmpty { throw .unknownPath }
+        try checkNamespaceInPath(context)
+        guard Discovery.verbs(of: subresource).contains(info.verb) else {
+            throw .methodNotAllowed()
+        }
         switch (subresource, info.verb) {
-        case (.status, "get"): return try await get(context)
-        case (.status, "update"), (.finalize, "update"):
-            return try await update(context, subresource: subresource)
-        case (.status, "patch"): return try await patch(context, subresource: .status)
-        case (.scale, "get"), (.scale, "update"), (.scale, "patch"):
-            return try await scale(context)
-        case (.binding, "create"): return try await bind(context)
-        case (.log, "get"):
-            return try await log(context, writer)
+        case (.scale, _): return try await scale(context)
+        case (.binding, _): return try await bind(context)
+        case (.eviction, _): return try await evict(context)
+        case (.log, _): return try await log(context, writer)
+        case (_, "get"): return try await get(context)
+        case (_, "update"): return try await update(context, subresource: subresource)
+        case (_, "patch"): return try await patch(context, subresource: subresource)
         default: throw .methodNotAllowed()
         }
     }

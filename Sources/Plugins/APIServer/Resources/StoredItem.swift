@@ -32,9 +32,10 @@ struct StoredItem: Sendable {
         }
     }
 
+    /// In the stored version, which may differ from `kind`.
     func object() throws(APIError) -> Object {
         do {
-            return Object(kind: kind, json: try stored.decode(), revision: revision)
+            return Object(kind: kind.storageKind, json: try stored.decode(), revision: revision)
         } catch {
             throw .internalError("\(kind.qualifiedPlural) at revision \(revision): \(error)")
         }

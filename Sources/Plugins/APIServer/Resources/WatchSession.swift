@@ -25,7 +25,10 @@ struct WatchSession {
     func start() {
         writer.start(
             status: 200,
-            headers: ["content-type": "application/json", "cache-control": "no-cache, private"])
+            headers: [
+                "content-type": representation.watchContentType,
+                "cache-control": "no-cache, private",
+            ])
     }
 
     /// An object that leaves the selection is shown as it last was, at the event's revision.
@@ -39,17 +42,19 @@ struct WatchSession {
     mutating func send(_ type: String, _ keyValue: KeyValue) async throws {
         let start: Int = out.count
         do throws(APIError) {
-            try append(type, try StoredItem(kind: kind, keyValue: keyValue))
+            try representation.appendEvent(
+                type, try StoredItem(kind: kind, keyValue: keyValue), to: &out,
+                withHeaders: !hasSentHeaders)
             hasSentHeaders = true
         } catch {
             out.removeSubrange(start...)
-            append("ERROR", json: error.status)
+            try representation.appendEvent("ERROR", json: error.status, to: &out)
         }
         if out.count >= Self.flushBytes { try await flush() }
     }
 
     mutating func sendError(_ error: APIError) async throws {
-        append("ERROR", json: error.status)
+        try representation.appendEvent("ERROR", json: error.status, to: &out)
         try await flush()
     }
 
@@ -65,7 +70,7 @@ struct WatchSession {
         case .metadata: object = representation.metadataJSON(object)
         case .table:
             object = representation.table(
-                kind.kind, [], metadata: metadata, withHeaders: false)
+                kind, [], metadata: metadata, withHeaders: false)
             // Clients read the annotations of a table's bookmark from its only row.
             if endsInitial {
                 let row: JSON = [
@@ -74,7 +79,7 @@ struct WatchSession {
                 object["rows"] = [row]
             }
         }
-        append("BOOKMARK", json: object)
+        try representation.appendEvent("BOOKMARK", json: object, to: &out)
         try await flush()
     }
 
@@ -82,17 +87,5 @@ struct WatchSession {
         guard !out.isEmpty else { return }
         defer { out = [] }
         try await writer.write(out)
-    }
-
-    private mutating func append(_ type: String, _ item: StoredItem) throws(APIError) {
-        out += "{\"type\":\"\(type)\",\"object\":".utf8
-        try representation.append(item, to: &out, withHeaders: !hasSentHeaders)
-        out += "}\n".utf8
-    }
-
-    private mutating func append(_ type: String, json: JSON) {
-        out += "{\"type\":\"\(type)\",\"object\":".utf8
-        json.write(to: &out)
-        out += "}\n".utf8
     }
 }

@@ -1,3 +1,4 @@
+import Admission
 import Basics
 public import HTTP
 import Kinds
@@ -22,6 +23,11 @@ public final class APIServer: Sendable {
         public var log: @Sendable (String) -> Void = { _ in }
 
         public init() {}
+
+        /// Whether this is an IPv4 range with a prefix length from 12 to 28.
+        public static func isValid(serviceRange: String) -> Bool {
+            ServiceAllocator(cidr: serviceRange) != nil
+        }
     }
 
     /// Tunnels of node agents: `HTTPServer.start(onTunnel: server.tunnels.accept)`.
@@ -41,8 +47,11 @@ public final class APIServer: Sendable {
         guard let allocator = ServiceAllocator(cidr: options.serviceRange) else {
             preconditionFailure("service range \(options.serviceRange) is not an IPv4 range")
         }
+        var plugins = AdmissionChain.standard
+        plugins.allocators.append(allocator)
         service = ResourceService(
-            store: store, cache: cache, allocator: allocator, eventLeases: EventLeases(),
+            store: store, cache: cache, allocator: allocator,
+            pipeline: WritePipeline(cache: cache, plugins: plugins),
             metrics: metrics,
             tunnels: tunnels)
         health = HealthChecks(store: store)
@@ -73,14 +82,14 @@ public final class APIServer: Sendable {
         do {
             if let response = try await route(request, info, query, kind, writer) {
                 code = response.status
-                response.send(to: writer)
+                response.negotiated(request, query, kind).send(to: writer)
             }
         } catch {
             code = error.code
             if writer.hasStarted {
                 writer.abort()
             } else {
-                APIResponse(error).send(to: writer)
+                APIResponse(error).negotiated(request, query, kind).send(to: writer)
             }
             if code >= 500 {
                 options.log("\(request.head.method) \(request.head.path): \(code) \(error.message)")
@@ -100,12 +109,6 @@ public final class APIServer: Sendable {
         if request.isTooLarge { throw .tooLarge() }
         guard info.target == .resource else {
             return try await path(request, info, query)
-        }
-        if info.group.isEmpty, info.version == "v1", info.resource == "bindings",
-            info.name.isEmpty, info.verb == "create", !info.namespace.isEmpty
-        {
-            return try await service.bind(
-                try context(request, info, query, identity, .pod))
         }
         guard let kind else { throw .unknownPath }
         return try await service.handle(

@@ -100,7 +100,9 @@ final class Documents: Sendable {
         for groupVersion in Discovery.groupVersions where !groupVersion.group.isEmpty {
             paths += ["/apis/" + groupVersion.group, "/" + groupVersion.path]
         }
-        paths += ["/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version"]
+        paths += [
+            "/healthz", "/livez", "/metrics", "/openapi/v2", "/openapi/v3", "/readyz", "/version",
+        ]
         return ["paths": .array(Set(paths).sorted().map(JSON.string))]
     }
 

@@ -39,7 +39,8 @@ final class Metrics: Sendable {
     func requestEnded(_ info: RequestInfo, isKnown: Bool, code: Int, milliseconds: UInt64) {
         let isKnown: Bool = isKnown && Subresource(rawValue: info.subresource) != nil
         let key = Key(
-            verb: Self.verbs.contains(info.verb) ? info.verb.uppercased() : "OTHER", group: isKnown ? info.group : "",
+            verb: Self.verbs.contains(info.verb) ? info.verb.uppercased() : "OTHER",
+            group: isKnown ? info.group : "",
             version: isKnown ? info.version : "", resource: isKnown ? info.resource : "",
             subresource: isKnown ? info.subresource : "", code: code)
         state.withLock {

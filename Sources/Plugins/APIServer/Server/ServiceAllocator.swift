@@ -1,158 +1,201 @@
+import Admission
 import Basics
 import Documents
 import Keyspace
 import Kinds
+import ObjectCache
 import Objects
+import Views
 
 /// Gives Services their cluster addresses and node ports. Uniqueness holds by a guard of the same
 /// commit: no Service changed since the ones in use were read.
-struct ServiceAllocator: Sendable {
-    /// First address and number of addresses of the service range.
-    let base: UInt32
-    let count: UInt32
-    static let nodePorts: ClosedRange<Int64> = 30000...32767
+struct ServiceAllocator: Allocator {
+    private let range: IPNetwork
+    private static let nodePorts: ClosedRange<Int64> = 30000...32767
+    private static let apiOffset: Int64 = 1
+    private static let dnsOffset: Int64 = 10
 
     /// `cidr` is IPv4, such as `10.96.0.0/16`; nil when it is not.
     init?(cidr: String) {
-        let parts = cidr.split(separator: "/")
-        guard parts.count == 2, let address = Self.parse(String(parts[0])),
-            let bits = UInt32(parts[1]), (12...30).contains(bits)
+        guard let range = IPNetwork(cidr), !range.base.isIPv6,
+            (12...28).contains(range.prefixLength)
         else { return nil }
-        count = 1 << (32 - bits)
-        base = address & ~(count - 1)
+        self.range = range
     }
 
     /// The first address, which belongs to `default/kubernetes`.
-    var apiAddress: String { Self.text(base + 1) }
+    var apiAddress: String { address(Self.apiOffset) }
 
-    func allocate(
-        _ json: inout JSON, old: JSON?, _ service: ResourceService
-    ) async throws(APIError) -> [CommitRequest.Guard] {
-        let spec = json["spec"] ?? [:]
-        let type = spec["type"]?.stringValue ?? "ClusterIP"
-        guard type != "ExternalName" else { return [] }
-        let given = spec["clusterIP"]?.stringValue ?? ""
-        let wantsPorts = type == "NodePort" || type == "LoadBalancer"
-        let needsAddress = given.isEmpty
-        let isNewAddress = given != "None" && given != old?.path("spec", "clusterIP")?.stringValue
-        let needsPorts = wantsPorts && spec["ports"] != old?.path("spec", "ports")
-        guard needsAddress || isNewAddress || needsPorts else { return [] }
-        let prefix = ResourceKind.service.prefix()
-        let response = try await service.range(RangeRequest(prefix))
-        let name = json.path("metadata", "name")?.stringValue ?? ""
-        let uid = json.path("metadata", "uid")?.stringValue
-        var used = InUse()
-        for keyValue in response.keyValues {
-            let other = try StoredItem(kind: .service, keyValue: keyValue).object()
-            if other.uid != uid { used.add(other.spec) }
+    private var offsets: ClosedRange<Int64> { 1...Int64(range.hostMask) - 1 }
+
+    private func address(_ offset: Int64) -> String {
+        range.address(at: UInt128(offset))?.description ?? ""
+    }
+
+    func handles(_ request: AdmissionRequest) -> Bool { request.writes(.service) }
+
+    func allocate(_ request: inout AdmissionRequest, _ session: AdmissionSession)
+        async throws(APIError)
+    {
+        var service = CoreV1.Service(request.object)
+        guard service.spec.type != "ExternalName" else { return }
+        let claims = ServiceClaims(cache: session.cache, request: request)
+        try await assignAddress(&service, claims)
+        if service.spec.type != "ClusterIP" { try await assignPorts(&service.spec, claims) }
+        request.object = service.json
+        if let revision = claims.revision {
+            request.guards.append(.unchanged(ResourceKind.service.prefix(), since: revision))
         }
-        if needsAddress {
-            let address = try freeAddress(used, name)
-            json.set(.string(address), at: "spec", "clusterIP")
-            json.set([.string(address)], at: "spec", "clusterIPs")
-        } else if isNewAddress {
-            try check(given, used, name)
-            if json.path("spec", "clusterIPs") == nil {
-                json.set([.string(given)], at: "spec", "clusterIPs")
+    }
+
+    private func assignAddress(_ service: inout CoreV1.Service, _ claims: ServiceClaims)
+        async throws(APIError)
+    {
+        let given: String = service.spec.clusterIP
+        let reserved: [String: String] = [
+            apiAddress: "default/kubernetes", address(Self.dnsOffset): "kube-system/kube-dns",
+        ]
+        func refusal(_ reason: String) -> APIError {
+            claims.invalid(
+                "spec.clusterIPs", [.string(given)], "failed to allocate IP \(given): \(reason)")
+        }
+        if given.isEmpty {
+            let offset: Int64? = try await claims.free(
+                in: offsets, spared: min(max(16, (offsets.upperBound + 2) / 16), 256),
+                excluding: [Self.apiOffset, Self.dnsOffset], name: address)
+            guard let offset else {
+                throw .internalError("failed to allocate a serviceIP: range is full")
+            }
+            service.spec.clusterIP = address(offset)
+        } else if given != "None", !claims.held.contains(given) {
+            guard let parsed = IPAddress(given), parsed.description == given,
+                range.contains(parsed),
+                offsets.contains(Int64(parsed.value - range.base.value))
+            else {
+                throw refusal(
+                    "the provided IP is not in the valid range. The range of valid IPs is \(range)")
+            }
+            if try await claims.isTaken(given) { throw refusal("provided IP is already allocated") }
+            if let owner = reserved[given],
+                owner != "\(service.metadata.namespace)/\(service.metadata.name)"
+            {
+                throw refusal("it is reserved for the Service \(owner)")
             }
         }
-        if wantsPorts { try allocatePorts(&json, used, name) }
-        return [.unchanged(prefix, since: response.revision)]
+        if service.spec.clusterIPs.isEmpty { service.spec.clusterIPs = [service.spec.clusterIP] }
     }
 
-    private struct InUse {
-        var addresses: Set<String> = []
-        var ports: Set<Int64> = []
-
-        mutating func add(_ spec: JSON) {
-            if let address = spec["clusterIP"]?.stringValue { addresses.insert(address) }
-            for port in spec["ports"]?.elements ?? [] {
-                if let node = port["nodePort"]?.intValue { ports.insert(node) }
+    private func assignPorts(_ spec: inout CoreV1.ServiceSpec, _ claims: ServiceClaims)
+        async throws(APIError)
+    {
+        var ports: [CoreV1.ServicePort] = spec.ports
+        var used: Set<Int64> = []
+        var uses: Set<String> = []
+        // The protocols of one Service port share a node port.
+        var byPort: [Int64: Int64] = [:]
+        func note(_ port: CoreV1.ServicePort) {
+            used.insert(port.nodePort)
+            uses.insert("\(port.nodePort)/\(port.protocol)")
+            byPort[port.port] = port.nodePort
+        }
+        for (index, port) in ports.enumerated() where port.nodePort != 0 {
+            try await check(port.nodePort, "spec.ports[\(index)].nodePort", claims, used: [])
+            note(port)
+        }
+        if spec.healthCheckNodePort != 0 {
+            try await check(
+                spec.healthCheckNodePort, "spec.healthCheckNodePort", claims, used: used)
+        } else if spec.type == "LoadBalancer", spec.externalTrafficPolicy == "Local" {
+            spec.healthCheckNodePort = try await freePort(claims, used: used)
+        }
+        used.insert(spec.healthCheckNodePort)
+        if spec.type == "LoadBalancer", spec.allocateLoadBalancerNodePorts == false { return }
+        for (index, port) in ports.enumerated() where port.nodePort == 0 {
+            if let shared = byPort[port.port], !uses.contains("\(shared)/\(port.protocol)") {
+                ports[index].nodePort = shared
+            } else {
+                ports[index].nodePort = try await freePort(claims, used: used)
             }
+            note(ports[index])
+        }
+        spec.ports = ports
+    }
+
+    private func check(_ port: Int64, _ field: String, _ claims: ServiceClaims, used: Set<Int64>)
+        async throws(APIError)
+    {
+        if claims.held.contains(String(port)), !used.contains(port) { return }
+        guard Self.nodePorts.contains(port) else {
+            throw claims.invalid(
+                field, .integer(port),
+                "provided port is not in the valid range. The range of valid ports is 30000-32767")
+        }
+        if try await claims.isTaken(String(port)) || used.contains(port) {
+            throw claims.invalid(field, .integer(port), "provided port is already allocated")
         }
     }
 
-    private func freeAddress(_ used: InUse, _ name: String) throws(APIError) -> String {
-        // The lower part is left to addresses that people choose, as upstream does.
-        let reserved = min(max(16, count / 16), 256)
-        let start = UInt32.random(in: 0..<(count - reserved))
-        for step in 0..<count {
-            let offset = (reserved + (start + step) % (count - reserved)) % count
-            guard offset > 1, offset < count - 1 else { continue }
-            let address = Self.text(base + offset)
-            if !used.addresses.contains(address) { return address }
+    private func freePort(_ claims: ServiceClaims, used: Set<Int64>) async throws(APIError) -> Int64
+    {
+        let port: Int64? = try await claims.free(in: Self.nodePorts, spared: 86, excluding: used) {
+            String($0)
         }
-        throw .internalError("failed to allocate a serviceIP: range is full")
+        guard let port else { throw .internalError("failed to allocate a nodePort: range is full") }
+        return port
+    }
+}
+
+/// The addresses and node ports that Services hold, as one write sees them.
+private final class ServiceClaims {
+    private static let index: ObjectIndex = ObjectIndex { claims(of: $0.object) }
+
+    /// What the Service held before this write. It keeps these even if the range has changed.
+    let held: Set<String>
+    /// Of the first lookup; nil if the write claims nothing new.
+    private(set) var revision: Int64?
+    private let cache: ObjectCache
+    private let name: String
+
+    init(cache: ObjectCache, request: AdmissionRequest) {
+        self.cache = cache
+        name = request.name
+        held = Set(Self.claims(of: request.old))
     }
 
-    private func check(_ address: String, _ used: InUse, _ name: String) throws(APIError) {
-        guard let number = Self.parse(address), number > base, number < base + count - 1 else {
-            throw .invalid(
-                .service, name,
-                [
-                    .invalid(
-                        "spec.clusterIPs", [.string(address)],
-                        "failed to allocate IP \(address): the provided IP is not in the valid "
-                            + "range. The range of valid IPs is \(Self.text(base))/\(prefixBits)")
-                ])
-        }
-        if used.addresses.contains(address) {
-            throw .invalid(
-                .service, name,
-                [
-                    .invalid(
-                        "spec.clusterIPs", [.string(address)],
-                        "failed to allocate IP \(address): provided IP is already allocated")
-                ])
+    private static func claims(of service: Object?) -> [String] {
+        guard let service else { return [] }
+        let spec: CoreV1.ServiceSpec = CoreV1.Service(service).spec
+        let ports: Set<Int64> = Set(spec.ports.map(\.nodePort) + [spec.healthCheckNodePort])
+        return ports.subtracting([0]).map { String($0) } + [spec.clusterIP]
+    }
+
+    func isTaken(_ claim: String) async throws(APIError) -> Bool {
+        do {
+            let found: CachedList = try await cache.list(
+                .service, index: Self.index, key: claim, revision == nil ? .current : .cached)
+            revision = revision ?? found.revision
+            return !found.objects.isEmpty
+        } catch {
+            throw APIError(error)
         }
     }
 
-    private var prefixBits: Int { 32 - count.trailingZeroBitCount }
-
-    private func allocatePorts(
-        _ json: inout JSON, _ used: InUse, _ name: String
-    ) throws(APIError) {
-        var taken = used.ports
-        var ports = json.path("spec", "ports")?.elements ?? []
-        for index in ports.indices {
-            let node = ports[index]["nodePort"]?.intValue ?? 0
-            if node == 0 { continue }
-            if taken.contains(node) {
-                throw .invalid(
-                    .service, name,
-                    [
-                        .invalid(
-                            "spec.ports[\(index)].nodePort", .integer(node),
-                            "provided port is already allocated")
-                    ])
-            }
-            taken.insert(node)
+    /// A random free number. The first `spared` are used last, so people can choose among them.
+    func free(
+        in range: ClosedRange<Int64>, spared: Int64, excluding: Set<Int64>, name: (Int64) -> String
+    ) async throws(APIError) -> Int64? {
+        let low: Int64 = min(range.lowerBound + spared, range.upperBound)
+        let start: Int64 = Int64.random(in: low...range.upperBound)
+        let order: [Range<Int64>] = [
+            start..<range.upperBound + 1, low..<start, range.lowerBound..<low,
+        ]
+        for number in order.joined() where !excluding.contains(number) {
+            if try await !isTaken(name(number)) { return number }
         }
-        for index in ports.indices where (ports[index]["nodePort"]?.intValue ?? 0) == 0 {
-            let start = Int64.random(in: 0..<Int64(Self.nodePorts.count))
-            guard
-                let port = (0..<Int64(Self.nodePorts.count)).lazy
-                    .map({ Self.nodePorts.lowerBound + (start + $0) % Int64(Self.nodePorts.count) })
-                    .first(where: { !taken.contains($0) })
-            else { throw .internalError("failed to allocate a nodePort: range is full") }
-            taken.insert(port)
-            ports[index]["nodePort"] = .integer(port)
-        }
-        json.set(.array(ports), at: "spec", "ports")
+        return nil
     }
 
-    private static func parse(_ text: String) -> UInt32? {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 4 else { return nil }
-        var value: UInt32 = 0
-        for part in parts {
-            guard let byte = UInt8(part) else { return nil }
-            value = value << 8 | UInt32(byte)
-        }
-        return value
-    }
-
-    private static func text(_ address: UInt32) -> String {
-        [24, 16, 8, 0].map { String(address >> UInt32($0) & 255) }.joined(separator: ".")
+    func invalid(_ field: String, _ value: JSON, _ detail: String) -> APIError {
+        .invalid(.service, name, [.invalid(field, value, detail)])
     }
 }
