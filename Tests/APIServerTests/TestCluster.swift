@@ -14,9 +14,11 @@ final class TestCluster: Sendable {
     let server: APIServer
     private let handler: any HTTPHandler
 
-    init() async throws {
+    init(serviceRange: String = "10.96.0.0/16") async throws {
         store = try KeyspaceStore()
-        server = APIServer(store: store)
+        var options = APIServer.Options()
+        options.serviceRange = serviceRange
+        server = APIServer(store: store, options: options)
         handler = server.handler
         try await server.bootstrap()
     }
