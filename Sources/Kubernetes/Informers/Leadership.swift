@@ -15,10 +15,12 @@ struct Leadership: Sendable {
     /// Told apart from every other process and from an earlier run of this one.
     let identity: Bytes
     let ttlSeconds: Int64
+    private let seat: LeaderSeats
 
     init(store: any Store, plugin: String, identity: String, ttlSeconds: Int64) {
         self.store = store
-        key = Bytes("/martlet/leaders/\(plugin)".utf8)
+        key = LeaderSeats.prefix + plugin.utf8
+        seat = LeaderSeats(store: store, plugins: [plugin])
         self.identity = Bytes(identity.utf8)
         self.ttlSeconds = ttlSeconds
     }
@@ -40,7 +42,7 @@ struct Leadership: Sendable {
             if current.value == identity {
                 return Term(createRevision: current.createRevision, lease: current.lease)
             }
-            try await waitForDeletion(after: response.revision)
+            try await seat.waitForVacancy()
         }
     }
 
@@ -54,20 +56,6 @@ struct Leadership: Sendable {
         case .guardFailed:
             _ = try? await store.leaseRevoke(id: lease.id)
             return nil
-        }
-    }
-
-    private func waitForDeletion(after revision: Int64) async throws {
-        let watch = store.watch(
-            WatchRequest(.key(key), startRevision: revision + 1, excludesPuts: true))
-        defer { watch.cancel() }
-        try await withTaskCancellationHandler {
-            while true {
-                let batch = try await watch.next()
-                if batch.events.contains(where: { $0.kind == .delete }) { return }
-            }
-        } onCancel: {
-            watch.cancel()
         }
     }
 

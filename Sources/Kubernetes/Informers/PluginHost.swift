@@ -1,6 +1,6 @@
 import Basics
 import Keyspace
-public import ObjectCache
+import ObjectCache
 public import Objects
 public import Store
 
@@ -17,10 +17,7 @@ public final class PluginHost {
         public var kinds: [ResourceKind]
         /// Kinds of which the view holds the names only.
         public var namesOnly: [ResourceKind] = []
-        /// The process's cache, with scope `registry`; nil for one of the host's own.
-        public var cache: ObjectCache?
-        /// Where crashes are recorded; nil for nowhere.
-        public var crashDirectory: String?
+        public var environment = PluginEnvironment()
         public var leaseSeconds: Int64 = 3
         public var eventTTLSeconds: Int64 = 3600
         /// Plans in one commit.
@@ -60,10 +57,10 @@ public final class PluginHost {
         self.store = store
         self.configuration = configuration
         cache =
-            configuration.cache
+            configuration.environment.cache
             ?? ObjectCache(store: store, namesOnly: configuration.namesOnly, log: configuration.log)
         crashGuard = CrashGuard(
-            directory: configuration.crashDirectory, name: configuration.plugin,
+            directory: configuration.environment.crashDirectory, name: configuration.plugin,
             log: configuration.log)
         makeReconcilers = reconcilers
         random = SeededRandom(seed: seed)
@@ -82,6 +79,8 @@ public final class PluginHost {
                 try await crashGuard.share(through: store)
                 let term = try await leadership.acquire()
                 log("leads")
+                configuration.environment.onLeadership(true)
+                defer { configuration.environment.onLeadership(false) }
                 let started = MonotonicTime.now()
                 defer { if started.advanced(milliseconds: 30_000) < .now() { failures = 0 } }
                 try await lead(term)

@@ -8,6 +8,7 @@ public struct ControllerService: Sendable {
     public struct Configuration: Sendable {
         /// Published in every namespace as `kube-root-ca.crt`; nil for not at all.
         public var rootCertificatePEM: String?
+        public var environment = PluginEnvironment()
         public var leaseSeconds: Int64 = 3
         public var log: @Sendable (String) -> Void = { _ in }
 
@@ -27,6 +28,7 @@ public struct ControllerService: Sendable {
         var host = PluginHost.Configuration(plugin: "controllers", kinds: Kinds.all)
         host.namesOnly = [.event]
         host.leaseSeconds = configuration.leaseSeconds
+        host.environment = configuration.environment
         host.log = configuration.log
         let certificate = configuration.rootCertificatePEM
         await PluginHost(

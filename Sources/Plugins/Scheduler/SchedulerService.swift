@@ -1,4 +1,4 @@
-import Informers
+public import Informers
 import Kinds
 import Objects
 public import Store
@@ -6,6 +6,7 @@ public import Store
 /// The cluster's scheduler: one view of nodes and pods, one leader among the processes.
 public struct SchedulerService: Sendable {
     public struct Configuration: Sendable {
+        public var environment = PluginEnvironment()
         public var leaseSeconds: Int64 = 3
         public var log: @Sendable (String) -> Void = { _ in }
 
@@ -25,6 +26,7 @@ public struct SchedulerService: Sendable {
         var host = PluginHost.Configuration(
             plugin: "scheduler", kinds: [.namespace, .node, .pod])
         host.leaseSeconds = configuration.leaseSeconds
+        host.environment = configuration.environment
         host.log = configuration.log
         await PluginHost(
             store: store, configuration: host, seed: .random(in: .min ... .max),

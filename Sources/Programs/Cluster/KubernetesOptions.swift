@@ -7,6 +7,10 @@ package struct KubernetesOptions: Sendable {
     }
 
     package var disabled: Set<Component> = []
+    /// Nil for the default; 0 keeps all history.
+    package var historyRetentionSeconds: UInt64?
+    /// The flags that give a child process these options.
+    package var arguments: [String] = []
 
     package init() {}
 

@@ -18,8 +18,10 @@ public final class HTTPServer: Sendable {
 
     /// Binds and serves. With `onTunnel`, the port also takes reverse tunnels from peers that
     /// show a certificate. `log` gets one line for each connection that is not HTTP.
+    /// With `unixPath` it listens there instead, replacing a stale socket.
     public static func start(
-        host: String, port: Int, tls: TLSServerOptions? = nil, group: any EventLoopGroup,
+        host: String, port: Int, unixPath: String? = nil, tls: TLSServerOptions? = nil,
+        group: any EventLoopGroup,
         limits: HTTPLimits = HTTPLimits(), handler: any HTTPHandler, onTunnel: OnTunnel? = nil,
         log: @escaping @Sendable (String) -> Void = { _ in }
     ) async throws(HTTPError) -> HTTPServer {
@@ -28,7 +30,7 @@ public final class HTTPServer: Sendable {
         let tlsContext = try tls?.contexts()
         let core = HTTPServerCore(
             handler: handler, onTunnel: onTunnel, limits: limits, group: group, log: log)
-        let bootstrap = ServerBootstrap(group: group)
+        var bootstrap = ServerBootstrap(group: group)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.backlog, value: 1024)
             .serverChannelInitializer { channel in
@@ -38,7 +40,6 @@ public final class HTTPServer: Sendable {
                 }
             }
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
-            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(
                 .writeBufferWaterMark, value: .init(low: 64 * 1024, high: 256 * 1024)
             )
@@ -52,9 +53,15 @@ public final class HTTPServer: Sendable {
                 }
             }
         do {
+            if let unixPath {
+                let bound = bootstrap.bind(
+                    unixDomainSocketPath: unixPath, cleanupExistingSocketFile: true)
+                return HTTPServer(core, try await bound.get())
+            }
+            bootstrap = bootstrap.childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             return HTTPServer(core, try await bootstrap.bind(host: host, port: port).get())
         } catch {
-            throw HTTPError(.connect, "cannot listen on \(host):\(port): \(error)")
+            throw HTTPError(.connect, "cannot listen on \(unixPath ?? "\(host):\(port)"): \(error)")
         }
     }
 

@@ -1,3 +1,4 @@
+import Basics
 import Documents
 import Objects
 
@@ -27,16 +28,16 @@ struct DeploymentLimits: Sendable, Hashable {
         maxUnavailable = min(maxUnavailable, replicas)
     }
 
-    var minAvailable: Int64 { isRolling ? replicas - maxUnavailable : 0 }
-    var maxTotal: Int64 { replicas + maxSurge }
+    var minAvailable: Int64 { replicas - maxUnavailable }
+    var maxTotal: Int64 { min(replicas.saturatingAdd(maxSurge), Int64(Int32.max)) }
 
     /// A count, or a percentage of `total`; what does not parse counts as 0.
     private static func scaled(_ value: JSON, of total: Int64, roundingUp: Bool) -> Int64 {
         if let count = value.intValue { return max(0, count) }
         guard let text = value.stringValue, text.hasSuffix("%"),
-            let percent = Int64(text.dropLast()), percent >= 0, percent <= 1_000_000
+            let percent = Int64(text.dropLast()), percent >= 0
         else { return 0 }
-        let product = total * percent
-        return roundingUp ? (product + 99) / 100 : product / 100
+        let product = total.saturatingMultiply(percent)
+        return roundingUp ? product.saturatingAdd(99) / 100 : product / 100
     }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Documents
 import Informers
 import Kinds
@@ -9,7 +10,7 @@ extension Rollout {
         guard let newIndex else { return }
         let newest = oldIndices.map { sets[$0].revision }.max() ?? 0
         copyAnnotations(to: newIndex)
-        setRevision(newest + 1, at: newIndex)
+        setRevision(newest.saturatingAdd(1), at: newIndex)
         let seconds = deployment.spec.count("minReadySeconds")
         if seconds != sets[newIndex].object.spec.count("minReadySeconds") {
             sets[newIndex].object.json.set(
@@ -37,7 +38,8 @@ extension Rollout {
         let name = String(deployment.name.prefix(252 - hash.count)) + "-" + hash
         if context.view.object(.replicaSet, deployment.namespace, name) != nil {
             // Another template or another owner has the name: hash again, differently.
-            changed.json.set(.integer((collisions ?? 0) + 1), at: "status", "collisionCount")
+            let next = Int32(clamping: collisions ?? 0).saturatingAdd(1)
+            changed.json.set(.integer(Int64(next)), at: "status", "collisionCount")
             return false
         }
         do throws(APIError) {
@@ -61,11 +63,11 @@ extension Rollout {
         guard let newIndex else { return false }
         let newest = oldIndices.map { sets[$0].revision }.max() ?? 0
         copyAnnotations(to: newIndex)
-        setRevision(newest + 1, at: newIndex)
+        setRevision(newest.saturatingAdd(1), at: newIndex)
         let size = newSetSize(newIndex)
         sets[newIndex].replicas = size
         if size > 0 { recordScaling(name, from: 0, to: size) }
-        changed.setAnnotation(DeploymentKeys.revision, String(newest + 1))
+        changed.setAnnotation(DeploymentKeys.revision, String(newest.saturatingAdd(1)))
         if progressDeadline != nil {
             setProgressing(
                 "True", DeploymentKeys.created, "Created new replica set \"\(name)\"")
@@ -113,7 +115,7 @@ extension Rollout {
         guard let text else { return }
         var history =
             (sets[index].object.annotation(DeploymentKeys.revisionHistory) ?? "")
-            .split(separator: ",").map(String.init)
+            .split(separator: ",").suffix(DeploymentKeys.historyBytesMax / 2).map(String.init)
         history.append(text)
         while history.joined(separator: ",").utf8.count > DeploymentKeys.historyBytesMax,
             history.count > 1

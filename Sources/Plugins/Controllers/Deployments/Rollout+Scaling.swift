@@ -1,3 +1,4 @@
+import Basics
 import Objects
 
 extension Rollout {
@@ -124,9 +125,9 @@ extension Rollout {
     private func fraction(of set: ReplicaSetState) -> Int64 {
         if limits.replicas == 0 { return -set.replicas }
         var before = set.number(DeploymentKeys.maxReplicas) ?? 0
-        if before == 0 { before = deployment.status.count("replicas") }
-        if before == 0 { return 0 }
-        let size = Double(set.replicas * limits.maxTotal) / Double(before)
-        return Int64(size.rounded(.toNearestOrAwayFromZero)) - set.replicas
+        if before <= 0 { before = deployment.status.count("replicas") }
+        if before <= 0 { return 0 }
+        let size = Double(set.replicas) * Double(limits.maxTotal) / Double(before)
+        return Int64(Int32(saturating: size.rounded(.toNearestOrAwayFromZero))) - set.replicas
     }
 }

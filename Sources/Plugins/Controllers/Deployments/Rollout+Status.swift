@@ -61,7 +61,8 @@ extension Rollout {
     }
 
     private func sum(_ count: (ReplicaSetState) -> Int64) -> Int64 {
-        sets.reduce(0) { $0 + ($1.isRemoved ? 0 : count($1)) }
+        let total: Int64 = sets.reduce(0) { $0.saturatingAdd($1.isRemoved ? 0 : count($1)) }
+        return Int64(Int32(clamping: total))
     }
 
     /// Counts, and whether the rollout moves.

@@ -26,6 +26,10 @@ struct Rollout {
         sets.sort(by: ReplicaSetState.isOlder)
         let template = TemplateHash.normalized(deployment.spec["template"] ?? [:])
         newIndex = sets.firstIndex { TemplateHash.normalized($0.template) == template }
+        guard newIndex == nil, !sets.isEmpty else { return }
+        // A default that was added since a ReplicaSet was stored must not start a rollout.
+        let defaulted = TemplateHash.defaulted(deployment.spec["template"] ?? [:])
+        newIndex = sets.firstIndex { TemplateHash.defaulted($0.template) == defaulted }
     }
 
     var isPaused: Bool { deployment.spec["paused"]?.boolValue ?? false }

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Kinds
 import Objects
 
 /// The name part that tells a Deployment's ReplicaSets apart.
@@ -48,6 +49,13 @@ enum TemplateHash {
         var template = template
         template.set(nil, at: "metadata", "labels", DeploymentKeys.hashLabel)
         return pruned(template) ?? .null
+    }
+
+    /// The normalized template with the current defaults.
+    static func defaulted(_ template: JSON) -> JSON {
+        var holder: JSON = ["spec": ["template": template]]
+        Strategy.applyDefaults(.replicaSet, &holder)
+        return normalized(holder.path("spec", "template") ?? template)
     }
 
     private static func pruned(_ json: JSON) -> JSON? {

@@ -22,12 +22,13 @@ public struct GarbageCollector: Reconciler {
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         let old = change.old
-        guard let new = change.new else {
-            guard let old else { return }
+        // After a new list, a deletion and a creation under the same name arrive as one change.
+        if let old, old.uid != change.new?.uid {
             for dependent in view.dependents(ofUID: old.uid) { dirty.mark(dependent) }
             markOwners(of: old, in: view, &dirty)
-            return
+            if let new = change.new { dirty.mark(new) }
         }
+        guard let new = change.new else { return }
         let owners = new.ownerReferences
         if let old, old.ownerReferences != owners { markOwners(of: old, in: view, &dirty) }
         if !owners.isEmpty, old?.ownerReferences != owners || Self.collects(new) {

@@ -35,7 +35,8 @@ struct Ownership {
                 if view.object(uid: reference.uid) != nil { misplaced.append(reference) }
                 continue
             }
-            if owner.uid != reference.uid {
+            // The view has only the names of some kinds.
+            if !owner.uid.isEmpty, owner.uid != reference.uid {
                 replaced.append(owner)
                 dangling.append(reference)
             } else if GarbageCollector.waitsForDependents(owner) {
@@ -49,7 +50,7 @@ struct Ownership {
     /// Served versions of a group are the same objects.
     private static func kind(of reference: OwnerReference) -> ResourceKind? {
         if let kind = Kinds.find(apiVersion: reference.apiVersion, kind: reference.kind) {
-            return kind
+            return kind.storageKind
         }
         let group =
             reference.apiVersion.contains("/")

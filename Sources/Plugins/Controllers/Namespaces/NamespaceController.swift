@@ -9,9 +9,7 @@ public struct NamespaceController: Reconciler {
     static let finalizer = "kubernetes"
     /// Deletions in one plan.
     static let burst = 1000
-    /// Order in which kinds go: what makes other objects before what it makes, pods before all.
-    static let kinds: [ResourceKind] =
-        [.pod] + Kinds.all.filter { $0.isNamespaced && $0 != .pod && $0 != .event } + [.event]
+    static let burstBytesMax = 4 << 20
 
     public let component = "namespace-controller"
 
@@ -40,7 +38,7 @@ public struct NamespaceController: Reconciler {
         var plan = Plan()
         var remaining: [(kind: ResourceKind, count: Int)] = []
         var waiting: [String: Int] = [:]
-        for kind in Self.kinds where context.view.holds(kind) {
+        for kind in Self.kinds(of: context.view) {
             let objects = context.view.all(kind, in: namespace.name)
             guard !objects.isEmpty else { continue }
             remaining.append((kind, objects.count))
@@ -59,11 +57,17 @@ public struct NamespaceController: Reconciler {
         return plan
     }
 
+    /// Every namespaced kind in the order of deletion: pods first, events last.
+    private static func kinds(of view: ClusterView) -> [ResourceKind] {
+        let others = view.kinds.filter { $0.isNamespaced && $0 != .pod && $0 != .event }
+        return ([.pod] + others + [.event]).filter(view.holds)
+    }
+
     private func empty(_ objects: [Object], _ plan: inout Plan, now: WallTime) {
         var options = DeleteOptions()
         options.propagation = .background
         for object in objects {
-            guard plan.mutations.count < Self.burst else {
+            guard plan.mutations.count < Self.burst, plan.byteCount < Self.burstBytesMax else {
                 plan.requeue(afterMilliseconds: 1)
                 return
             }
@@ -79,7 +83,7 @@ public struct NamespaceController: Reconciler {
     private func release(
         _ namespace: Object, _ finalizers: [JSON], _ plan: inout Plan, _ view: ClusterView
     ) {
-        for kind in Self.kinds where view.holds(kind) {
+        for kind in Self.kinds(of: view) {
             plan.requireUnchanged(kind.prefix(namespace: namespace.name), since: view.revision)
         }
         var changed = namespace.json

@@ -7,6 +7,8 @@ import Objects
 /// Deletes pods from nodes whose NoExecute taints they do not tolerate, or no longer.
 public struct TaintEvictionController: Reconciler {
     public let component = "taint-eviction-controller"
+    /// When each node's taints were first seen. `kubectl taint` sets no `timeAdded`.
+    private var firstSeen: [String: [JSON: WallTime]] = [:]
 
     public init() {}
 
@@ -15,6 +17,12 @@ public struct TaintEvictionController: Reconciler {
     ) {
         switch change.kind {
         case .node:
+            let name = change.reference.name
+            var seen: [JSON: WallTime] = [:]
+            for taint in change.new.map(Self.taints) ?? [] {
+                seen[taint] = firstSeen[name]?[taint] ?? now
+            }
+            firstSeen[name] = seen.isEmpty ? nil : seen
             guard let node = change.new,
                 change.old?.json.path("spec", "taints") != node.json.path("spec", "taints"),
                 !Self.taints(of: node).isEmpty
@@ -46,7 +54,7 @@ public struct TaintEvictionController: Reconciler {
         else { return plan }
         let taints = Self.taints(of: node)
         guard !taints.isEmpty,
-            let due = Self.evictionTime(of: pod, taints: taints, now: context.now)
+            let due = evictionTime(of: pod, taints: taints, now: context.now)
         else { return plan }
         guard due <= context.now else {
             plan.requeue(at: due, now: context.now)
@@ -68,16 +76,20 @@ public struct TaintEvictionController: Reconciler {
     }
 
     /// When the pod must go; nil if it tolerates every taint for good.
-    static func evictionTime(of pod: Object, taints: [JSON], now: WallTime) -> WallTime? {
+    private func evictionTime(of pod: Object, taints: [JSON], now: WallTime) -> WallTime? {
         let tolerations = pod.spec["tolerations"]?.elements ?? []
+        // A pod that arrives on a tainted node gets its whole time too.
+        let arrival =
+            pod.status.condition("PodScheduled")?.time("lastTransitionTime")
+            ?? pod.creationTimestamp
         var due: WallTime?
         for taint in taints {
             let matching = tolerations.filter { Toleration.tolerates($0, taint) }
-            let added = taint.time("timeAdded") ?? now
+            let added = taint.time("timeAdded") ?? firstSeen[pod.podNode]?[taint] ?? now
             if matching.isEmpty { return min(due ?? now, now) }
             let seconds = matching.compactMap { $0["tolerationSeconds"]?.intValue }.min()
             guard let seconds else { continue }
-            let time = added.adding(seconds: max(0, seconds))
+            let time = max(added, arrival ?? added).adding(seconds: max(0, seconds))
             due = min(due ?? time, time)
         }
         return due

@@ -72,6 +72,6 @@ struct DeletionOrder {
 
     private func logarithm(since time: WallTime) -> Int {
         let age = now.microseconds - time.microseconds
-        return age <= 0 ? -1 : Int64.bitWidth - 1 - (age * 1000).leadingZeroBitCount
+        return age <= 0 ? -1 : Int64.bitWidth - 1 - age.saturatingMultiply(1000).leadingZeroBitCount
     }
 }

@@ -63,14 +63,19 @@ public struct ReplicaSetController: Reconciler {
         if !set.isBeingDeleted {
             let wanted = Int(set.spec["replicas"]?.intValue ?? 1)
             if active.count < wanted {
-                let made = create(wanted - active.count, for: set, &context, &plan, &failure)
-                active += made
+                let budget = PodBudget(
+                    template: set.spec["template"] ?? [:], existing: claims.owned.count,
+                    wanted: wanted - active.count, view: context.view)
+                active += create(budget.allowed, for: set, &context, &plan, &failure)
+                if budget.allowed == 0, let refusal = budget.refusal {
+                    failure = report(refusal, for: set, &plan)
+                }
             } else if active.count > wanted {
                 let order = DeletionOrder(now: context.now)
                 let sorted = order.sorted(active, related: related(to: set, active, context.view))
                 let surplus = Array(sorted.prefix(min(active.count - wanted, Self.burst)))
                 if active.count - wanted > surplus.count { plan.requeue(afterMilliseconds: 1) }
-                for pod in surplus {
+                for pod in surplus where plan.byteCount < 4 * Self.burstBytesMax {
                     deleted.insert(ObjectReference(pod))
                     plan.delete(claims.stored(pod), now: context.now)
                     plan.record(
@@ -93,6 +98,16 @@ public struct ReplicaSetController: Reconciler {
             plan.update(set, to: changed)
         }
         return plan
+    }
+
+    private func report(_ refusal: String, for set: Object, _ plan: inout Plan) -> Condition {
+        if set.status.condition("ReplicaFailure") == nil {
+            plan.record(EventRecord(.warning, "FailedCreate", refusal, about: set))
+        }
+        // Nodes may be added.
+        plan.requeue(afterMilliseconds: 60_000)
+        return Condition(
+            type: "ReplicaFailure", status: "True", reason: "FailedCreate", message: refusal)
     }
 
     private func create(

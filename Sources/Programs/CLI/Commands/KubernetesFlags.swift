@@ -7,6 +7,8 @@ struct KubernetesFlags: ParsableArguments {
             "Components to turn off, comma-separated: \(componentNames).", valueName: "names"))
     var disable: [String] = []
 
+    @OptionGroup var retention: RetentionFlags
+
     private static let componentNames: String =
         KubernetesOptions.Component.allCases.map(\.rawValue).joined(separator: ", ")
 
@@ -24,6 +26,8 @@ struct KubernetesFlags: ParsableArguments {
     var options: KubernetesOptions {
         var options: KubernetesOptions = KubernetesOptions()
         options.disabled = Set(disabledNames.compactMap(KubernetesOptions.Component.init))
+        options.historyRetentionSeconds = retention.seconds
+        options.arguments = arguments
         return options
     }
 
@@ -31,6 +35,7 @@ struct KubernetesFlags: ParsableArguments {
     var arguments: [String] {
         var arguments: [String] = []
         arguments += disabledNames.map { "--disable=\($0)" }
+        arguments += retention.arguments
         return arguments
     }
 }

@@ -45,6 +45,7 @@ struct ServerCommand: AsyncParsableCommand {
     var etcdFlags: [String] = []
 
     func validate() throws {
+        try kubernetes.retention.validate(with: external)
         guard let apiPort else { return }
         guard replica == nil, external.store != nil else {
             throw ValidationError("--api-port needs --store-endpoints without --replica")
@@ -139,6 +140,7 @@ struct ServerCommand: AsyncParsableCommand {
         for remark in flags.remarks { log.line(remark) }
         let member = try EtcdMember(flags)
         var options = try member.serverOptions()
+        options.kubernetes = kubernetes.options
         options.hasReadLeases = readLeases
         guard let layout = try await member.layOut(options, log, until: stop) else { return nil }
         return ServerProcess(

@@ -1,11 +1,9 @@
 import APIServer
 import Basics
-import Controllers
 import EtcdAPI
 import HTTP
 import NIOCore
 import Objects
-import Scheduler
 import Store
 
 /// What makes a cluster of a store: API server, controllers and scheduler.
@@ -54,20 +52,11 @@ struct ControlPlane {
         return port
     }
 
-    /// Controllers and scheduler, until the task is cancelled.
-    func run() async {
-        var controllers = ControllerService.Configuration()
-        controllers.log = { log.line($0) }
-        controllers.rootCertificatePEM = try? Files.readText(directory.pkiPath + "/api-ca.crt")
-        var scheduler = SchedulerService.Configuration()
-        scheduler.log = { log.line($0) }
-        let controllerService = ControllerService(store: store, controllers)
-        let schedulerService = SchedulerService(store: store, scheduler)
-        await withTaskGroup(of: Void.self) { tasks in
-            if kubernetes.isEnabled(.controllers) {
-                tasks.addTask { await controllerService.run() }
-            }
-            if kubernetes.isEnabled(.scheduler) { tasks.addTask { await schedulerService.run() } }
-        }
+    /// Supervises the controllers and the scheduler.
+    func runPlugins(_ group: any EventLoopGroup, isOnEtcd: Bool, until stop: StopLatch) async {
+        let supervisor: PluginSupervisor = PluginSupervisor(
+            directory: directory, replica: replica.number, store: store, isOnEtcd: isOnEtcd,
+            group: group, kubernetes: kubernetes, log: log)
+        await stop.run(grace: PluginSupervisor.grace, supervisor.run)
     }
 }

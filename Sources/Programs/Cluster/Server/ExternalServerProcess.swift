@@ -42,7 +42,7 @@ package struct ExternalServerProcess {
             let compaction = CompactionService(
                 store: store, intervalSeconds: compactionSeconds, log: { log.line($0) })
             async let compacting: Void = stop.run(compaction.run)
-            await stop.run(plane.run)
+            await plane.runPlugins(group, isOnEtcd: true, until: stop)
             await compacting
         }
         log.line("\(replica.name) stops")

@@ -46,7 +46,7 @@ package struct ServerProcess {
             apiPort = try await plane?.serve(group, until: stop)
             try noteBootstrap()
             link?.send(.ready)
-            await runPlugins(plane, store, running, until: stop)
+            await runPlugins(plane, store, running, group, until: stop)
         }
         log.line("\(replica.name) stops")
         await apiPort?.stop()
@@ -178,14 +178,22 @@ package struct ServerProcess {
     }
 
     private func runPlugins(
-        _ plane: ControlPlane?, _ store: LocalStore, _ running: Replica, until stop: StopLatch
+        _ plane: ControlPlane?, _ store: LocalStore, _ running: Replica,
+        _ group: any EventLoopGroup, until stop: StopLatch
     ) async {
         let schedule = SnapshotSchedule(
             snapshots, running, logPath: directory.replicaPath(replica.number) + "/log", log: log,
             link: link)
         let compaction = options.compaction.map { AutoCompactionService($0, store, log) }
+        let retention = RetentionService(
+            seconds: options.kubernetes.historyRetentionSeconds
+                ?? (layout.isStoreOnly ? 0 : HistoryRetention.defaultSeconds),
+            store: store, directory: directory.replicaPath(replica.number), log: log)
         await withTaskGroup(of: Void.self) { tasks in
-            if let plane { tasks.addTask { await stop.run(plane.run) } }
+            if let plane {
+                tasks.addTask { await plane.runPlugins(group, isOnEtcd: false, until: stop) }
+            }
+            tasks.addTask { await stop.run(retention.run) }
             if let compaction { tasks.addTask { await stop.run(compaction.run) } }
             // The last entries are archived at the stop, but nobody waits for a large snapshot.
             tasks.addTask { await stop.run(grace: .seconds(2), schedule.run) }

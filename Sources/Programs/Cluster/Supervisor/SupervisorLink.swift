@@ -6,11 +6,11 @@ package struct SupervisorLink: Sendable {
     package static let descriptor: Int32 = 3
 
     /// Nil when the process was started by hand.
-    package init?() {
+    package init?(isRequired: Bool = false) {
         var type: Int32 = 0
         var size = socklen_t(MemoryLayout<Int32>.size)
         let found = unsafe getsockopt(Self.descriptor, SOL_SOCKET, SO_TYPE, &type, &size) == 0
-        guard found, unsafe getenv("MARTLET_UNSUPERVISED") == nil else { return nil }
+        guard found, unsafe isRequired || getenv("MARTLET_UNSUPERVISED") == nil else { return nil }
         _ = fcntl(Self.descriptor, F_SETFD, FD_CLOEXEC)
     }
 

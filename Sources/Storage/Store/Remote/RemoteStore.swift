@@ -13,6 +13,8 @@ public final class RemoteStore: Store {
     private let timeoutMilliseconds: Int64
     private let keepAlives: RemoteKeepAlives
     private let patienceMilliseconds: UInt64
+    /// False for a Martlet server that passes commits on to a foreign etcd.
+    private let serverCommitsWhole: Bool
     /// Set once the server has said that it does not know Martlet's own calls.
     let isForeign = Locked(false)
     /// Cleared for servers whose answers to progress requests may overtake events.
@@ -22,8 +24,9 @@ public final class RemoteStore: Store {
     ///   others. Writes are not: whether one took effect is for the caller to find out.
     public init(
         channel: GRPCChannel, timeoutMilliseconds: Int64 = 10_000,
-        patienceMilliseconds: UInt64 = 0
+        patienceMilliseconds: UInt64 = 0, commitsWhole: Bool = true
     ) {
+        serverCommitsWhole = commitsWhole
         self.channel = channel
         self.timeoutMilliseconds = timeoutMilliseconds
         self.patienceMilliseconds = patienceMilliseconds
@@ -31,7 +34,7 @@ public final class RemoteStore: Store {
     }
 
     /// A foreign etcd does a commit of several objects in parts.
-    public var commitsWhole: Bool { !isForeign.withLock { $0 } }
+    public var commitsWhole: Bool { serverCommitsWhole && !isForeign.withLock { $0 } }
 
     /// What every server of the store can do, at least.
     public func use(_ version: ServerVersion) {

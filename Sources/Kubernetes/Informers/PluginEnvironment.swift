@@ -1,0 +1,13 @@
+public import ObjectCache
+
+/// What the plugins of one process share.
+public struct PluginEnvironment: Sendable {
+    /// Must have the scope `registry`. Without it, each plugin has its own.
+    public var cache: ObjectCache?
+    /// Where crashes are recorded; nil for nowhere.
+    public var crashDirectory: String?
+    /// Called with true when a plugin starts leading, and with false when it stops.
+    public var onLeadership: @Sendable (Bool) -> Void = { _ in }
+
+    public init() {}
+}

@@ -1,0 +1,25 @@
+import ArgumentParser
+
+/// `martlet plugins`: started by `martlet server`, never by hand.
+struct PluginsCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "plugins", abstract: "Run the controllers and the scheduler of a server.",
+        shouldDisplay: false)
+
+    @Option var dataDir: String
+    @Option var replica: Int
+    @Flag var onEtcd: Bool = false
+    @OptionGroup var kubernetes: KubernetesFlags
+
+    func run() async throws {
+        guard let link: SupervisorLink = SupervisorLink(isRequired: true) else {
+            throw ValidationError("this command is started by `martlet server`")
+        }
+        try await reportingErrors(to: nil) {
+            try await PluginsProcess(
+                directory: DataDirectory(dataDir), replica: replica, isOnEtcd: onEtcd,
+                kubernetes: kubernetes.options
+            ).run(link)
+        }
+    }
+}

@@ -1,0 +1,113 @@
+import Basics
+import CMartlet
+import EtcdAPI
+import Glibc
+import HTTP
+import Host
+import Informers
+import NIOCore
+import Store
+
+/// Runs the controllers and the scheduler in a child process, so that their crashes leave the
+/// store and the API serving. There is no child while other servers lead them.
+///
+/// The child uses the server's own store through a Unix socket, and so needs no credentials.
+struct PluginSupervisor: Sendable {
+    /// How long a stopping server waits for the child to hand over its leadership.
+    static let grace: Duration = .seconds(1)
+
+    let directory: DataDirectory
+    let replica: Int
+    let store: any Store
+    let isOnEtcd: Bool
+    let group: any EventLoopGroup
+    let kubernetes: KubernetesOptions
+    let log: ProcessLog
+
+    /// Runs until the task is cancelled.
+    func run() async {
+        let components: [KubernetesOptions.Component] = [.controllers, .scheduler]
+        let plugins: [String] = components.filter(kubernetes.isEnabled).map(\.rawValue)
+        var restarts: RestartPolicy = RestartPolicy()
+        var hasFailed: Bool = false
+        while !plugins.isEmpty, !Task.isCancelled {
+            // After a crash the child starts at once, to publish which object caused it.
+            if !hasFailed, !(await waitForTurn(plugins)) { continue }
+            do {
+                try await serveChild()
+                hasFailed = false
+            } catch {
+                hasFailed = true
+                log.line("plugin process: \(error)")
+                if case .restart(let delay) = restarts.died(exitCode: nil, now: .now()) {
+                    try? await Task.sleep(for: .milliseconds(delay))
+                }
+            }
+        }
+    }
+
+    /// Servers take turns, so that usually only one starts a child and leads both plugins.
+    private func waitForTurn(_ plugins: [String]) async -> Bool {
+        let seats: LeaderSeats = LeaderSeats(store: store, plugins: plugins)
+        do {
+            try await seats.waitForVacancy()
+            try await Task.sleep(for: .milliseconds(200 * min(replica - 1, 5)))
+            return try await seats.hasVacancy()
+        } catch {
+            try? await Task.sleep(for: .milliseconds(200))
+            return false
+        }
+    }
+
+    private func serveChild() async throws {
+        let folder: PluginFolder = try PluginFolder(directory, replica: replica)
+        defer { folder.close() }
+        var router: GRPCRouter = GRPCRouter()
+        EtcdAPI.register(on: &router, store: store)
+        let server: HTTPServer = try await HTTPServer.start(
+            host: "", port: 0, unixPath: folder.socketPath, group: group, handler: router)
+        let failure: String? = await runChild(folder)
+        Files.removeTree(folder.socketPath)
+        await server.stop()
+        if let failure { throw CommandError(failure) }
+    }
+
+    /// Returns why the child failed, or nil after an orderly exit.
+    private func runChild(_ folder: PluginFolder) async -> String? {
+        var ends: [Int32] = [-1, -1]
+        let type: Int32 = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
+        guard unsafe socketpair(AF_UNIX, type, 0, &ends) == 0 else {
+            return "cannot make a socket pair: \(systemMessage(errno))"
+        }
+        let (link, childLink): (Int32, Int32) = (ends[0], ends[1])
+        defer { for end in ends { close(end) } }
+        var arguments: [String] = [CommandLine.arguments.first ?? "martlet", "plugins"]
+        arguments += ["--data-dir", directory.path, "--replica", String(replica)]
+        arguments += kubernetes.arguments
+        if isOnEtcd { arguments.append("--on-etcd") }
+        // This is the server's own program even after an upgrade has replaced the file.
+        let pid: pid_t = unsafe withCStrings(arguments) { words in
+            unsafe martlet_spawn("/proc/self/exe", words, environ, childLink, STDERR_FILENO)
+        }
+        guard pid > 0 else { return "cannot start: \(systemMessage(errno))" }
+        try? Host.Files.replace(folder.pidPath, with: Bytes("\(pid)\n".utf8))
+        defer { Files.removeTree(folder.pidPath) }
+        let status: Int32 = await withTaskCancellationHandler {
+            await Self.waitForExit(of: pid)
+        } onCancel: {
+            shutdown(link, Int32(SHUT_RDWR))
+        }
+        if status & 0x7f != 0 { return "ended by signal \(status & 0x7f)" }
+        return status == 0 ? nil : "exited with code \(status >> 8)"
+    }
+
+    private static func waitForExit(of pid: pid_t) async -> Int32 {
+        await withCheckedContinuation { continuation in
+            startThread("plugin-wait") {
+                var status: Int32 = 0
+                while unsafe waitpid(pid, &status, 0) < 0, errno == EINTR {}
+                continuation.resume(returning: status)
+            }
+        }
+    }
+}

@@ -1,0 +1,89 @@
+import Basics
+import Controllers
+import Glibc
+import HTTP
+import Host
+import Informers
+import Kinds
+import NIOCore
+import NIOPosix
+import ObjectCache
+import Objects
+import Scheduler
+import Store
+
+/// The child of a server that runs the controllers and the scheduler.
+package struct PluginsProcess: Sendable {
+    /// The process exits after leading nothing for this long. It outlasts a crashed leader's lease.
+    private static let standbySeconds: Int = 6
+
+    private let directory: DataDirectory
+    private let replica: Int
+    private let isOnEtcd: Bool
+    private let kubernetes: KubernetesOptions
+    private let log: ProcessLog = ProcessLog()
+
+    package init(
+        directory: DataDirectory, replica: Int, isOnEtcd: Bool, kubernetes: KubernetesOptions
+    ) {
+        self.directory = directory
+        self.replica = replica
+        self.isOnEtcd = isOnEtcd
+        self.kubernetes = kubernetes
+    }
+
+    /// Runs until the server ends or other processes lead every plugin.
+    package func run(_ link: SupervisorLink) async throws(CommandError) {
+        let stop: StopLatch = StopLatch()
+        StopSignals.whenRaised { stop.raise() }
+        link.whenSupervisorEnds {
+            stop.raise()
+            // A reconciler that never returns must not keep the process alive.
+            usleep(700_000)
+            _exit(0)
+        }
+        try? Host.Files.write(Bytes("martlet".utf8), to: "/proc/self/comm")
+        // When memory runs out, the kernel should end this process rather than the store.
+        try? Host.Files.write(Bytes("500".utf8), to: "/proc/self/oom_score_adj")
+        let folder: PluginFolder = try PluginFolder(directory, replica: replica)
+        defer { folder.close() }
+        let channel: GRPCChannel = GRPCChannel(
+            endpoints: [GRPCChannel.Endpoint(unixPath: folder.socketPath)], tls: nil,
+            group: MultiThreadedEventLoopGroup(numberOfThreads: 1))
+        let store: RemoteStore = RemoteStore(
+            channel: channel, timeoutMilliseconds: 60_000, commitsWhole: !isOnEtcd)
+        let leading: Locked<Int> = Locked(0)
+        var environment: PluginEnvironment = PluginEnvironment()
+        environment.cache = ObjectCache(store: store, namesOnly: [.event], log: { log.line($0) })
+        environment.crashDirectory = folder.path
+        environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
+        let standby: Task<Void, any Error> = Task {
+            var idleSeconds: Int = 0
+            while idleSeconds < Self.standbySeconds {
+                try await Task.sleep(for: .seconds(2))
+                idleSeconds = leading.withLock { $0 } > 0 ? 0 : idleSeconds + 2
+            }
+            stop.raise()
+        }
+        defer { standby.cancel() }
+        await stop.run { [environment] in await runPlugins(store, environment) }
+    }
+
+    private func runPlugins(_ store: any Store, _ environment: PluginEnvironment) async {
+        var controllers = ControllerService.Configuration()
+        controllers.environment = environment
+        controllers.log = { log.line($0) }
+        controllers.rootCertificatePEM = try? Files.readText(directory.pkiPath + "/api-ca.crt")
+        var scheduler = SchedulerService.Configuration()
+        scheduler.environment = environment
+        scheduler.log = { log.line($0) }
+        let controllerService = ControllerService(store: store, controllers)
+        let schedulerService = SchedulerService(store: store, scheduler)
+        await withTaskGroup(of: Void.self) { tasks in
+            if kubernetes.isEnabled(.controllers) {
+                tasks.addTask { await controllerService.run() }
+            }
+            if kubernetes.isEnabled(.scheduler) { tasks.addTask { await schedulerService.run() } }
+        }
+    }
+}

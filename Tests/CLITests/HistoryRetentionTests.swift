@@ -1,0 +1,45 @@
+import Cluster
+import Documents
+import ReplicaCore
+import Store
+import Testing
+
+@Suite struct HistoryRetentionTests {
+    /// One revision a minute on top of an existing history, with a restart every five hours.
+    @Test func keepsThePeriodFromItsFirstStartAcrossRestarts() {
+        var retention = HistoryRetention(seconds: 86_400)
+        var status = StoreStatus()
+        for minute: Int64 in 0..<2000 {
+            if minute % 300 == 0 {
+                retention = HistoryRetention(seconds: 86_400, saved: retention.saved)
+            }
+            status.revision = 5000 + minute
+            let target = retention.advance(byMilliseconds: 60_000, status, isUnderPressure: false)
+            status.compactRevision = target ?? status.compactRevision
+            let kept = status.revision - status.compactRevision
+            #expect(minute < 1440 ? status.compactRevision == 0 : (1440...1445).contains(kept))
+        }
+        #expect(retention.saved["checkpoints"]?.elements.count == 289)
+    }
+
+    @Test func pressureHalvesTheHistoryButKeepsTheLatestWrites() {
+        var retention = HistoryRetention(seconds: 86_400, saved: "damaged")
+        var status = StoreStatus()
+        let steps: [(Int64, Int64?)] = [(800, nil), (800, 400), (800, 600), (9000, 800)]
+        for (revision, expected) in steps {
+            status.revision = revision
+            #expect(retention.advance(byMilliseconds: 1, status, isUnderPressure: true) == expected)
+            status.compactRevision = expected ?? 0
+        }
+    }
+
+    @Test func pressureComesFromTheQuotaOrTheDisk() {
+        var status = StoreStatus()
+        let disk = DiskSpace(freeBytes: 700 << 20, totalBytes: 100 << 30)
+        #expect(HistoryRetention.isUnderPressure(status, disk: disk))
+        (status.fileBytes, status.fileBytesInUse) = (200 << 20, 80 << 20)
+        #expect(!HistoryRetention.isUnderPressure(status, disk: disk))
+        status.quotaBytes = 100 << 20
+        #expect(HistoryRetention.isUnderPressure(status, disk: disk))
+    }
+}

@@ -1,0 +1,39 @@
+"""A cluster compacts its history by itself."""
+
+import os
+import pathlib
+import unittest
+
+from cluster import MARTLET, Cluster, run, wait_for
+
+
+class RetentionTests(unittest.TestCase):
+    def test_the_keyspace_file_stops_growing(self):
+        cluster = Cluster(replicas=1, flags=["--history-retention", "1s"])
+        self.addCleanup(cluster.close)
+        cluster.up()
+        file = pathlib.Path(cluster.directory) / "replica-1/keyspace/data.mdb"
+        sizes = []
+        for _ in range(10):
+            for _ in range(8):
+                value = os.urandom(1 << 19).hex()
+                out = cluster.etcdctl("put", "steady", "-w", "fields", input=value).out
+            before = int(out.split('"Revision" : ')[1].split()[0]) - 1
+            wait_for("compaction", lambda before=before: "compacted" in cluster.etcdctl(
+                "get", "absent", f"--rev={before}", check=False).err)
+            sizes.append(file.stat().st_blocks * 512 >> 20)
+        # The last six rounds wrote 48 MiB.
+        self.assertLessEqual(sizes[-1] - sizes[3], 16, sizes)
+        self.assertEqual(cluster.etcdctl("get", "steady", "--print-value-only").out.strip(), value)
+        cluster.kubectl("create", "deployment", "web", "--image=web", "--", "sleep", "600")
+        cluster.kubectl("rollout", "status", "deployment/web")
+
+    def test_bad_flags(self):
+        for flags, message in [
+            (["--history-retention=soon"], "is not 0 or a duration"),
+            (["--history-retention=-1h"], "is not 0 or a duration"),
+            (["--history-retention=99999999999999999999h"], "is not 0 or a duration"),
+            (["--history-retention=1h", "--store-endpoints=http://127.0.0.1:1"],
+             "--store-compaction-interval"),
+        ]:
+            self.assertIn(message, run([MARTLET, "up", *flags], check=False).err)
