@@ -287,6 +287,7 @@ let package = Package(
         tests("Documents", ["Documents", "Basics"]),
         tests("FieldManagement", objects + ["Kinds", "FieldManagement"]),
         tests("ObjectCache", plugin + ["TestSupport"]),
+        tests("Admission", plugin + ["Access", "Controllers", "NodeGate", "PKI", "TestSupport"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("PKI", ["PKI", "Basics"]),
         .testTarget(

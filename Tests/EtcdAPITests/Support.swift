@@ -9,19 +9,15 @@ import TestSupport
 
 /// A keyspace in a folder of its own, served with etcd's API, and a remote store to ask it.
 func withRemoteStore<Result>(
-    gate: (node: String, inspector: any GateInspector)? = nil,
     changing change: ((inout GRPCRouter) -> Void)? = nil, patienceMilliseconds: UInt64 = 0,
     _ body: (RemoteStore, KeyspaceStore) async throws -> Result
 ) async throws -> Result {
     let store = try KeyspaceStore()
     let group = MultiThreadedEventLoopGroup.singleton
-    let served: any Store =
-        gate.map { GatedStore(store, node: $0.node, inspector: $0.inspector) }
-        ?? store
     var router = GRPCRouter()
-    EtcdAPI.register(on: &router, store: served)
+    EtcdAPI.register(on: &router, store: store)
     change?(&router)
-    let handler: any HTTPHandler = change == nil ? EtcdAPI.handler(store: served) : router
+    let handler: any HTTPHandler = change == nil ? EtcdAPI.handler(store: store) : router
     let server = try await HTTPServer.start(
         host: "127.0.0.1", port: 0, group: group, handler: handler)
     let channel = GRPCChannel(

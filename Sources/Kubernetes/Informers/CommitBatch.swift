@@ -10,6 +10,8 @@ public struct CommitBatch: Sendable {
         public var key: WorkKey
         public var guards: [CommitRequest.Guard]
         public var mutations: [CommitRequest.Mutation]
+        /// The plan did only part of its work, so its key keeps backing off.
+        public var hasFailed: Bool
     }
 
     public private(set) var members: [Member] = []
@@ -51,7 +53,9 @@ public struct CommitBatch: Sendable {
         for mutation in plan.mutations { written.insert(mutation.key) }
         byteCount += plan.byteCount
         members.append(
-            Member(key: key, guards: plan.guards, mutations: plan.mutations + events))
+            Member(
+                key: key, guards: plan.guards, mutations: plan.mutations + events,
+                hasFailed: plan.failure != nil))
     }
 
     /// The commit, the leader's fence first.

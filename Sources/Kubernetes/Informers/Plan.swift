@@ -1,3 +1,4 @@
+import Admission
 public import Basics
 public import Documents
 public import Keyspace
@@ -11,6 +12,8 @@ public struct Plan: Sendable {
     public private(set) var guards: [CommitRequest.Guard] = []
     public private(set) var mutations: [CommitRequest.Mutation] = []
     public private(set) var events: [EventRecord] = []
+    /// What `mutations` stand for. These go through the write pipeline before they are committed.
+    private(set) var writes: [ObjectWrite] = []
     /// Bytes of the values that are put.
     public private(set) var byteCount = 0
     /// Reconcile again after this long, whatever happens until then.
@@ -28,12 +31,18 @@ public struct Plan: Sendable {
     public mutating func create(_ object: Object) {
         let key = object.key
         guards.append(.modRevision(key: key, equals: 0))
+        writes.append(.create(object))
         put(object, key)
     }
 
     /// Writes an object that still stands as `old`; equal ones are left alone.
     public mutating func update(_ old: Object, to json: JSON) {
         guard json != old.json else { return }
+        writes.append(.replace(old, with: json))
+        replace(old, with: json)
+    }
+
+    private mutating func replace(_ old: Object, with json: JSON) {
         var object = old
         object.json = json
         let key = old.key
@@ -47,6 +56,7 @@ public struct Plan: Sendable {
 
     /// Removes an object that still stands as `old`, whatever its finalizers.
     public mutating func remove(_ old: Object) {
+        writes.append(.delete(old, .remove))
         let key = old.key
         guards.append(.modRevision(key: key, equals: old.revision))
         mutations.append(.delete(key: key))
@@ -59,7 +69,9 @@ public struct Plan: Sendable {
         do throws(APIError) {
             switch try Strategy.prepareDelete(old.kind, old: old, options: options, now: now) {
             case .remove: remove(old)
-            case .update(let json): update(old, to: json)
+            case .update(let json):
+                writes.append(.delete(old, .update(json)))
+                replace(old, with: json)
             case .unchanged: break
             }
         } catch {
@@ -101,7 +113,7 @@ public struct Plan: Sendable {
     }
 
     public mutating func requeue(at time: WallTime, now: WallTime) {
-        let delay = max(0, time.microseconds - now.microseconds)
+        let delay = max(0, time.microseconds.saturatingSubtract(now.microseconds))
         requeue(afterMilliseconds: UInt64(delay / 1000) + 1)
     }
 
@@ -109,10 +121,21 @@ public struct Plan: Sendable {
         failure = failure ?? message
     }
 
+    /// Replaces the planned writes and events by those that admission let through.
+    mutating func keep(_ commit: CommitRequest, events: [EventRecord]) {
+        guards = commit.guards
+        mutations = commit.mutations
+        writes = []
+        self.events = events
+        byteCount = 0
+        for case .put(let key, let value, _) in mutations { byteCount += key.count + value.count }
+    }
+
     /// Adds what another plan wants; the two must not write the same object.
     public mutating func append(_ other: Plan) {
         guards += other.guards
         mutations += other.mutations
+        writes += other.writes
         events += other.events
         byteCount += other.byteCount
         if let delay = other.requeueAfterMilliseconds { requeue(afterMilliseconds: delay) }

@@ -1,6 +1,8 @@
+import Admission
 import Basics
 import Keyspace
 import Kinds
+import ObjectCache
 import Objects
 import Store
 
@@ -12,7 +14,7 @@ extension PluginHost {
     /// view must reach before anything else is reconciled.
     func commitReady(_ term: Leadership.Term) async throws -> Int64 {
         try await renewEventLease()
-        var batch = assemble()
+        var batch = await assemble()
         var target: Int64 = 0
         while !batch.isEmpty {
             let response: CommitResponse
@@ -24,7 +26,7 @@ extension PluginHost {
             }
             switch response {
             case .committed(_, let last):
-                for member in batch.members { queue.succeeded(member.key) }
+                for member in batch.members where !member.hasFailed { queue.succeeded(member.key) }
                 return max(target, last)
             case .guardFailed(let index, let revision):
                 guard let member = batch.removeMember(ofGuard: index) else {
@@ -44,7 +46,7 @@ extension PluginHost {
             // The lease of the events is gone.
             eventLease = nil
             for member in batch.members { queue.add(member.key) }
-        case .invalid, .tooLarge, .noSpace, .failedPrecondition, .permissionDenied:
+        case .invalid, .tooLarge, .noSpace, .overloaded, .failedPrecondition, .permissionDenied:
             if batch.members.count > 1 {
                 soloPlans = batch.members.count
                 for member in batch.members { queue.add(member.key) }
@@ -60,7 +62,7 @@ extension PluginHost {
     }
 
     /// Takes ready keys and plans for them, all on the same view.
-    private func assemble() -> CommitBatch {
+    private func assemble() async -> CommitBatch {
         var batch = CommitBatch()
         let now = WallTime.now()
         let monotonic = MonotonicTime.now()
@@ -71,7 +73,7 @@ extension PluginHost {
             batch.byteCount < configuration.batchBytesMax,
             batch.mutationCount < Limits.commitMutationsMax / 2, let key = queue.take()
         {
-            let plan = reconcile(key, &context)
+            let plan: Plan = await admittedPlan(key, &context)
             if let delay = plan.requeueAfterMilliseconds {
                 queue.add(key, at: monotonic.advanced(milliseconds: delay))
             }
@@ -87,7 +89,7 @@ extension PluginHost {
                 queue.putBack(key)
                 break
             }
-            batch.add(key, plan, events: events(of: plan, key, &context))
+            batch.add(key, plan, events: await events(of: plan, key, &context))
             if soloPlans > 0 {
                 soloPlans -= 1
                 break
@@ -96,22 +98,63 @@ extension PluginHost {
         return batch
     }
 
+    /// Reconciles a key and passes its writes through the pipeline.
+    ///
+    /// If a create is rejected, the key is reconciled again with the same random names, and
+    /// `context.make` throws the rejection. The status then describes what is really committed.
+    private func admittedPlan(_ key: WorkKey, _ context: inout ReconcileContext) async -> Plan {
+        let random: SeededRandom = context.random
+        let plan: Plan = reconcile(key, &context)
+        if plan.isEmpty { return plan }
+        let admission = PlanAdmission(
+            pipeline: pipeline, options: writeOptions(key), owner: context.view[key.reference],
+            now: context.now)
+        let first: PlanAdmission.Outcome = await admission.admit(plan)
+        if first.rejectedCreates.isEmpty { return first.plan }
+        var again: ReconcileContext = context
+        again.random = random
+        again.rejections = first.rejectedCreates
+        var second: Plan = await admission.admit(reconcile(key, &again)).plan
+        context.random = SeededRandom(seed: again.random.next())
+        if let failure = first.plan.failure { second.fail(failure) }
+        if let warning = first.warning, !second.events.contains(where: { $0.kind == .warning }) {
+            second.record(warning)
+        }
+        return second
+    }
+
+    private func writeOptions(_ key: WorkKey) -> WriteOptions {
+        // Tools that ignore the fields of controllers know them by upstream's manager names.
+        let isScheduler: Bool = configuration.plugin == "scheduler"
+        return WriteOptions(
+            user: .system(reconcilers[key.reconciler].component),
+            fieldManager: isScheduler ? "kube-scheduler" : "kube-controller-manager")
+    }
+
+    /// Events are written without guards, so that none can fail its plan.
     private func events(
         of plan: Plan, _ key: WorkKey, _ context: inout ReconcileContext
-    ) -> [CommitRequest.Mutation] {
-        guard let lease = eventLease?.id else { return [] }
+    ) async -> [CommitRequest.Mutation] {
+        guard let lease = eventLease?.id, !plan.events.isEmpty else { return [] }
         let component = reconcilers[key.reconciler].component
-        return plan.events.compactMap { record in
-            // Nothing may be made in a namespace that is going.
-            guard
-                let namespace = context.view.object(.namespace, "", record.namespace),
-                !namespace.isBeingDeleted || !context.view.holds(.namespace)
-            else { return nil }
+        let options: WriteOptions = writeOptions(key)
+        let session = AdmissionSession(cache: cache, freshness: .cached)
+        var mutations: [CommitRequest.Mutation] = []
+        for record in plan.events {
             let event = recorder.event(
                 for: record, component: component, now: context.now,
                 suffix: hexadecimal(context.random.next()), uid: context.uid())
-            return .put(key: event.key, value: event.encodeStored(), lease: lease)
+            do {
+                var write = try await pipeline.admit(
+                    .create(event), options, session, now: context.now)
+                write.lease = lease
+                if let mutation = write.mutation { mutations.append(mutation) }
+            } catch {
+                // A namespace that is terminating or gone takes no events.
+                if error.code != 403, error.code != 404 { log("event dropped: \(error.message)") }
+            }
         }
+        return mutations
     }
 
     /// One lease serves the events of five minutes, and lives that much longer than they must.

@@ -1,3 +1,4 @@
+import Admission
 import Basics
 import Keyspace
 import ObjectCache
@@ -37,6 +38,7 @@ public final class PluginHost {
     let store: any Store
     let configuration: Configuration
     let cache: ObjectCache
+    let pipeline: WritePipeline
     let crashGuard: CrashGuard
     let leadership: Leadership
     private let makeReconcilers: @Sendable () -> [any Reconciler]
@@ -59,6 +61,7 @@ public final class PluginHost {
         cache =
             configuration.environment.cache
             ?? ObjectCache(store: store, namesOnly: configuration.namesOnly, log: configuration.log)
+        pipeline = WritePipeline(cache: cache)
         crashGuard = CrashGuard(
             directory: configuration.environment.crashDirectory, name: configuration.plugin,
             log: configuration.log)

@@ -51,6 +51,8 @@ public struct ReconcileContext: Sendable {
     public let view: ClusterView
     public let now: WallTime
     public var random: SeededRandom
+    /// The creates that admission rejected when this key was reconciled a moment ago.
+    var rejections: [ObjectReference: APIError] = [:]
 
     public init(view: ClusterView, now: WallTime, random: SeededRandom) {
         self.view = view
@@ -66,7 +68,8 @@ public struct ReconcileContext: Sendable {
         Names.suffix(using: &random)
     }
 
-    /// The object as a create request would store it.
+    /// The object as a create request would store it. Throws if it is invalid, or if admission
+    /// has rejected it.
     public mutating func make(
         _ kind: ResourceKind, _ json: JSON, namespace: String
     ) throws(APIError) -> Object {
@@ -74,6 +77,8 @@ public struct ReconcileContext: Sendable {
         let suffix = nameSuffix()
         let prepared = try Strategy.prepareCreate(
             kind, json, namespace: namespace, now: now, uid: uid, nameSuffix: suffix)
-        return Object(kind: kind, json: prepared)
+        let object = Object(kind: kind, json: prepared)
+        if let rejection = rejections[ObjectReference(object)] { throw rejection }
+        return object
     }
 }

@@ -1,3 +1,4 @@
+import Admission
 import Basics
 import HTTP
 import NIOCore
@@ -20,11 +21,12 @@ struct APIHandler: HTTPHandler {
         guard head.headers.first("content-type")?.hasPrefix("application/grpc") == true else {
             return api.handle(head, stream)
         }
-        if let peer = head.peer, let node = Identity(peer).nodeName, let agentHandler {
+        let user: UserInfo = Identity(head.peer).info
+        if let peer = head.peer, let node = user.nodeName ?? user.networkHost, let agentHandler {
             let handler = known.withLock { known in
-                if let handler = known[node] { return handler }
+                if let handler = known[user.name] { return handler }
                 let handler = agentHandler(peer, node)
-                known[node] = handler
+                known[user.name] = handler
                 return handler
             }
             return handler.handle(head, stream)

@@ -1,8 +1,11 @@
 import APIServer
+import Admission
 import Basics
 import EtcdAPI
 import HTTP
 import NIOCore
+import NodeGate
+import ObjectCache
 import Objects
 import Store
 
@@ -20,14 +23,17 @@ struct ControlPlane {
         var options = APIServer.Options()
         options.port = replica.apiPort
         options.log = { log.line($0) }
-        options.agentHandler = { _, node in
+        let cache = ObjectCache(store: store, log: options.log)
+        let pipeline = WritePipeline(cache: cache)
+        options.agentHandler = { peer, _ in
             var router = GRPCRouter()
-            EtcdAPI.register(
-                on: &router,
-                store: GatedStore(store, node: node, inspector: ObjectInspector()))
+            let user = UserInfo(name: peer.commonName, groups: peer.organizations)
+            if let client = GateClient(user) {
+                EtcdAPI.register(on: &router, store: GatedStore(pipeline, for: client))
+            }
             return router
         }
-        let server = APIServer(store: store, options: options)
+        let server = APIServer(store: store, cache: cache, options: options)
         let port = try await HTTPServer.start(
             host: replica.host, port: replica.apiPort,
             tls: try CertificateFiles.server(

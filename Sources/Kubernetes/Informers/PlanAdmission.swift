@@ -1,0 +1,97 @@
+import Admission
+import Basics
+import Keyspace
+import ObjectCache
+import Objects
+
+/// Passes the writes of one plan through the write pipeline.
+///
+/// A rejected write is left out and its neighbours go ahead. The write to the plan's own object
+/// is special, because it records what the others did: it is left out if any other is, and if it
+/// is rejected itself, nothing is written.
+struct PlanAdmission {
+    /// What one plan may commit at once. The rest waits for the next reconcile.
+    private static let writesMax = 2000
+    private static let eventsMax = 1000
+    private static let bytesMax = 8 << 20
+
+    struct Outcome {
+        var plan: Plan
+        var rejectedCreates: [ObjectReference: APIError] = [:]
+        /// Reports the first rejection.
+        var warning: EventRecord?
+    }
+
+    let pipeline: WritePipeline
+    let options: WriteOptions
+    /// The object of the reconciled key, if it has one.
+    let owner: Object?
+    let now: WallTime
+
+    func admit(_ plan: Plan) async -> Outcome {
+        var outcome = Outcome(plan: plan)
+        let session = AdmissionSession(cache: pipeline.cache, freshness: .cached)
+        let ownKey: Bytes? = owner?.key
+        var admitted: [AdmittedWrite] = []
+        var omitted: Set<Bytes> = []
+        var bytes = 0
+        for write in plan.writes {
+            let key: Bytes = write.subject.key
+            guard admitted.count < Self.writesMax, bytes < Self.bytesMax else {
+                omitted.insert(key)
+                outcome.plan.requeue(afterMilliseconds: 0)
+                continue
+            }
+            do {
+                let accepted = try await pipeline.admit(write, options, session, now: now)
+                if case .put(_, let value, _) = accepted.mutation { bytes += value.count }
+                admitted.append(accepted)
+            } catch {
+                let warning: EventRecord = reject(write, error, &outcome)
+                omitted.insert(key)
+                guard key == ownKey else { continue }
+                outcome.plan.keep(CommitRequest(mutations: []), events: [warning])
+                return outcome
+            }
+        }
+        var events: [EventRecord] = plan.events
+        if !omitted.isEmpty {
+            admitted.removeAll { $0.key == ownKey }
+            events.removeAll { event in
+                let about: ObjectReference = event.regarding
+                let key: Bytes = about.kind.key(namespace: about.namespace, name: about.name)
+                return event.kind == .normal && (key == ownKey || omitted.contains(key))
+            }
+        }
+        if let warning = outcome.warning { events.insert(warning, at: 0) }
+        var commit: CommitRequest = session.commit(admitted)
+        var present: Set<CommitRequest.Guard> = Set(commit.guards)
+        for condition in plan.guards where present.insert(condition).inserted {
+            if case .modRevision(let key, _) = condition, key != ownKey, omitted.contains(key) {
+                continue
+            }
+            commit.guards.append(condition)
+        }
+        outcome.plan.keep(commit, events: Array(events.prefix(Self.eventsMax)))
+        return outcome
+    }
+
+    private func reject(
+        _ write: ObjectWrite, _ error: APIError, _ outcome: inout Outcome
+    ) -> EventRecord {
+        let (reason, action): (String, String) =
+            switch write {
+            case .create: ("FailedCreate", "creating")
+            case .replace: ("FailedUpdate", "updating")
+            case .delete: ("FailedDelete", "deleting")
+            }
+        if case .create(let object) = write {
+            outcome.rejectedCreates[ObjectReference(object)] = error
+        }
+        let message = "Error \(action): \(error.message.prefix(1000))"
+        let warning = EventRecord(.warning, reason, message, about: owner ?? write.subject)
+        outcome.plan.fail(message)
+        outcome.warning = outcome.warning ?? warning
+        return warning
+    }
+}

@@ -1,0 +1,98 @@
+import Admission
+import Basics
+import Keyspace
+import Kinds
+import ObjectCache
+import Objects
+import Views
+
+extension GateClient {
+    /// How much of a range the client may read.
+    enum Visibility {
+        case everything
+        case boundPods
+        case ownEvent
+        /// One object, while one of the client's pods or an Ingress refers to it.
+        case ifReferenced(Reference)
+        case nothing
+    }
+
+    struct Reference: Sendable {
+        let kind: ResourceKind
+        let namespace: String
+        let name: String
+    }
+
+    func visibility(of range: KeyRange) -> Visibility {
+        if readableKinds.contains(where: { Self.lies(range, in: $0) }) { return .everything }
+        if case .agent = self, Self.lies(range, in: .pod) { return .boundPods }
+        guard range.end == .single, let place = ResourceKind.parse(key: range.start) else {
+            return .nothing
+        }
+        if isOwnNodeOrLease(range.start) { return .everything }
+        switch (self, place.kind) {
+        case (_, .event): return .ownEvent
+        case (_, .secret), (.agent, .configMap), (.agent, .persistentVolumeClaim),
+            (.agent, .serviceAccount):
+            return .ifReferenced(
+                Reference(kind: place.kind, namespace: place.namespace, name: place.name))
+        default: return .nothing
+        }
+    }
+
+    func isOwnNodeOrLease(_ key: Bytes) -> Bool {
+        guard case .agent(let node) = self else { return false }
+        return key == ResourceKind.node.key(namespace: "", name: node)
+            || key == ResourceKind.lease.key(namespace: "kube-node-lease", name: node)
+    }
+
+    /// Throws `permissionDenied` unless the client needs the object.
+    func require(_ reference: Reference, _ cache: ObjectCache) async throws(StoreError) {
+        var selector = ObjectSelector(.ingress, namespace: reference.namespace)
+        if case .agent(let node) = self {
+            selector = ObjectSelector(.pod, namespace: reference.namespace, node: node)
+        }
+        for freshness in [ObjectCache.Freshness.local, .current] {
+            for cached in try await cache.list(selector, freshness).objects {
+                guard let user = cached.object else { continue }
+                if Self.names(of: reference.kind, in: user).contains(reference.name) { return }
+            }
+        }
+        throw .permissionDenied
+    }
+
+    private static func lies(_ range: KeyRange, in kind: ResourceKind) -> Bool {
+        let prefix: KeyRange = kind.prefix()
+        guard range.start.hasPrefix(prefix.start) else { return false }
+        switch (range.end, prefix.end) {
+        case (.single, _): return ResourceKind.parse(key: range.start) != nil
+        case (.before(let end), .before(let limit)): return !isOrderedBefore(limit, end)
+        default: return false
+        }
+    }
+
+    /// The objects of one kind that a pod or an Ingress refers to.
+    private static func names(of kind: ResourceKind, in user: Object) -> [String] {
+        if user.kind == .ingress { return NetworkingV1.Ingress(user).spec.tls.map(\.secretName) }
+        let spec: CoreV1.PodSpec = CoreV1.Pod(user).spec
+        if kind == .serviceAccount { return [spec.serviceAccountName] }
+        if kind == .persistentVolumeClaim {
+            return spec.volumes.map {
+                $0.ephemeral.exists ? "\(user.name)-\($0.name)" : $0.persistentVolumeClaim.claimName
+            }
+        }
+        let isSecret: Bool = kind == .secret
+        var names: [String] = isSecret ? spec.imagePullSecrets.map(\.name) : []
+        for container in spec.containersOfAllTypes {
+            names += container.envFrom.map { isSecret ? $0.secretRef.name : $0.configMapRef.name }
+            for source in container.env.map(\.valueFrom) {
+                names.append(isSecret ? source.secretKeyRef.name : source.configMapKeyRef.name)
+            }
+        }
+        for volume in spec.volumes {
+            names.append(isSecret ? volume.secret.secretName : volume.configMap.name)
+            names += volume.projected.sources.map { isSecret ? $0.secret.name : $0.configMap.name }
+        }
+        return names
+    }
+}

@@ -1,0 +1,76 @@
+import Admission
+import Basics
+import Documents
+import Keyspace
+import Kinds
+import Objects
+import Views
+
+extension GateClient {
+    /// Whether the client can ever make this change. It is checked before anything is read.
+    func mayAttempt(_ mutation: CommitRequest.Mutation, on kind: ResourceKind) -> Bool {
+        guard case .put(let key, _, let lease) = mutation else {
+            guard case .agent = self else { return false }
+            return kind == .pod || kind == .persistentVolume
+        }
+        if kind == .event { return true }
+        // An object on a lease would be deleted when the lease expires.
+        guard lease == 0 else { return false }
+        switch self {
+        case .agent: return kind == .pod || isOwnNodeOrLease(key)
+        case .network: return kind == .ingress || kind == .ingressClass
+        }
+    }
+
+    /// The write that a put stands for; nil if it is not allowed.
+    func put(_ new: Object, over old: Object?) -> ObjectWrite? {
+        switch new.kind {
+        case .event:
+            guard isSource(of: new), isSource(of: old ?? new) else { return nil }
+            guard let old else { return .create(new) }
+            var event = CoreV1.Event(new)
+            event.metadata.uid = old.uid
+            return .replace(old, with: event.json)
+        case .pod, .ingress:
+            guard let old, Self.withoutStatus(old) == Self.withoutStatus(new) else { return nil }
+            if new.kind == .pod, CoreV1.Pod(old).spec.nodeName != host { return nil }
+        case .ingressClass:
+            guard old == nil, new.name == "martlet",
+                NetworkingV1.IngressClass(new).spec.controller == "martlet.io/ingress"
+            else { return nil }
+        case .node, .lease: break
+        default: return nil
+        }
+        return old.map { .replace($0, with: new.json) } ?? .create(new)
+    }
+
+    /// The write that a delete stands for; nil if it is not allowed. Finalizers still apply.
+    func delete(_ old: Object, now: WallTime) throws(APIError) -> ObjectWrite? {
+        if old.kind == .pod {
+            guard old.isBeingDeleted, CoreV1.Pod(old).spec.nodeName == host else { return nil }
+        } else {
+            let volume = CoreV1.PersistentVolume(old)
+            guard old.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path",
+                old.annotation("volume.kubernetes.io/selected-node") == host,
+                volume.status.phase == "Released",
+                volume.spec.persistentVolumeReclaimPolicy == "Delete"
+            else { return nil }
+        }
+        var options = DeleteOptions()
+        options.gracePeriodSeconds = 0
+        return .delete(
+            old, try Strategy.prepareDelete(old.kind, old: old, options: options, now: now))
+    }
+
+    func isSource(of object: Object) -> Bool {
+        let event = CoreV1.Event(object)
+        return host == (event.source.host.isEmpty ? event.reportingInstance : event.source.host)
+    }
+
+    private static func withoutStatus(_ object: Object) -> JSON {
+        var json: JSON = object.json
+        json["status"] = nil
+        json.set(nil, at: "metadata", "managedFields")
+        return json
+    }
+}

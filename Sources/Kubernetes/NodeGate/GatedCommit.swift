@@ -1,0 +1,168 @@
+import Admission
+import Basics
+import Documents
+import Keyspace
+import Kinds
+import ObjectCache
+import Objects
+import Store
+
+/// One commit on its way through the gate: authorized, admitted, and guarded by what was read.
+struct GatedCommit {
+    private static let attemptsMax = 5
+
+    let client: GateClient
+    let pipeline: WritePipeline
+    let request: CommitRequest
+
+    private var store: any Store { pipeline.cache.store }
+
+    func run() async throws(StoreError) -> CommitResponse {
+        let kinds: [ResourceKind] = try checkShape()
+        for number in 0..<Self.attemptsMax {
+            // The first attempt reads locally. Only a current read may lead to a refusal.
+            do {
+                if let response = try await attempt(kinds, isCurrent: number > 0) {
+                    return response
+                }
+            } catch {
+                let isRefusal: Bool = error.code == .permissionDenied || error.code == .invalid
+                if number > 0 || !isRefusal { throw error }
+            }
+        }
+        throw .tooManyRequests
+    }
+
+    /// Returns the kind of each mutation.
+    private func checkShape() throws(StoreError) -> [ResourceKind] {
+        guard request.mutations.count <= Limits.transactionOperationsMax else {
+            throw .tooManyOperations
+        }
+        var keys: Set<Bytes> = []
+        var kinds: [ResourceKind] = []
+        for mutation in request.mutations {
+            let key: Bytes = Self.key(of: mutation)
+            guard keys.insert(key).inserted, let kind = ResourceKind.parse(key: key)?.kind,
+                client.mayAttempt(mutation, on: kind)
+            else { throw .permissionDenied }
+            kinds.append(kind)
+        }
+        // A guard reveals something about its key, so it must be on a key that is written.
+        for condition in request.guards {
+            guard let expected = Self.expectation(condition), keys.contains(expected.key) else {
+                throw .permissionDenied
+            }
+        }
+        return kinds
+    }
+
+    /// Nil if the commit must be tried again.
+    private func attempt(
+        _ kinds: [ResourceKind], isCurrent: Bool
+    ) async throws(StoreError) -> CommitResponse? {
+        let session = AdmissionSession(
+            cache: pipeline.cache, freshness: isCurrent ? .current : .cached)
+        var writes: [AdmittedWrite] = []
+        var rejection: APIError?
+        for (mutation, kind) in zip(request.mutations, kinds) {
+            let key: Bytes = Self.key(of: mutation)
+            var read = RangeRequest(.key(key))
+            read.isSerializable = !isCurrent
+            let response: RangeResponse = try await store.range(read)
+            let stored: KeyValue? = response.keyValues.first
+            if let index = failedGuard(on: key, revision: stored?.modRevision ?? 0) {
+                return isCurrent ? .guardFailed(index: index, revision: response.revision) : nil
+            }
+            let admitted: AdmittedWrite?
+            do {
+                admitted = try await admit(mutation, kind, stored, session)
+            } catch {
+                guard kind == .event, isCurrent else { throw Self.refusal(error) }
+                // A rejected Event does not fail the others. Its namespace may simply be gone.
+                if error.code != 403, error.code != 404 { rejection = error }
+                continue
+            }
+            guard let admitted else { throw .permissionDenied }
+            writes.append(admitted)
+        }
+        let commit: CommitRequest = session.commit(writes)
+        if commit.mutations.isEmpty {
+            if let rejection { throw Self.refusal(rejection) }
+            let revision: Int64 = writes.first?.object.revision ?? 0
+            return isCurrent ? .committed(first: revision, last: revision) : nil
+        }
+        guard case .committed(let first, let last) = try await store.commit(commit) else {
+            return nil
+        }
+        // A quota charge may precede a single write.
+        return .committed(first: writes.count == 1 ? last : first, last: last)
+    }
+
+    /// Nil if the client may not make this change.
+    private func admit(
+        _ mutation: CommitRequest.Mutation, _ kind: ResourceKind, _ stored: KeyValue?,
+        _ session: AdmissionSession
+    ) async throws(APIError) -> AdmittedWrite? {
+        let now = WallTime.now()
+        let old: Object? = stored.flatMap { try? Object.decode($0, as: kind) }
+        if stored != nil, old == nil { return nil }
+        guard case .put(let key, let value, let lease) = mutation else {
+            guard let old, let write = try client.delete(old, now: now) else { return nil }
+            return try await pipeline.admit(write, client.writeOptions, session, now: now)
+        }
+        guard value.count <= Limits.requestBytesMax else { throw .tooLarge("object is too large") }
+        guard let json = try? StoredValue(value).decode() else { return nil }
+        let new = Object(kind: kind, json: json)
+        guard new.key == key, let write = client.put(new, over: old) else { return nil }
+        var admitted = try await pipeline.admit(
+            try conformed(write), client.writeOptions, session, now: now)
+        admitted.lease = lease
+        return admitted
+    }
+
+    /// Checks the types of the client's document, as the API server does with a request body.
+    private func conformed(_ write: ObjectWrite) throws(APIError) -> ObjectWrite {
+        let kind: ResourceKind = write.subject.kind
+        var sent: JSON = write.subject.json
+        if case .replace(_, let json) = write { sent = json }
+        let isStatusOnly: Bool = kind == .pod || kind == .ingress
+        sent.set(nil, at: "metadata", "managedFields")
+        if isStatusOnly { sent["spec"] = nil }
+        let checked = try RequestBody.conform(sent, expected: kind, fieldValidation: .strict).json
+        guard case .replace(let old, _) = write else {
+            return .create(Object(kind: kind, json: checked))
+        }
+        var json: JSON = isStatusOnly ? old.json : checked
+        // The status keeps its spelling: clients write again while theirs differs from it.
+        json["status"] = sent["status"]
+        return .replace(old, with: json)
+    }
+
+    private func failedGuard(on key: Bytes, revision: Int64) -> Int? {
+        request.guards.firstIndex { condition in
+            guard let expected = Self.expectation(condition) else { return false }
+            return expected.key == key && expected.revision != revision
+        }
+    }
+
+    private static func expectation(
+        _ condition: CommitRequest.Guard
+    ) -> (key: Bytes, revision: Int64)? {
+        switch condition {
+        case .modRevision(let key, let revision): (key, revision)
+        case .createRevision(let key, 0): (key, 0)
+        default: nil
+        }
+    }
+
+    private static func key(of mutation: CommitRequest.Mutation) -> Bytes {
+        switch mutation {
+        case .put(let key, _, _), .delete(let key): key
+        }
+    }
+
+    private static func refusal(_ error: APIError) -> StoreError {
+        if error.code == 403 { return StoreError(.permissionDenied, error.message) }
+        return StoreError(error.code >= 500 ? .unavailable : .invalid, error.message)
+    }
+}

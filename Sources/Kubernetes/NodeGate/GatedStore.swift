@@ -1,0 +1,139 @@
+public import Admission
+import Basics
+public import Keyspace
+import Kinds
+import ObjectCache
+import Objects
+public import Store
+
+/// The store as an agent or a network process may use it. See docs/reference/node-gate.md.
+///
+/// Writes go through the write pipeline. What is not allowed gets etcd's `permission denied`.
+public final class GatedStore: Store {
+    private static let leaseTTLSecondsMax: Int64 = 86_400
+
+    private let pipeline: WritePipeline
+    private let client: GateClient
+    private var cache: ObjectCache { pipeline.cache }
+    private var store: any Store { cache.store }
+    private var boundPods: ObjectSelector { ObjectSelector(.pod, node: client.host) }
+
+    public init(_ pipeline: WritePipeline, for client: GateClient) {
+        self.pipeline = pipeline
+        self.client = client
+    }
+
+    // MARK: Reading
+
+    public func range(_ request: RangeRequest, _ done: @escaping Completion<RangeResponse>) {
+        Task {
+            do throws(StoreError) {
+                done(.success(try await read(request)))
+            } catch {
+                done(.failure(error))
+            }
+        }
+    }
+
+    private func read(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
+        var whole: RangeRequest = request
+        whole.limit = 0
+        whole.keysOnly = false
+        whole.countOnly = false
+        switch client.visibility(of: request.range) {
+        case .nothing: throw .permissionDenied
+        case .everything: return try await store.range(request)
+        case .ifReferenced(let reference):
+            try await client.require(reference, cache)
+            return try await store.range(request)
+        case .ownEvent:
+            let response: RangeResponse = try await store.range(whole)
+            for found in response.keyValues {
+                guard let event = try? Object.decode(found, as: .event), client.isSource(of: event)
+                else { throw .permissionDenied }
+            }
+            return Self.answer(request, with: response.keyValues, at: response.revision)
+        case .boundPods where whole == RangeRequest(ResourceKind.pod.prefix()):
+            let list: CachedList = try await cache.list(boundPods, .current)
+            return Self.answer(request, with: list.objects.map(\.keyValue), at: list.revision)
+        case .boundPods:
+            let response: RangeResponse = try await store.range(whole)
+            let own = response.keyValues.filter { boundPods.matches(CachedObject($0, kind: .pod)) }
+            return Self.answer(request, with: own, at: response.revision)
+        }
+    }
+
+    /// Counts and limits refer to the visible keys only.
+    private static func answer(
+        _ request: RangeRequest, with visible: [KeyValue], at revision: Int64
+    ) -> RangeResponse {
+        let limit: Int = request.limit > 0 ? Int(clamping: request.limit) : visible.count
+        var page: [KeyValue] = request.countOnly ? [] : Array(visible.prefix(limit))
+        for index in page.indices where request.keysOnly { page[index].value = [] }
+        return RangeResponse(
+            revision: revision, keyValues: page, more: visible.count > limit,
+            count: Int64(visible.count))
+    }
+
+    public func watch(_ request: WatchRequest) -> any WatchStream {
+        switch client.visibility(of: request.range) {
+        case .everything: store.watch(request)
+        case .boundPods: cache.storeWatch(request, boundPods)
+        case .ifReferenced(let reference): ReferencedWatch(request, client, reference, cache)
+        case .ownEvent, .nothing: RefusedWatch()
+        }
+    }
+
+    public func status(_ done: @escaping Completion<StoreStatus>) { store.status(done) }
+
+    // MARK: Writing
+
+    /// Agents write by `commit`, which can be guarded; etcd's transactions are not for them.
+    public func transaction(
+        _ request: TransactionRequest, _ done: @escaping Completion<TransactionResponse>
+    ) {
+        done(.failure(.permissionDenied))
+    }
+
+    public var commitsWhole: Bool { store.commitsWhole }
+
+    public func commit(_ request: CommitRequest, _ done: @escaping Completion<CommitResponse>) {
+        let commit = GatedCommit(client: client, pipeline: pipeline, request: request)
+        Task {
+            do throws(StoreError) {
+                done(.success(try await commit.run()))
+            } catch {
+                done(.failure(error))
+            }
+        }
+    }
+
+    public func compact(to revision: Int64, _ done: @escaping Completion<Int64>) {
+        done(.failure(.permissionDenied))
+    }
+
+    /// Leases are for events, which go with them; which lease another has, an agent cannot see.
+    public func leaseGrant(
+        id: Int64, ttlSeconds: Int64, _ done: @escaping Completion<LeaseStatus>
+    ) {
+        guard id == 0, ttlSeconds <= Self.leaseTTLSecondsMax else {
+            return done(.failure(.permissionDenied))
+        }
+        store.leaseGrant(id: 0, ttlSeconds: ttlSeconds, done)
+    }
+
+    public func leaseRevoke(id: Int64, _ done: @escaping Completion<Int64>) {
+        done(.failure(.permissionDenied))
+    }
+    public func leaseKeepAlive(id: Int64, _ done: @escaping Completion<LeaseStatus>) {
+        done(.failure(.permissionDenied))
+    }
+    public func leaseTimeToLive(
+        id: Int64, keys: Bool, _ done: @escaping Completion<LeaseStatus>
+    ) {
+        done(.failure(.permissionDenied))
+    }
+    public func leases(_ done: @escaping Completion<[Int64]>) {
+        done(.failure(.permissionDenied))
+    }
+}
