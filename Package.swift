@@ -111,6 +111,9 @@ let package = Package(
         .systemLibrary(
             name: "CYAML", path: "Sources/Support/CYAML", pkgConfig: "yaml-0.1",
             providers: [.apt(["libyaml-dev"])]),
+        .systemLibrary(
+            name: "CLDNS", path: "Sources/Support/CLDNS", pkgConfig: "ldns",
+            providers: [.apt(["libldns-dev"])]),
         // Linked, and so in place of the C library's allocator: docs/decisions/0010-allocator.md.
         .systemLibrary(
             name: "CJemalloc", path: "Sources/Support/CJemalloc", pkgConfig: "jemalloc",
@@ -182,8 +185,8 @@ let package = Package(
         floor("Plugins/CRI", ["Basics", "HTTP", nioCore, protobuf]),
         floor("Plugins/NodeAgent", plugin + network + ["CMartlet", "CRI", crypto]),
         floor("Plugins/ServiceProxy", plugin + network),
-        floor("Plugins/ClusterDNS", plugin + [nioCore, nioPosix]),
         floor("Plugins/Ingress", plugin + network + ["PKI"]),
+        floor("Plugins/ClusterDNS", plugin + ["CLDNS", nioCore, nioPosix]),
         // C only: otherwise every pod's shim would load the Swift runtime.
         .executableTarget(
             name: "martlet-shim", path: "Sources/Programs/martlet-shim",
@@ -318,6 +321,8 @@ let package = Package(
                 "Objects",
                 "Informers", nioCore, nioPosix, nioEmbedded,
             ]),
+        tests("ServiceProxy", objects + ["ServiceProxy"]),
+        tests("ClusterDNS", objects + ["ClusterDNS"]),
         tests("Ingress", plugin + network + ["Ingress", nioEmbedded]),
         tests("CLI", ["CLI", "Basics", "Store"]),
         tests("FuzzTargets", ["FuzzTargets", "Basics"]),

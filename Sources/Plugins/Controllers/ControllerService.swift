@@ -9,6 +9,10 @@ public struct ControllerService: Sendable {
         /// Published in every namespace as `kube-root-ca.crt`; nil for not at all.
         public var rootCertificatePEM: String?
         public var environment = PluginEnvironment()
+        /// Nil leaves Nodes without a `podCIDR`.
+        public var podRanges: PodRanges?
+        /// Whether a proxy answers on the node addresses.
+        public var servesLoadBalancers: Bool = false
         public var leaseSeconds: Int64 = 3
         public var log: @Sendable (String) -> Void = { _ in }
 
@@ -33,8 +37,15 @@ public struct ControllerService: Sendable {
         let certificate = configuration.rootCertificatePEM
         await PluginHost(
             store: store, configuration: host, seed: .random(in: .min ... .max),
-            reconcilers: { Self.reconcilers(rootCertificatePEM: certificate) }
+            reconcilers: { Self.reconcilers(rootCertificatePEM: certificate) + networkReconcilers }
         ).run()
+    }
+
+    private var networkReconcilers: [any Reconciler] {
+        var all: [any Reconciler] = []
+        if let ranges = configuration.podRanges { all.append(PodRangeController(ranges)) }
+        if configuration.servesLoadBalancers { all.append(LoadBalancerController()) }
+        return all
     }
 
     /// The controllers in the order in which they see changes.
@@ -48,6 +59,7 @@ public struct ControllerService: Sendable {
         all += [
             DeploymentController(), ReplicaSetController(), GarbageCollector(),
             NodeLifecycleController(), TaintEvictionController(), PodCollector(),
+            EndpointsController(), EndpointsMirror(),
         ]
         return all
     }

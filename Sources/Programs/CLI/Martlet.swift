@@ -9,7 +9,7 @@ public struct Martlet: AsyncParsableCommand {
         version: MartletVersion.text,
         subcommands: [
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
-            PluginsCommand.self,
+            PluginsCommand.self, NetworkCommand.self,
         ])
 
     public init() {}

@@ -11,6 +11,7 @@ package struct KubernetesOptions: Sendable {
     package var historyRetentionSeconds: UInt64?
     /// The flags that give a child process these options.
     package var arguments: [String] = []
+    package var network: NetworkOptions = NetworkOptions()
 
     package init() {}
 

@@ -23,7 +23,13 @@ package struct LocalCluster {
         try Files.makeDirectory(directory.path, mode: 0o700)
         let lock = try DirectoryLock(path: directory.lockPath)
         defer { lock.release() }
+        var network: NetworkSettings?
+        if !shape.isStoreOnly {
+            network = try RangeSelection().settings(
+                for: directory, kubernetes.network, nodeCount: shape.nodeCount)
+        }
         let layout = try directory.layout(for: shape)
+        try network?.write(to: directory)
         try checkPortsAreFree(layout)
         try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
@@ -65,6 +71,15 @@ package struct LocalCluster {
                         + kubernetesArguments,
                     logPath: path + "/agent.log", pidPath: directory.pidPath(node)))
         }
+        if !layout.isStoreOnly {
+            let name: String = NetworkProcess.name
+            children.append(
+                ChildProcess(
+                    name: name, role: .network,
+                    arguments: [name, "--data-dir", directory.path] + kubernetesArguments,
+                    logPath: "\(directory.path)/\(name)/network.log",
+                    pidPath: directory.pidPath(name)))
+        }
         return children
     }
 
@@ -86,6 +101,15 @@ package struct LocalCluster {
                         "port \(port) of \(replica.name) is not free (\(reason));"
                             + " choose others with --store-port and --api-port")
                 }
+            }
+        }
+        guard !layout.isStoreOnly, kubernetes.isEnabled(.ingress) else { return }
+        for (flag, port) in kubernetes.network.ingressPortFlags {
+            while let reason = whyPortIsTaken(port, of: ClusterLayout.Replica.loopback) {
+                guard MonotonicTime.now() < end else {
+                    throw CommandError("\(flag) \(port) is not free (\(reason))")
+                }
+                usleep(20_000)
             }
         }
     }

@@ -15,6 +15,7 @@ public final class APIServer: Sendable {
     public struct Options: Sendable {
         /// Where Services get their addresses from.
         public var serviceRange = "10.96.0.0/16"
+        public var network: SystemNetwork?
         /// The port that clients reach this server on, for the Service `default/kubernetes`.
         public var port = 6443
         /// Answers the store's gRPC calls of a node's agent, behind that node's gate.
@@ -60,7 +61,7 @@ public final class APIServer: Sendable {
 
     /// Makes the first namespaces and the Service of the API itself; call until it succeeds.
     public func bootstrap() async throws(APIError) {
-        try await Bootstrap(service: service, apiPort: options.port).run()
+        try await Bootstrap(service: service, apiPort: options.port, network: options.network).run()
     }
 
     /// For `HTTPServer.start`.

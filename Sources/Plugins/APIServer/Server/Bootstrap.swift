@@ -8,6 +8,7 @@ import Objects
 struct Bootstrap: Sendable {
     let service: ResourceService
     let apiPort: Int
+    let network: SystemNetwork?
 
     private static let namespaces = ["default", "kube-system", "kube-public", "kube-node-lease"]
 
@@ -19,6 +20,13 @@ struct Bootstrap: Sendable {
                 .namespace, namespace: "", name: name,
                 ["metadata": ["name": .string(name), "labels": labels]])
         }
+        try await ensureAPIService()
+        guard let network else { return }
+        try await NetworkBootstrap(bootstrap: self, network: network)
+            .run(apiAddress: service.allocator.apiAddress)
+    }
+
+    func ensureAPIService() async throws(APIError) {
         try await ensure(
             .service, namespace: "default", name: "kubernetes",
             [
@@ -40,7 +48,7 @@ struct Bootstrap: Sendable {
             ])
     }
 
-    private func ensure(
+    func ensure(
         _ kind: ResourceKind, namespace: String, name: String, _ json: JSON
     ) async throws(APIError) {
         if try await service.read(kind, namespace: namespace, name: name) != nil { return }

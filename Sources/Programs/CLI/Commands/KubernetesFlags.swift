@@ -8,6 +8,7 @@ struct KubernetesFlags: ParsableArguments {
     var disable: [String] = []
 
     @OptionGroup var retention: RetentionFlags
+    @OptionGroup var network: NetworkFlags
 
     private static let componentNames: String =
         KubernetesOptions.Component.allCases.map(\.rawValue).joined(separator: ", ")
@@ -28,6 +29,7 @@ struct KubernetesFlags: ParsableArguments {
         options.disabled = Set(disabledNames.compactMap(KubernetesOptions.Component.init))
         options.historyRetentionSeconds = retention.seconds
         options.arguments = arguments
+        options.network = network.options
         return options
     }
 
@@ -36,6 +38,7 @@ struct KubernetesFlags: ParsableArguments {
         var arguments: [String] = []
         arguments += disabledNames.map { "--disable=\($0)" }
         arguments += retention.arguments
+        arguments += network.arguments
         return arguments
     }
 }

@@ -57,6 +57,7 @@ package struct ClusterPKI {
 
     /// Issues what this layout needs and writes the kubeconfig.
     package func issueAll(for layout: ClusterLayout, now: WallTime) throws {
+        let apiNames: [String] = try NetworkSettings.read(directory).apiServerNames
         for replica in layout.replicas {
             let folder = directory.pkiPath + "/" + replica.name
             try Files.makeDirectory(folder, mode: 0o700)
@@ -64,8 +65,8 @@ package struct ClusterPKI {
             if !names.contains(replica.host) { names.append(replica.host) }
             for (authority, file) in [(store, "store"), (peer, "peer"), (api, "api")] {
                 let request = CertificateRequest(
-                    commonName: replica.name, serverNames: names, isServer: true,
-                    isClient: file == "peer")
+                    commonName: replica.name, serverNames: file == "api" ? names + apiNames : names,
+                    isServer: true, isClient: file == "peer")
                 try Self.write(authority.issue(request, now: now), folder + "/" + file)
             }
         }
@@ -84,6 +85,11 @@ package struct ClusterPKI {
             now: now)
         let text = Kubeconfig(layout: layout, caPEM: api.pair.certificatePEM, admin: admin).text
         if !layout.isStoreOnly {
+            let network: CertificateRequest = CertificateRequest(
+                commonName: "system:network:" + hostName(), organizations: ["system:network"],
+                isClient: true)
+            try Self.write(
+                api.issue(network, now: now), directory.pkiPath + "/" + NetworkProcess.name)
             try Files.write(directory.kubeconfigPath, text: text, mode: 0o600)
         }
     }

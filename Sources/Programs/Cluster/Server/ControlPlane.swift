@@ -22,6 +22,9 @@ struct ControlPlane {
     func serve(_ group: any EventLoopGroup, until stop: StopLatch) async throws -> HTTPServer {
         var options = APIServer.Options()
         options.port = replica.apiPort
+        let network: NetworkSettings = try NetworkSettings.read(directory)
+        options.serviceRange = network.serviceRange.description
+        options.network = network.systemNetwork(try directory.readLayout(), kubernetes)
         options.log = { log.line($0) }
         let cache = ObjectCache(store: store, log: options.log)
         let pipeline = WritePipeline(cache: cache)

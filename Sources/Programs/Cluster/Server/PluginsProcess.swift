@@ -74,6 +74,11 @@ package struct PluginsProcess: Sendable {
         controllers.environment = environment
         controllers.log = { log.line($0) }
         controllers.rootCertificatePEM = try? Files.readText(directory.pkiPath + "/api-ca.crt")
+        controllers.podRanges = (try? NetworkSettings.read(directory)).map {
+            PodRanges($0.clusterRange)
+        }
+        controllers.servesLoadBalancers =
+            NetworkSettings.hasHostAddress && kubernetes.isEnabled(.proxy)
         var scheduler = SchedulerService.Configuration()
         scheduler.environment = environment
         scheduler.log = { log.line($0) }

@@ -10,6 +10,8 @@ struct ChildProcess {
     enum Role: Equatable {
         case server(replica: Int)
         case agent
+        /// Stops after the agents, so that terminating pods still have Services and DNS.
+        case network
     }
 
     enum State: Equatable {

@@ -87,7 +87,9 @@ struct Supervisor {
     }
 
     private mutating func noteReadiness() throws(CommandError) {
-        if !hasServed, children.allSatisfy({ $0.role == .agent || $0.isSettled }) {
+        if !hasServed,
+            children.allSatisfy({ [.agent, .network].contains($0.role) || $0.isSettled })
+        {
             hasServed = true
             try whenServing()
         }
@@ -109,6 +111,7 @@ struct Supervisor {
                         + " martlet store member replace \(name.dropFirst("replica-".count))"
                         + " --data-dir \(dataDirectory)", of: index)
             case .waiting(let reason): sayOnce("\(name) waits \(reason)", of: index)
+            case .notice(let text): sayOnce(text, of: index)
             case .failed(let reason):
                 children[index].lastWords = reason
             }
@@ -138,7 +141,7 @@ struct Supervisor {
             sayOnce("\(what); stays stopped; its log: \(log)", of: index)
         }
         let anyAlive = children.contains { child in
-            if case .final = child.state { false } else { true }
+            if case .final = child.state { false } else { child.role != .network }
         }
         guard anyAlive else {
             throw CommandError("every process has stopped for good", exitCode: exit.code ?? 1)

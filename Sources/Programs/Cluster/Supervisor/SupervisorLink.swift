@@ -21,6 +21,8 @@ package struct SupervisorLink: Sendable {
         case empty
         /// It runs, but what it needs is not there.
         case waiting(String)
+        /// A line for the user, such as that a feature is off.
+        case notice(String)
         /// It ends, and why. The log file says so too, but may lie on the very disk that is full.
         case failed(String)
 
@@ -32,6 +34,8 @@ package struct SupervisorLink: Sendable {
                 self = .waiting(String(line.dropFirst("waiting ".count)))
             case _ where line.hasPrefix("failed "):
                 self = .failed(String(line.dropFirst("failed ".count)))
+            case _ where line.hasPrefix("notice "):
+                self = .notice(String(line.dropFirst("notice ".count)))
             default: return nil
             }
         }
@@ -41,6 +45,7 @@ package struct SupervisorLink: Sendable {
             case .ready: "ready"
             case .empty: "empty"
             case .waiting(let reason): "waiting " + Self.oneLine(reason)
+            case .notice(let text): "notice " + Self.oneLine(text)
             case .failed(let reason): "failed " + Self.oneLine(reason)
             }
         }

@@ -1,0 +1,128 @@
+public import Basics
+import Documents
+import Keyspace
+import Kinds
+import Objects
+import Views
+
+/// Where the cluster's own Services lead, and which pod ranges the local nodes have.
+public struct SystemNetwork: Sendable {
+    public var hostAddress: IPAddress
+    public var apiPort: Int
+    /// The cluster IP of `kube-system/kube-dns`; nil when cluster DNS is off.
+    public var dnsServiceAddress: IPAddress?
+    public var podRanges: [String: IPNetwork] = [:]
+
+    public init(hostAddress: IPAddress, apiPort: Int) {
+        self.hostAddress = hostAddress
+        self.apiPort = apiPort
+    }
+}
+
+/// Makes the stored objects agree with the network, also when no controller runs.
+///
+/// They differ after an upgrade, after a restore into another directory, and when a port or the
+/// pod range has changed. Some of the fields are immutable, so these writes go to the store.
+struct NetworkBootstrap: Sendable {
+    private static let managedBy: String = "app.kubernetes.io/managed-by"
+
+    let bootstrap: Bootstrap
+    let network: SystemNetwork
+
+    func run(apiAddress: String) async throws(APIError) {
+        for (name, range) in network.podRanges {
+            guard let old = try await read(.node, "", name) else { continue }
+            var node: CoreV1.Node = CoreV1.Node(old)
+            node.spec.podCIDR = range.description
+            node.spec.podCIDRs = [range.description]
+            try await replace(old, with: node.json)
+        }
+        if let old = try await read(.service, "default", "kubernetes"),
+            CoreV1.Service(old).spec.clusterIP != apiAddress
+        {
+            try await replace(old, with: nil)
+            try await bootstrap.ensureAPIService()
+        }
+        try await publish("default", "kubernetes", [Self.port("https", "TCP", network.apiPort)])
+        try await publishDNS()
+    }
+
+    private func publishDNS() async throws(APIError) {
+        let (namespace, name): (String, String) = ("kube-system", "kube-dns")
+        let address: String? = network.dnsServiceAddress?.description
+        if let old = try await read(.service, namespace, name) {
+            guard old.label(Self.managedBy) == "martlet" else { return }
+            if CoreV1.Service(old).spec.clusterIP != address {
+                for kind: ResourceKind in [.endpointSlice, .endpoints] {
+                    guard let stale = try await read(kind, namespace, name) else { continue }
+                    try await replace(stale, with: nil)
+                }
+                try await replace(old, with: nil)
+            }
+        }
+        guard let address else { return }
+        let ports: [JSON] = [Self.port("dns", "UDP", 53), Self.port("dns-tcp", "TCP", 53)]
+        var service: CoreV1.Service = CoreV1.Service()
+        service.metadata.name = name
+        service.metadata.labels = ["k8s-app": name, Self.managedBy: "martlet"]
+        service.spec.clusterIP = address
+        service.spec.ports = ports.map { CoreV1.ServicePort($0) }
+        do {
+            try await bootstrap.ensure(.service, namespace: namespace, name: name, service.json)
+        } catch {
+            // An older Service holds the address, or a quota forbids this one. Pods do not need it.
+            if error.reason == "Invalid" || error.reason == "Forbidden" { return }
+            throw error
+        }
+        try await publish(namespace, name, ports)
+    }
+
+    /// Points a Service at the host address.
+    private func publish(_ namespace: String, _ name: String, _ ports: [JSON])
+        async throws(APIError)
+    {
+        let address: JSON = .string(network.hostAddress.description)
+        let subset: JSON = ["addresses": [["ip": address]], "ports": .array(ports)]
+        try await ensure(
+            .endpoints, namespace, name,
+            labels: ["endpointslice.kubernetes.io/skip-mirror": "true"],
+            ["subsets": [subset]])
+        let endpoint: JSON = ["addresses": [address], "conditions": ["ready": true]]
+        try await ensure(
+            .endpointSlice, namespace, name, labels: ["kubernetes.io/service-name": .string(name)],
+            ["addressType": "IPv4", "endpoints": [endpoint], "ports": .array(ports)])
+    }
+
+    private func ensure(
+        _ kind: ResourceKind, _ namespace: String, _ name: String, labels: JSON, _ content: JSON
+    ) async throws(APIError) {
+        let old: Object? = try await read(kind, namespace, name)
+        var json: JSON = old?.json ?? ["metadata": ["name": .string(name), "labels": labels]]
+        for member in content.objectValue ?? JSONObject() { json[member.key] = member.value }
+        if let old { return try await replace(old, with: json) }
+        try await bootstrap.ensure(kind, namespace: namespace, name: name, json)
+    }
+
+    private func read(
+        _ kind: ResourceKind, _ namespace: String, _ name: String
+    ) async throws(APIError) -> Object? {
+        try await bootstrap.service.read(kind, namespace: namespace, name: name)?.object()
+    }
+
+    /// Nil deletes the object. After a conflict the caller runs the whole bootstrap again.
+    private func replace(_ old: Object, with json: JSON?) async throws(APIError) {
+        guard json != old.json else { return }
+        let mutation: CommitRequest.Mutation =
+            json.map { .put(key: old.key, value: StoredValue.encode($0), lease: 0) }
+            ?? .delete(key: old.key)
+        let request: CommitRequest = CommitRequest(
+            guards: [.modRevision(key: old.key, equals: old.revision)], mutations: [mutation])
+        guard case .committed = try await bootstrap.service.commit(request) else {
+            throw .internalError("\(old.kind.kind) \(old.name) was changed by another writer")
+        }
+    }
+
+    private static func port(_ name: String, _ transport: String, _ number: Int) -> JSON {
+        ["name": .string(name), "protocol": .string(transport), "port": .integer(Int64(number))]
+    }
+}

@@ -1,0 +1,101 @@
+public import Basics
+public import Informers
+public import NIOCore
+import NIOPosix
+import Objects
+import Views
+
+/// The cluster's DNS server, on UDP and TCP.
+public struct DNSPlugin: Sendable {
+    private static let datagramsPerRead: Int = 32
+
+    private let service: NIOLoopBound<DNSService>
+    private let listeners: [any Channel]
+
+    /// Binds the port. Requests are answered after the first call of `observe`.
+    public static func start(
+        address: IPAddress, port: Int, zone: ClusterZone, loop: any EventLoop,
+        upstreams: @escaping @Sendable () -> [DNSUpstream],
+        log: @escaping @Sendable (String) -> Void
+    ) async throws -> DNSPlugin {
+        let service: NIOLoopBound<DNSService> = try await loop.submit {
+            let forwarder: Forwarder = Forwarder(loop: loop, upstreams: upstreams, log: log)
+            return NIOLoopBound(
+                DNSService(resolver: Resolver(zone: zone), forwarder: forwarder), eventLoop: loop)
+        }.get()
+        let local: SocketAddress = try SocketAddress(ipAddress: address.description, port: port)
+        let udp: any Channel = try await listenUDP(local, service)
+        do {
+            return DNSPlugin(
+                service: service, listeners: [udp, try await listenTCP(local, service)])
+        } catch {
+            // Beside a server on 0.0.0.0:53, only the UDP port can be bound.
+            log("cluster DNS answers only by UDP: cannot listen on \(address):\(port): \(error)")
+            return DNSPlugin(service: service, listeners: [udp])
+        }
+    }
+
+    /// Takes the changes of a view of Services and EndpointSlices.
+    public func observe(_ view: ClusterView, _ changes: [Change]) async {
+        var updates: [String: [DNSRecord]] = [:]
+        for key in Set(changes.flatMap(\.services)) {
+            let slices: [DiscoveryV1.EndpointSlice] = view.endpointSlices(of: key).map {
+                DiscoveryV1.EndpointSlice($0)
+            }
+            updates["\(key.namespace)/\(key.name)"] =
+                view[key].map { ServiceRecords(CoreV1.Service($0), slices: slices).records } ?? []
+        }
+        try? await service.eventLoop.submit { [updates] in
+            for (key, records) in updates {
+                service.value.resolver.replace(service: key, with: records)
+            }
+            service.value.isLoaded = true
+        }.get()
+    }
+
+    public func stop() async {
+        for listener in listeners { try? await listener.close() }
+    }
+
+    private static func listenUDP(
+        _ address: SocketAddress, _ service: NIOLoopBound<DNSService>
+    ) async throws -> any Channel {
+        let buffers: FixedSizeRecvByteBufferAllocator = FixedSizeRecvByteBufferAllocator(
+            capacity: datagramsPerRead * requestBytesMax)
+        return try await DatagramBootstrap(group: service.eventLoop)
+            .channelOption(.socketOption(.so_reuseaddr), value: 1)
+            .channelOption(.socketOption(.so_rcvbuf), value: 1 << 20)
+            .channelOption(.datagramVectorReadMessageCount, value: datagramsPerRead)
+            .channelOption(.recvAllocator, value: buffers)
+            .channelOption(.maxMessagesPerRead, value: 1)
+            .channelOption(.writeBufferWaterMark, value: .init(low: 1 << 19, high: 1 << 20))
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(UDPHandler(service.value))
+                }
+            }
+            .bind(to: address).get()
+    }
+
+    private static func listenTCP(
+        _ address: SocketAddress, _ service: NIOLoopBound<DNSService>
+    ) async throws -> any Channel {
+        try await ServerBootstrap(group: service.eventLoop)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+            // Small reads bound the replies that one read can cause.
+            .childChannelOption(
+                .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: 512)
+            )
+            .childChannelOption(.maxMessagesPerRead, value: 1)
+            .childChannelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandlers(
+                        IdleStateHandler(writeTimeout: .seconds(10)),
+                        ByteToMessageHandler(DNSFraming()), TCPHandler(service.value))
+                }
+            }
+            .bind(to: address).get()
+    }
+}

@@ -1,0 +1,117 @@
+public import Basics
+
+/// The records of `cluster.local`, and of the reverse names of the cluster's addresses.
+public struct ClusterZone: Sendable {
+    public static let domain: String = "cluster.local"
+    static let ttl: UInt32 = 5
+
+    private static let domainLabels: [String] = fixedName(domain).labels
+    private static let server: DNSName = fixedName("ns.dns." + domain)
+    private static let reverseZone: DNSName = fixedName("in-addr.arpa")
+    private static let authority: DNSRecord = {
+        // Serial, refresh, retry, expiry, and the TTL of negative answers.
+        let numbers: [UInt32] = [1, 7200, 1800, 86_400, ttl]
+        let names: Bytes = server.wire + fixedName("hostmaster." + domain).wire
+        return DNSRecord(
+            fixedName(domain), .soa, ttl: ttl, data: names + numbers.flatMap(\.networkBytes))
+    }()
+
+    private let ranges: [IPNetwork]
+    private var byService: [String: [DNSRecord]] = [:]
+    private var byName: [DNSName: [DNSRecord]] = [:]
+    /// How many names with records lie below each name. Such a name exists without any of its own.
+    private var descendants: [DNSName: Int] = [:]
+
+    /// Reverse lookups in `ranges` are never forwarded.
+    public init(serverAddress: IPAddress, ranges: [IPNetwork]) {
+        self.ranges = ranges
+        let version: Bytes = Bytes("1.1.0".utf8)
+        let fixed: [DNSRecord] = [
+            Self.authority,
+            DNSRecord(Self.authority.name, .ns, ttl: Self.ttl, data: Self.server.wire),
+            DNSRecord(Self.server, .a, ttl: Self.ttl, data: serverAddress.bytes),
+            DNSRecord(
+                Self.fixedName("dns-version." + Self.domain), .txt, ttl: 28_800,
+                data: [UInt8(version.count)] + version),
+        ]
+        _ = replace(service: "", with: fixed)
+    }
+
+    /// Returns whether anything changed.
+    mutating func replace(service key: String, with records: [DNSRecord]) -> Bool {
+        let old: Set<DNSRecord> = Set(byService[key] ?? [])
+        let removed: Set<DNSRecord> = old.subtracting(records)
+        let added: [DNSRecord] = records.filter { !old.contains($0) }
+        byService[key] = records.isEmpty ? nil : records
+        for name in Set(removed.map(\.name)) {
+            byName[name]?.removeAll { removed.contains($0) }
+            guard byName[name]?.isEmpty == true else { continue }
+            byName[name] = nil
+            count(name, by: -1)
+        }
+        for record in added {
+            if byName[record.name] == nil { count(record.name, by: 1) }
+            byName[record.name, default: []].append(record)
+        }
+        return !removed.isEmpty || !added.isEmpty
+    }
+
+    /// The status and sections of the answer, or nil if the name is not the cluster's.
+    func lookup(_ name: DNSName, _ type: RecordType) -> DNSMessage? {
+        let key: DNSName = name.lowercased
+        let labels: [String] = key.labels
+        let isInDomain: Bool = labels.reversed().starts(with: Self.domainLabels.reversed())
+        var records: [DNSRecord]? = byName[key]
+        if records == nil, isInDomain {
+            records = descendants[key] == nil ? Self.podRecords(key, labels) : []
+        }
+        guard records != nil || isInDomain || isOwnReverseName(labels) else { return nil }
+        var result: DNSMessage = DNSMessage(status: records == nil ? .nameError : .success)
+        var targets: Set<DNSName> = []
+        for var record in records ?? []
+        where record.type == type || record.type == .cname || type == .any {
+            record.name = name
+            result.answers.append(record)
+            guard type == .srv, record.type == .srv else { continue }
+            let target: DNSName = DNSName(wire: Bytes(record.data.dropFirst(6)))
+            guard targets.insert(target).inserted else { continue }
+            result.additionals += (byName[target] ?? []).filter { $0.type != .srv }
+        }
+        if result.answers.isEmpty {
+            var authority: DNSRecord = Self.authority
+            if !isInDomain { authority.name = labels.count == 6 ? Self.reverseZone : key }
+            result.authorities = [authority]
+        }
+        return result
+    }
+
+    /// `1-2-3-4.NAMESPACE.pod` has the address that it spells, whether or not a pod has it.
+    private static func podRecords(_ name: DNSName, _ labels: [String]) -> [DNSRecord]? {
+        let own: ArraySlice<String> = labels.dropLast(domainLabels.count)
+        guard own.last == "pod", own.count <= 3 else { return nil }
+        guard own.count == 3 else { return [] }
+        let parts: [Substring] = own[0].split(separator: "-", omittingEmptySubsequences: false)
+        let address: IPAddress? =
+            IPAddress(parts.joined(separator: ".")) ?? IPAddress(parts.joined(separator: ":"))
+        return address.map { [DNSRecord(name, $0.isIPv6 ? .aaaa : .a, ttl: ttl, data: $0.bytes)] }
+    }
+
+    private func isOwnReverseName(_ labels: [String]) -> Bool {
+        guard labels.count == 6, labels[4] == "in-addr", labels[5] == "arpa",
+            let address = IPAddress(labels[..<4].reversed().joined(separator: "."))
+        else { return false }
+        return ranges.contains { $0.contains(address) }
+    }
+
+    private mutating func count(_ name: DNSName, by change: Int) {
+        for ancestor in sequence(first: name, next: \.parent).dropFirst() {
+            let total: Int = descendants[ancestor, default: 0] + change
+            descendants[ancestor] = total > 0 ? total : nil
+        }
+    }
+
+    private static func fixedName(_ text: String) -> DNSName {
+        guard let name = DNSName(text) else { preconditionFailure("\(text) is not a DNS name") }
+        return name
+    }
+}

@@ -1,0 +1,35 @@
+public import Basics
+
+/// A server that resolves names outside the cluster.
+public struct DNSUpstream: Sendable, Hashable, CustomStringConvertible {
+    public let address: IPAddress
+    public let port: UInt16
+
+    /// Reads `ADDRESS`, `ADDRESS:PORT` or `[ADDRESS]:PORT`.
+    public init?(_ text: String) {
+        if let address = IPAddress(text) {
+            self.address = address
+            port = 53
+            return
+        }
+        guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[colon...].dropFirst())
+        else { return nil }
+        var host: Substring = text[..<colon]
+        if host.first == "[", host.last == "]" { host = host.dropFirst().dropLast() }
+        guard let address = IPAddress(String(host)), port > 0 else { return nil }
+        self.address = address
+        self.port = port
+    }
+
+    /// The `nameserver` lines of a `resolv.conf`.
+    public static func all(inResolverFile text: String) -> [DNSUpstream] {
+        text.split(whereSeparator: \.isNewline).compactMap { line in
+            let words: [Substring] = line.split(whereSeparator: \.isWhitespace)
+            return words.count > 1 && words[0] == "nameserver" ? DNSUpstream(String(words[1])) : nil
+        }
+    }
+
+    public var description: String {
+        address.isIPv6 ? "[\(address)]:\(port)" : "\(address):\(port)"
+    }
+}

@@ -1,0 +1,73 @@
+import Basics
+import NIOCore
+
+/// Asks the upstream servers in turn, starting with the one that answered last.
+///
+/// Equal queries share one exchange. That also ends a forwarding loop: the query that comes back
+/// joins the one that caused it, and both time out. Confined to its event loop.
+final class Forwarder {
+    private static let exchangesMax: Int = 512
+    private static let waitersMax: Int = 4096
+
+    private let loop: any EventLoop
+    private let upstreams: @Sendable () -> [DNSUpstream]
+    private let log: @Sendable (String) -> Void
+    private var preferred: DNSUpstream?
+    private var waiters: [UpstreamQuery: [(DNSMessage) -> Void]] = [:]
+    private var waiterCount: Int = 0
+    private var nextReport: NIODeadline = .distantPast
+
+    init(
+        loop: any EventLoop, upstreams: @escaping @Sendable () -> [DNSUpstream],
+        log: @escaping @Sendable (String) -> Void
+    ) {
+        self.loop = loop
+        self.upstreams = upstreams
+        self.log = log
+    }
+
+    /// A failure arrives as a message with the status `serverFailure`.
+    func ask(_ query: UpstreamQuery, then deliver: @escaping (DNSMessage) -> Void) {
+        let isNew: Bool = waiters[query] == nil
+        guard waiterCount < Self.waitersMax, !isNew || waiters.count < Self.exchangesMax else {
+            report("too many queries are waiting for upstream servers")
+            return deliver(DNSMessage(status: .serverFailure))
+        }
+        waiters[query, default: []].append(deliver)
+        waiterCount += 1
+        guard isNew else { return }
+        var servers: [DNSUpstream] = upstreams()
+        if servers.isEmpty { report("no upstream server is configured") }
+        if let index = servers.firstIndex(where: { $0 == preferred }) { servers.swapAt(0, index) }
+        attempt(query, servers[...])
+    }
+
+    private func attempt(_ query: UpstreamQuery, _ servers: ArraySlice<DNSUpstream>) {
+        guard let server = servers.first else {
+            return finish(query, DNSMessage(status: .serverFailure))
+        }
+        let message: DNSMessage = query.message(id: .random(in: .min ... .max))
+        UpstreamExchange.ask(server, message, on: loop).assumeIsolated().whenComplete { result in
+            switch result {
+            case .success(let response) where response.isConclusive:
+                self.preferred = server
+                return self.finish(query, response)
+            case .success(let response): self.report("\(server) answered \(response.status)")
+            case .failure(let error): self.report("\(server) did not answer: \(error)")
+            }
+            self.attempt(query, servers.dropFirst())
+        }
+    }
+
+    private func finish(_ query: UpstreamQuery, _ response: DNSMessage) {
+        let all: [(DNSMessage) -> Void] = waiters.removeValue(forKey: query) ?? []
+        waiterCount -= all.count
+        for deliver in all { deliver(response) }
+    }
+
+    private func report(_ problem: String) {
+        guard loop.now >= nextReport else { return }
+        nextReport = loop.now + .minutes(1)
+        log("DNS forwarding: " + problem)
+    }
+}

@@ -1,0 +1,130 @@
+public import Basics
+import Documents
+public import Informers
+import Kinds
+public import ObjectCache
+public import Objects
+import Views
+
+/// Publishes the addresses of ready nodes in the status of LoadBalancer Services.
+///
+/// The proxy serves the Service's ports on whatever the status lists. One port of one address
+/// belongs to one Service, so a second Service that needs it stays pending.
+public struct LoadBalancerController: Reconciler {
+    public let component: String = "service-controller"
+
+    /// One key for all Services, because they compete for the same ports.
+    private static let key: ObjectReference = ObjectReference(.service, namespace: "", name: "")
+
+    private var services: Set<ObjectReference> = []
+    /// The last warning for each pending Service, by uid, so that it is recorded once.
+    private var warnings: [String: String] = [:]
+
+    public init() {}
+
+    public var indexes: [ResourceKind: [ObjectIndex]] { [.endpointSlice: [.label]] }
+
+    public mutating func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        if change.services.contains(where: { services.contains($0) }) { dirty.mark(Self.key) }
+        if change.kind == .service {
+            let spec: CoreV1.ServiceSpec? = change.new.map { CoreV1.Service($0).spec }
+            if spec?.type == "LoadBalancer", spec?.loadBalancerClass == nil {
+                services.insert(change.reference)
+                dirty.mark(Self.key)
+            } else {
+                services.remove(change.reference)
+            }
+        } else if change.kind == .node,
+            change.old.flatMap(Self.address) != change.new.flatMap(Self.address)
+        {
+            dirty.mark(Self.key)
+        }
+    }
+
+    public mutating func reconcile(
+        _ key: ObjectReference, _ context: inout ReconcileContext
+    ) -> Plan {
+        var plan: Plan = Plan()
+        let view: ClusterView = context.view
+        let objects: [Object] = services.sorted().compactMap { view[$0] }
+        guard !objects.isEmpty else { return plan }
+        let nodes: [Object] = view.all(.node)
+        // A Service keeps the ports that it has, whatever the others ask for.
+        var holders: [String: ObjectReference] = [:]
+        for object in objects.sorted(by: { $0.revision > $1.revision }) {
+            let service: CoreV1.Service = CoreV1.Service(object)
+            for ingress in service.status.loadBalancer.ingress {
+                for slot in Self.slots(service, ingress.ip) {
+                    holders[slot] = ObjectReference(object)
+                }
+            }
+        }
+        var pending: [String: String] = [:]
+        for object in objects {
+            var service: CoreV1.Service = CoreV1.Service(object)
+            let reference: ObjectReference = ObjectReference(object)
+            var granted: [String] = []
+            var problem: String?
+            let wish: String = service.spec.loadBalancerIP
+            if !wish.isEmpty {
+                problem = "loadBalancerIP \(wish) is not an eligible node's address"
+            }
+            for address in candidates(object, nodes, view) where wish.isEmpty || wish == address {
+                let slots: [String] = Self.slots(service, address)
+                if let slot = slots.first(where: { holders[$0, default: reference] != reference }),
+                    let holder = holders[slot]
+                {
+                    problem = "\(slot) is in use by Service \(holder.namespace)/\(holder.name)"
+                    continue
+                }
+                for slot in slots { holders[slot] = reference }
+                granted.append(address)
+            }
+            if granted.isEmpty, let problem {
+                pending[object.uid] = problem
+                if warnings[object.uid] != problem {
+                    plan.record(
+                        EventRecord(.warning, "SyncLoadBalancerFailed", problem, about: object))
+                }
+            }
+            guard service.status.loadBalancer.ingress.map(\.ip) != granted else { continue }
+            service.status.loadBalancer.ingress = granted.map {
+                CoreV1.LoadBalancerIngress(["ip": .string($0), "ipMode": "VIP"])
+            }
+            plan.update(object, to: service.json)
+        }
+        warnings = pending
+        return plan
+    }
+
+    /// With the policy `Local`, only nodes that have a serving endpoint can answer.
+    private func candidates(_ service: Object, _ nodes: [Object], _ view: ClusterView) -> [String] {
+        var eligible: [Object] = nodes
+        if CoreV1.Service(service).spec.externalTrafficPolicy == "Local" {
+            let endpoints: [DiscoveryV1.Endpoint] = view.endpointSlices(
+                of: ObjectReference(service)
+            )
+            .flatMap { DiscoveryV1.EndpointSlice($0).endpoints }
+            .filter { $0.conditions.ready != false || $0.conditions.serving == true }
+            let names: Set<String> = Set(endpoints.compactMap(\.nodeName))
+            eligible.removeAll { !names.contains($0.name) }
+        }
+        return Set(eligible.compactMap(Self.address)).sorted().map(\.description)
+    }
+
+    private static func slots(_ service: CoreV1.Service, _ address: String) -> [String] {
+        service.spec.ports.map { "\(address):\($0.port)/\($0.protocol)" }
+    }
+
+    /// Nil for a node that must not receive traffic.
+    private static func address(_ node: Object) -> IPAddress? {
+        guard node.status.conditionIsTrue("Ready"), !node.isBeingDeleted,
+            node.label("node.kubernetes.io/exclude-from-external-load-balancers") == nil
+        else { return nil }
+        let all: [CoreV1.NodeAddress] = CoreV1.Node(node).status.addresses
+        return ["ExternalIP", "InternalIP"].flatMap { type in all.filter { $0.type == type } }
+            .compactMap { IPAddress($0.address) }.first { !$0.isIPv6 && !$0.isLoopback }
+    }
+}

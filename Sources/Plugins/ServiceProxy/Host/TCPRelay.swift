@@ -1,0 +1,96 @@
+import Basics
+public import NIOCore
+import NIOPosix
+
+/// Copies TCP connections between loopback and the pod network.
+///
+/// NAT to or from 127.0.0.1 needs `route_localnet`, which would let pods reach every loopback
+/// service of the host as soon as a guarding rule is missing. A relay opens exactly one port.
+public enum TCPRelay {
+    /// Each connection goes to the first target that accepts it.
+    public static func listen(
+        on address: AddressPort, targets: [AddressPort], group: any EventLoopGroup
+    ) async throws -> any Channel {
+        try await ServerBootstrap(group: group)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelOption(.backlog, value: 1024)
+            .childChannelOption(.allowRemoteHalfClosure, value: true)
+            .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .childChannelOption(.socketOption(.so_keepalive), value: 1)
+            .childChannelOption(.autoRead, value: false)
+            .childChannelInitializer { client in
+                // The client's channel is not read before this has finished.
+                connect(targets[...], on: client.eventLoop).flatMapThrowing { server in
+                    try server.pipeline.syncOperations.addHandler(RelayHandler(peer: client))
+                    try client.pipeline.syncOperations.addHandler(RelayHandler(peer: server))
+                }
+            }
+            .bind(to: address.socketAddress()).get()
+    }
+
+    private static func connect(
+        _ targets: ArraySlice<AddressPort>, on loop: any EventLoop
+    ) -> EventLoopFuture<any Channel> {
+        guard let target = try? targets.first?.socketAddress() else {
+            return loop.makeFailedFuture(ProxyError("no target accepts connections"))
+        }
+        return ClientBootstrap(group: loop)
+            .connectTimeout(.seconds(3))
+            .channelOption(.allowRemoteHalfClosure, value: true)
+            .channelOption(.autoRead, value: false)
+            .connect(to: target)
+            .flatMapError { _ in connect(targets.dropFirst(), on: loop) }
+    }
+}
+
+/// One side of a relayed connection. It reads again only after its peer has sent the last batch.
+private final class RelayHandler: ChannelInboundHandler {
+    typealias InboundIn = ByteBuffer
+
+    private var peer: (any Channel)?
+    private var lastWrite: EventLoopFuture<Void>?
+
+    init(peer: any Channel) { self.peer = peer }
+
+    func channelActive(context: ChannelHandlerContext) {
+        guard let peer, peer.isActive else { return }
+        context.read()
+        peer.read()
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        lastWrite = peer?.write(unwrapInboundIn(data))
+    }
+
+    func channelReadComplete(context: ChannelHandlerContext) {
+        let channel: any Channel = context.channel
+        afterWrites { _ in channel.read() }
+    }
+
+    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        guard event as? ChannelEvent == .inputClosed else { return }
+        afterWrites { $0.close(mode: .output, promise: nil) }
+    }
+
+    func handlerRemoved(context: ChannelHandlerContext) {
+        afterWrites { $0.close(promise: nil) }
+        peer = nil
+    }
+
+    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+        context.close(promise: nil)
+    }
+
+    private func afterWrites(_ action: @escaping @Sendable (any Channel) -> Void) {
+        guard let peer else { return }
+        peer.flush()
+        guard let lastWrite else { return action(peer) }
+        lastWrite.whenComplete { _ in action(peer) }
+    }
+}
+
+extension AddressPort {
+    func socketAddress() throws -> SocketAddress {
+        try SocketAddress(ipAddress: address.description, port: Int(port))
+    }
+}

@@ -1,0 +1,41 @@
+public import Basics
+
+/// The cluster's addresses on one host, which may run several nodes.
+public struct HostTopology: Sendable, Hashable {
+    public struct Node: Sendable, Hashable {
+        public var name: String
+        public var address: IPAddress
+        public var podRange: IPNetwork
+        public var zone: String?
+
+        public init(name: String, address: IPAddress, podRange: IPNetwork) {
+            self.name = name
+            self.address = address
+            self.podRange = podRange
+        }
+    }
+
+    /// Every interface of every Martlet cluster has a name that starts with this.
+    public static let interfacePrefix: String = "mt"
+
+    public var serviceRange: IPNetwork
+    public var clusterRange: IPNetwork
+    /// Where pods reach the host's DNS server and API relay.
+    public var hostAddress: IPAddress
+    public var nodes: [Node]
+    /// Where other machines reach this host. Node ports are open there too.
+    public var externalAddress: IPAddress?
+    /// False when another cluster on this host uses the range. Then cluster IPs serve only pods.
+    public var ownsServiceRange: Bool = true
+    /// False when the kernel does not translate replies between pods on one bridge.
+    public var filtersBridges: Bool = true
+
+    public init(
+        serviceRange: IPNetwork, clusterRange: IPNetwork, hostAddress: IPAddress, nodes: [Node]
+    ) {
+        self.serviceRange = serviceRange
+        self.clusterRange = clusterRange
+        self.hostAddress = hostAddress
+        self.nodes = nodes
+    }
+}

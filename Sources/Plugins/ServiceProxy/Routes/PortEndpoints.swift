@@ -1,0 +1,95 @@
+import Basics
+import Views
+
+/// The endpoints of one Service port, and which of them each traffic policy selects.
+struct PortEndpoints {
+    private struct Entry {
+        let backend: AddressPort
+        let endpoint: DiscoveryV1.Endpoint
+    }
+
+    private var ready: [Entry] = []
+    /// Terminating but still serving; used only when nothing is ready.
+    private var draining: [Entry] = []
+
+    init(_ port: CoreV1.ServicePort, _ slices: [DiscoveryV1.EndpointSlice]) {
+        let transport: TransportProtocol? = TransportProtocol(field: port.protocol)
+        for slice in slices where slice.addressType == "IPv4" {
+            let match: DiscoveryV1.EndpointPort? = slice.ports.first {
+                ($0.name ?? "") == port.name && TransportProtocol(field: $0.protocol) == transport
+            }
+            guard let number = UInt16(port: match?.port) else { continue }
+            for endpoint in slice.endpoints {
+                guard let address = IPAddress(routable: endpoint.addresses.first ?? "") else {
+                    continue
+                }
+                let entry: Entry = Entry(backend: AddressPort(address, number), endpoint: endpoint)
+                let conditions: DiscoveryV1.EndpointConditions = endpoint.conditions
+                if conditions.ready != false {
+                    ready.append(entry)
+                } else if conditions.serving != false, conditions.terminating == true {
+                    draining.append(entry)
+                }
+            }
+        }
+    }
+
+    /// Policy `Cluster`, narrowed by the topology hints that apply to `node`.
+    func cluster(from node: HostTopology.Node? = nil) -> ServiceRoute.Action {
+        if let node {
+            if let action = hinted(for: node.name, { $0.forNodes.map(\.name) }) { return action }
+            if let action = hinted(for: node.zone, { $0.forZones.map(\.name) }) { return action }
+        }
+        return forward(ready) ?? forward(draining) ?? .reject
+    }
+
+    /// Policy `Local`.
+    func local(to nodes: [HostTopology.Node]) -> ServiceRoute.Action {
+        if ready.isEmpty, draining.isEmpty { return .reject }
+        return forward(entries(ready, on: nodes)) ?? forward(entries(draining, on: nodes)) ?? .drop
+    }
+
+    func readyAddresses(on nodes: [HostTopology.Node]) -> [IPAddress] {
+        entries(ready, on: nodes).map(\.backend.address)
+    }
+
+    /// Hints count only when every ready endpoint has them.
+    private func hinted(
+        for name: String?, _ names: (DiscoveryV1.EndpointHints) -> [String]
+    ) -> ServiceRoute.Action? {
+        guard let name, ready.allSatisfy({ !names($0.endpoint.hints).isEmpty }) else { return nil }
+        return forward(ready.filter { names($0.endpoint.hints).contains(name) })
+    }
+
+    private func entries(_ entries: [Entry], on nodes: [HostTopology.Node]) -> [Entry] {
+        entries.filter { entry in nodes.contains { $0.name == entry.endpoint.nodeName } }
+    }
+
+    private func forward(_ entries: [Entry]) -> ServiceRoute.Action? {
+        entries.isEmpty ? nil : .forward(Set(entries.map(\.backend)).sorted())
+    }
+}
+
+extension TransportProtocol {
+    init?(field: String?) {
+        let name: String = field ?? ""
+        self.init(rawValue: name.isEmpty ? "tcp" : name.lowercased())
+    }
+}
+
+extension UInt16 {
+    init?(port: Int64?) {
+        guard let port, port > 0 else { return nil }
+        self.init(exactly: port)
+    }
+}
+
+extension IPAddress {
+    /// An IPv4 address that a rule may name: not unspecified, loopback, link-local or multicast.
+    init?(routable text: String) {
+        guard let number = IPAddress(text)?.v4 else { return nil }
+        let first: UInt32 = number >> 24
+        guard first != 0, first != 127, first >> 4 != 14, number >> 16 != 0xa9fe else { return nil }
+        self.init(v4: number)
+    }
+}

@@ -1,0 +1,156 @@
+import Basics
+import Objects
+public import Views
+
+/// Turns one Service and its EndpointSlices into routes.
+///
+/// Every value is parsed into a typed one and skipped if that fails, so even an object that was
+/// written straight into the store cannot put its text into a rule.
+public struct RouteCompiler {
+    /// An address of this host, and the nodes that count as local for traffic sent to it.
+    private typealias Entrance = (address: IPAddress, nodes: [HostTopology.Node])
+
+    private let service: CoreV1.Service
+    private let spec: CoreV1.ServiceSpec
+    private let host: HostTopology
+    private var result: CompiledService = CompiledService()
+
+    public static func compile(
+        _ service: CoreV1.Service, slices: [DiscoveryV1.EndpointSlice], host: HostTopology
+    ) -> CompiledService {
+        var compiler: RouteCompiler = RouteCompiler(
+            service: service, spec: service.spec, host: host)
+        compiler.addPorts(slices)
+        return compiler.result
+    }
+
+    private mutating func addPorts(_ slices: [DiscoveryV1.EndpointSlice]) {
+        let metadata: MetaV1.ObjectMeta = service.metadata
+        guard spec.type != "ExternalName", let clusterIP = IPAddress(routable: spec.clusterIP),
+            NameRules.dnsLabel(metadata.namespace).isEmpty,
+            NameRules.dnsLabel(metadata.name).isEmpty,
+            metadata.labels["service.kubernetes.io/service-proxy-name"] == nil
+        else { return }
+        var ports: [String: PortEndpoints] = [:]
+        for port in spec.ports {
+            guard let transport = TransportProtocol(field: port.protocol),
+                let number = UInt16(port: port.port)
+            else { continue }
+            let name: String =
+                "\(metadata.namespace)/\(metadata.name)/\(transport.rawValue)/\(number)"
+            guard ports[name] == nil else { continue }
+            let endpoints: PortEndpoints = PortEndpoints(port, slices)
+            ports[name] = endpoints
+            let route: ServiceRoute = ServiceRoute(
+                portName: name, name: name, origin: .clusterIP, transport: transport,
+                destinations: [AddressPort(clusterIP, number)], masquerade: .outsideCluster,
+                action: endpoints.cluster(), affinitySeconds: affinitySeconds)
+            addInternal(route, endpoints)
+            addExternal(route, endpoints, .loadBalancer, loadBalancerAddresses, number)
+            let external: [IPAddress] = spec.externalIPs.compactMap(IPAddress.init(routable:))
+            addExternal(route, endpoints, .externalIP, external, number)
+            guard let nodePort = UInt16(port: port.nodePort) else { continue }
+            addExternal(route, endpoints, .nodePort, entrances.map { $0.address }, nodePort)
+            if transport == .tcp {
+                result.listeners[AddressPort(IPAddress(v4: 0x7f00_0001), nodePort)] =
+                    .relay(host.nodes.map { AddressPort($0.address, nodePort) })
+            }
+        }
+        addHealthChecks(Array(ports.values))
+    }
+
+    private mutating func addInternal(_ base: ServiceRoute, _ endpoints: PortEndpoints) {
+        var route: ServiceRoute = base
+        let isLocal: Bool = spec.internalTrafficPolicy == "Local"
+        if isLocal { route.action = endpoints.local(to: host.nodes) }
+        for node in host.nodes {
+            let action: ServiceRoute.Action =
+                isLocal ? endpoints.local(to: [node]) : endpoints.cluster(from: node)
+            guard action != route.action else { continue }
+            route.sourceRules.append(ServiceRoute.SourceRule(source: node.podRange, action: action))
+        }
+        result.routes.append(route)
+    }
+
+    /// Adds one route for each group of addresses that forward alike.
+    private mutating func addExternal(
+        _ base: ServiceRoute, _ endpoints: PortEndpoints, _ origin: ServiceRoute.Origin,
+        _ addresses: [IPAddress], _ port: UInt16
+    ) {
+        let isLocal: Bool = spec.externalTrafficPolicy == "Local"
+        var routes: [ServiceRoute] = []
+        for address in Set(addresses).sorted() where address != host.hostAddress {
+            let node: HostTopology.Node? = host.nodes.first { $0.address == address }
+            let nodes: [HostTopology.Node] = node.map { [$0] } ?? host.nodes
+            let action: ServiceRoute.Action =
+                isLocal ? endpoints.local(to: nodes) : endpoints.cluster(from: node)
+            if let index = routes.firstIndex(where: { $0.action == action }) {
+                routes[index].destinations.append(AddressPort(address, port))
+                continue
+            }
+            var route: ServiceRoute = base
+            route.name += "/" + "\(origin)-\(routes.count)".lowercased()
+            route.origin = origin
+            route.destinations = [AddressPort(address, port)]
+            route.allowedSources = origin == .loadBalancer ? sourceRanges : nil
+            route.masquerade = isLocal ? .never : .always
+            route.action = action
+            if isLocal, action != base.action {
+                // The external policy does not apply to the cluster's own pods and nodes.
+                route.sourceRules = [
+                    ServiceRoute.SourceRule(source: host.clusterRange, action: base.action)
+                ]
+            }
+            routes.append(route)
+        }
+        result.routes += routes
+    }
+
+    private mutating func addHealthChecks(_ ports: [PortEndpoints]) {
+        guard let port = UInt16(port: spec.healthCheckNodePort) else { return }
+        for entrance in entrances {
+            let ready: Set<IPAddress> = Set(ports.flatMap { $0.readyAddresses(on: entrance.nodes) })
+            result.listeners[AddressPort(entrance.address, port)] = .healthCheck(
+                namespace: service.metadata.namespace, name: service.metadata.name,
+                localEndpoints: ready.count)
+        }
+    }
+
+    private var entrances: [Entrance] {
+        var all: [Entrance] = host.nodes.map { ($0.address, [$0]) }
+        if let address = host.externalAddress { all.append((address, host.nodes)) }
+        return all
+    }
+
+    private var loadBalancerAddresses: [IPAddress] {
+        guard spec.type == "LoadBalancer" else { return [] }
+        return service.status.loadBalancer.ingress.compactMap {
+            $0.ipMode == "Proxy" ? nil : IPAddress(routable: $0.ip)
+        }
+    }
+
+    /// The allowed IPv4 ranges, without those that lie inside another one.
+    private var sourceRanges: [IPNetwork]? {
+        var texts: [String] = spec.loadBalancerSourceRanges
+        let annotation: String = "service.beta.kubernetes.io/load-balancer-source-ranges"
+        if texts.isEmpty, let list = service.metadata.annotations[annotation] {
+            texts = list.split(separator: ",").map(String.init)
+        }
+        guard !texts.isEmpty else { return nil }
+        let parsed: [IPNetwork] = texts.compactMap { IPNetwork($0.filter { !$0.isWhitespace }) }
+        let sorted: [IPNetwork] = parsed.sorted {
+            $0.base == $1.base ? $0.prefixLength < $1.prefixLength : $0.base < $1.base
+        }
+        var ranges: [IPNetwork] = []
+        for range in sorted where !range.base.isIPv6 && ranges.last?.overlaps(range) != true {
+            ranges.append(range)
+        }
+        return ranges
+    }
+
+    private var affinitySeconds: Int64? {
+        guard spec.sessionAffinity == "ClientIP" else { return nil }
+        let seconds: Int64 = spec.sessionAffinityConfig.clientIP.timeoutSeconds ?? 10_800
+        return min(max(seconds, 1), 86_400)
+    }
+}

@@ -1,0 +1,26 @@
+import ArgumentParser
+import Cluster
+
+/// `martlet network`
+struct NetworkCommand: AsyncParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "network", abstract: "Run the Service proxy, DNS and ingress of this host.",
+        discussion: "`martlet up` prepares the data directory and starts this for you.")
+
+    @Option(help: "Data directory of the cluster.")
+    var dataDir: String = ".martlet"
+
+    @OptionGroup var kubernetes: KubernetesFlags
+
+    func run() async throws {
+        let link: SupervisorLink? = SupervisorLink()
+        try await reportingErrors(to: link) {
+            let stop: StopLatch = StopLatch()
+            StopSignals.whenRaised { stop.raise() }
+            link?.whenSupervisorEnds { stop.raise() }
+            try await NetworkProcess(
+                directory: DataDirectory(dataDir), kubernetes: kubernetes.options, link: link
+            ).run(until: stop)
+        }
+    }
+}

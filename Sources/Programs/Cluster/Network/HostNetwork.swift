@@ -1,0 +1,94 @@
+import Basics
+import ClusterDNS
+import NIOCore
+import ServiceProxy
+
+/// The parts of the network that need root: interface, packet rules, DNS and the API relay.
+///
+/// A part that cannot start is reported and stays nil; the others run without it.
+struct HostNetwork: Sendable {
+    private(set) var proxy: ProxyPlugin?
+    private(set) var dns: DNSPlugin?
+    private var interface: HostInterface?
+    private var backend: (any ProxyBackend)?
+    private var relay: (any Channel)?
+    private let process: NetworkProcess
+
+    init(_ process: NetworkProcess, _ settings: NetworkSettings, group: any EventLoopGroup) async {
+        self.process = process
+        guard NetworkSettings.isPrivileged else {
+            process.warn("the Service proxy and cluster DNS are off: they need root")
+            return
+        }
+        var host: HostTopology = settings.topology(process.layout)
+        do {
+            interface = try HostInterface(name: settings.interfaceName)
+            try await interface?.create(for: &host)
+        } catch {
+            process.warn("the Service proxy and cluster DNS are off: \(error)")
+            return
+        }
+        startProxy(settings, host)
+        await startRelay(settings, group)
+        if process.kubernetes.isEnabled(.dns) { await startDNS(settings, group) }
+    }
+
+    func remove() async {
+        await dns?.stop()
+        try? await relay?.close()
+        do { try await backend?.remove() } catch { process.log.line("\(error)") }
+        do { try await interface?.remove() } catch { process.log.line("\(error)") }
+    }
+
+    private mutating func startProxy(_ settings: NetworkSettings, _ host: HostTopology) {
+        let routesServices: Bool = process.kubernetes.isEnabled(.proxy)
+        do {
+            switch settings.proxyMode {
+            case .nftables:
+                backend = try NftablesBackend(
+                    table: settings.tableName, host: host, routesServices: routesServices)
+            }
+        } catch {
+            return process.warn("the Service proxy and outbound NAT are off: \(error)")
+        }
+        let log: ProcessLog = process.log
+        proxy = backend.map { ProxyPlugin(host: host, backend: $0, log: { log.line($0) }) }
+        if routesServices, !host.ownsServiceRange {
+            process.warn(
+                "cluster IPs work only from pods: this host already routes \(host.serviceRange)")
+        }
+    }
+
+    private mutating func startRelay(_ settings: NetworkSettings, _ group: any EventLoopGroup) async
+    {
+        let servers: [AddressPort] = process.layout.replicas.compactMap { replica in
+            IPAddress(replica.host).map { AddressPort($0, UInt16(clamping: replica.apiPort)) }
+        }
+        // A server that listens on all addresses needs no relay.
+        guard let first = servers.first, first.address.value != 0 else { return }
+        let address: AddressPort = AddressPort(settings.hostAddress, first.port)
+        do {
+            relay = try await TCPRelay.listen(on: address, targets: servers, group: group)
+        } catch {
+            process.warn("pods cannot reach the API: cannot listen on \(address): \(error)")
+        }
+    }
+
+    private mutating func startDNS(_ settings: NetworkSettings, _ group: any EventLoopGroup) async {
+        let address: IPAddress = settings.hostAddress
+        let given: [DNSUpstream] = process.kubernetes.network.dnsUpstreams
+        let log: ProcessLog = process.log
+        let zone: ClusterZone = ClusterZone(
+            serverAddress: address, ranges: [settings.serviceRange, settings.clusterRange])
+        do {
+            dns = try await DNSPlugin.start(
+                address: address, port: 53, zone: zone, loop: group.next(),
+                upstreams: {
+                    // The file is read anew because a laptop's resolvers change with its network.
+                    given.isEmpty ? DNSUpstream.ofHost().filter { $0.address != address } : given
+                }, log: { log.line($0) })
+        } catch {
+            process.warn("cluster DNS is off: cannot listen on \(address):53: \(error)")
+        }
+    }
+}

@@ -1,0 +1,39 @@
+import APIServer
+package import Basics
+package import ClusterDNS
+
+/// What the network flags ask for. Nil means the remembered value or the default.
+package struct NetworkOptions: Sendable {
+    package enum ProxyMode: String, Sendable {
+        case nftables
+    }
+
+    package var serviceRange: IPNetwork?
+    package var clusterRange: IPNetwork?
+    package var proxyMode: ProxyMode?
+    package var dnsUpstreams: [DNSUpstream] = []
+    package var ingressPort: Int?
+    package var ingressTLSPort: Int?
+
+    package init() {}
+
+    /// The ports that were asked for. Unlike the defaults, these must be free.
+    package var ingressPortFlags: [(flag: String, port: Int)] {
+        [("--ingress-port", ingressPort), ("--ingress-tls-port", ingressTLSPort)]
+            .compactMap { flag, port in port.map { (flag, $0) } }
+    }
+
+    package static func serviceRange(_ text: String) -> IPNetwork? {
+        APIServer.Options.isValid(serviceRange: text) ? range(text, 0...28) : nil
+    }
+
+    package static func clusterRange(_ text: String) -> IPNetwork? { range(text, 8...23) }
+
+    private static func range(_ text: String, _ lengths: ClosedRange<Int>) -> IPNetwork? {
+        let unusable: [String] = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"]
+        guard let range = IPNetwork(text), !range.base.isIPv6, lengths.contains(range.prefixLength),
+            !unusable.compactMap({ IPNetwork($0) }).contains(where: range.overlaps)
+        else { return nil }
+        return range
+    }
+}

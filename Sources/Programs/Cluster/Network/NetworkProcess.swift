@@ -1,0 +1,127 @@
+import ClusterDNS
+import HTTP
+import Informers
+import Ingress
+import Kinds
+import NIOCore
+import NIOPosix
+import ObjectCache
+import Objects
+import ServiceProxy
+import Store
+
+/// The Service proxy, DNS and ingress of one host. Like an agent, it reads through the gate.
+package struct NetworkProcess: Sendable {
+    static let name: String = "network"
+
+    let directory: DataDirectory
+    let layout: ClusterLayout
+    let kubernetes: KubernetesOptions
+    let link: SupervisorLink?
+    let log: ProcessLog = ProcessLog()
+
+    package init(
+        directory: DataDirectory, kubernetes: KubernetesOptions, link: SupervisorLink?
+    ) throws(CommandError) {
+        self.directory = directory
+        self.kubernetes = kubernetes
+        self.link = link
+        layout = try directory.readLayout()
+    }
+
+    /// A stop removes the rules. After a crash they go on working until the next start.
+    package func run(until stop: StopLatch) async throws {
+        let lock: DirectoryLock = try await waitForPredecessor()
+        defer { lock.release() }
+        DescriptorLimit.raise()
+        let settings: NetworkSettings = try NetworkSettings.read(directory)
+        let group: any EventLoopGroup = MultiThreadedEventLoopGroup(
+            numberOfThreads: System.coreCount)
+        let channel: GRPCChannel = GRPCChannel(
+            endpoints: layout.replicas.map {
+                GRPCChannel.Endpoint(host: $0.host, port: $0.apiPort)
+            },
+            tls: try clientTLS(), group: group)
+        let store: RemoteStore = RemoteStore(channel: channel)
+        let cache: ObjectCache = ObjectCache(store: store, scope: .perKind, log: { log.line($0) })
+        let network: HostNetwork = await HostNetwork(self, settings, group: group)
+        let ingress: IngressPlugin? = await startIngress(store, cache, group)
+        await stop.run(grace: .seconds(2)) {
+            await withTaskGroup(of: Void.self) { tasks in
+                tasks.addTask { await ingress?.run() }
+                tasks.addTask { await follow(cache, network) }
+                tasks.addTask { await network.proxy?.run(group: group, report: report) }
+            }
+        }
+        await network.remove()
+        channel.close()
+    }
+
+    func warn(_ text: String) {
+        log.line(text)
+        link?.send(.notice("warning: " + text))
+    }
+
+    /// One whose supervisor was killed may still be removing its rules.
+    private func waitForPredecessor() async throws -> DirectoryLock {
+        let path: String = directory.path + "/network.lock"
+        for _ in 0..<100 {
+            if let lock = try? DirectoryLock(path: path) { return lock }
+            try await Task.sleep(for: .milliseconds(50))
+        }
+        return try DirectoryLock(path: path)
+    }
+
+    private func startIngress(
+        _ store: RemoteStore, _ cache: ObjectCache, _ group: any EventLoopGroup
+    ) async -> IngressPlugin? {
+        guard kubernetes.isEnabled(.ingress) else { return nil }
+        let host: String = ClusterLayout.Replica.loopback
+        let asked: NetworkOptions = kubernetes.network
+        let options: IngressOptions = IngressOptions(
+            listenAddresses: [host],
+            port: asked.ingressPort ?? (asked.ingressTLSPort == 8080 ? nil : 8080),
+            tlsPort: asked.ingressTLSPort ?? (asked.ingressPort == 8443 ? nil : 8443),
+            statusAddresses: [host], hostName: hostName())
+        let ingress: IngressPlugin = await IngressPlugin.start(
+            options, store: store, cache: cache, group: group, log: { log.line($0) })
+        for failure in ingress.failures {
+            let flag: String = failure.isTLS ? "--ingress-tls-port" : "--ingress-port"
+            warn("the ingress \(failure.message); choose another port with \(flag)")
+        }
+        var urls: [String] = []
+        if let port = ingress.port { urls.append("http://\(host):\(port)") }
+        if let port = ingress.tlsPort { urls.append("https://\(host):\(port)") }
+        if !urls.isEmpty { link?.send(.notice("ingress: " + urls.joined(separator: " "))) }
+        return ingress
+    }
+
+    private func follow(_ cache: ObjectCache, _ network: HostNetwork) async {
+        let follower: ViewFollower = ViewFollower(
+            cache: cache, kinds: [.service, .endpointSlice, .node],
+            indexes: [.endpointSlice: [.label]])
+        var isFirst: Bool = true
+        await follower.run { view, changes in
+            await network.dns?.observe(view, changes)
+            if kubernetes.isEnabled(.proxy) {
+                network.proxy?.observe(view, changes)
+            } else if isFirst {
+                network.proxy?.observe(ClusterView(kinds: []), [])
+            }
+            if isFirst, network.proxy == nil { link?.send(.ready) }
+            isFirst = false
+        }
+    }
+
+    private func report(_ failure: ProxyError?) {
+        if let failure { warn("the Service proxy is off until this is fixed: \(failure)") }
+        link?.send(.ready)
+    }
+
+    private func clientTLS() throws(CommandError) -> TLSClientOptions {
+        let base: String = "\(directory.pkiPath)/\(Self.name)"
+        return TLSClientOptions(
+            authorityPEM: try CertificateFiles.authority(directory.pkiPath + "/api-ca.crt"),
+            certificate: try CertificateFiles.shown(certificate: base + ".crt", key: base + ".key"))
+    }
+}
