@@ -163,7 +163,7 @@ let package = Package(
         floor("Kubernetes/Views", ["Basics", "Documents"]),
         floor(
             "Kubernetes/Objects", ["Basics", "Documents", "Keyspace", "Store", "Views", "CYAML"]),
-        floor("Kubernetes/Kinds", objects),
+        floor("Kubernetes/Kinds", objects + [x509, asn1]),
         floor("Kubernetes/FieldManagement", objects),
         floor("Kubernetes/ObjectCache", objects + ["Kinds"]),
         floor("Kubernetes/Admission", objects + ["Kinds", "FieldManagement", "ObjectCache"]),
@@ -292,6 +292,7 @@ let package = Package(
         tests("ObjectCache", plugin + ["TestSupport"]),
         tests("Admission", plugin + ["Access", "Controllers", "NodeGate", "PKI", "TestSupport"]),
         tests("Bolt", ["Bolt", "Basics"]),
+        tests("Kinds", objects + ["Kinds"]),
         tests("PKI", ["PKI", "Basics"]),
         .testTarget(
             name: "ObjectsTests",

@@ -48,10 +48,12 @@ import Testing
         let names = list["resources"]?.elements.compactMap { $0["name"]?.stringValue }
         #expect(
             names == [
+                "controllerrevisions", "daemonsets", "daemonsets/status",
                 "deployments", "deployments/scale", "deployments/status", "replicasets",
                 "replicasets/scale", "replicasets/status",
+                "statefulsets", "statefulsets/scale", "statefulsets/status",
             ])
-        #expect(await cluster.ask("GET", "/apis").json["groups"]?.elements.count == 2)
+        #expect(await cluster.ask("GET", "/apis").json["groups"]?.elements.count == 17)
         #expect(await cluster.ask("GET", "/apis/apps").json["name"] == "apps")
         #expect(await cluster.ask("GET", "/apis/none").status == 404)
         let accept =

@@ -70,8 +70,7 @@ import Testing
         #expect(json.path("metadata", "name") == "web-bcdfg")
         #expect(json["status"] == ["phase": "Pending", "qosClass": "Guaranteed"])
         let spec = try #require(json["spec"])
-        #expect(spec["serviceAccountName"] == "default" && spec["enableServiceLinks"] == true)
-        #expect(spec["tolerations"]?.elements.count == 2)
+        #expect(spec["enableServiceLinks"] == true)
         #expect(spec["terminationGracePeriodSeconds"] == 30)
         #expect(spec["containers"]?[0]?["imagePullPolicy"] == "IfNotPresent")
         #expect(

@@ -7,21 +7,35 @@ extension ResourceKind {
         categories: ["all"], subresources: [.scale, .status]
     ) { rules in
         rules.generationFields = [["spec"]]
-        rules.validateCreate = { new in
-            Validation.run(new) { $0.checkReplicaSet(new.json, old: nil) }
-        }
-        rules.validateUpdate = { new, update in
-            Validation.run(new) { $0.checkReplicaSet(new.json, old: update.old) }
-        }
-        rules.validateStatus = { new, _ in Validation.run(new) { $0.checkStatus(new.json) } }
-        rules.defaults = { new in
-            new.update("spec") { spec in
-                Defaults.set(&spec, "replicas", 1)
+        rules.defaults = { set in
+            set.update("spec") { spec in
+                spec.fill(["replicas": 1])
                 spec.update("template", Defaults.applyPodTemplate)
             }
         }
-        rules.prepareCreate = { new, _ in new["status"] = ["replicas": 0] }
+        rules.prepareCreate = { set, _ in set["status"] = ["replicas": 0] }
+        rules.validate = { $0["spec"].checkReplicatedSpec() }
+        rules.validateUpdate = { $0["spec"].immutable(["selector"], $1.old["spec"]) }
+        rules.validateStatus = { $0["status"].checkReplicaStatus(old: $1.old["status"]) }
+        rules.warnAboutPodSpec(at: "spec", "template", "spec")
         rules.selectableFields = [SelectableField("status.replicas", absent: "0")]
         rules.table = .replicaSet
+    }
+}
+
+extension TablePrinter {
+    static let replicaSet = TablePrinter(
+        [
+            .name, TableColumn("Desired", "Pods wanted.", type: "integer"),
+            TableColumn("Current", "Pods that exist.", type: "integer"),
+            TableColumn("Ready", "Pods that are ready.", type: "integer"), .age, .containers,
+            .images, .selector,
+        ]
+    ) { object, now in
+        let status = object["status"]
+        return [
+            name(object), number(object["spec"]?["replicas"]), number(status?["replicas"]),
+            number(status?["readyReplicas"]), age(object, now),
+        ] + containers(object) + [selector(object)]
     }
 }

@@ -8,7 +8,18 @@ extension ResourceKind {
         rules.requiresQualifiedFinalizers = false
         rules.createsOnUpdate = true
         rules.allowsUnconditionalUpdate = false
-        rules.validate = { new in Validation.run(new) { $0.checkLease(new.json) } }
+        rules.validate = { lease in
+            lease["spec"]["leaseDurationSeconds"].atLeast(1)
+            lease["spec"].notNegative("leaseTransitions")
+        }
         rules.table = .lease
+    }
+}
+
+extension TablePrinter {
+    static let lease = TablePrinter(
+        [.name, TableColumn("Holder", "Who holds the lease."), .age]
+    ) { object, now in
+        [name(object), text(object["spec"]?["holderIdentity"]?.stringValue), age(object, now)]
     }
 }

@@ -20,7 +20,22 @@ extension ResourceKind {
             namespace["status"] = ["phase": "Active"]
         }
         rules.prepareUpdate = { namespace, update in
+            namespace.update("status") { $0.fill(["phase": "Active"]) }
             if update.subresource != .finalize { namespace["spec"] = update.old["spec"] }
+        }
+        rules.validate = { namespace in
+            let list: Field = namespace["spec"]["finalizers"]
+            for name in list.texts {
+                list.holding(text: name).check(NameRules.qualifiedName)
+                list.holding(text: name).checkFinalizerPrefix()
+            }
+        }
+        rules.validateStatus = { namespace, _ in
+            let expected: String =
+                namespace["metadata"]["deletionTimestamp"].exists ? "Terminating" : "Active"
+            let phase: Field = namespace["status"]["Phase"].holding(
+                namespace["status"]["phase"].json)
+            if phase.text != expected { phase.invalid("must be \(expected)") }
         }
         rules.delaysRemoval = { !finalizers($0).isEmpty }
         rules.prepareDelete = { namespace in
@@ -32,6 +47,12 @@ extension ResourceKind {
     }
 }
 
-private func finalizers(_ namespace: JSON) -> [JSON] {
-    namespace.path("spec", "finalizers")?.elements ?? []
+private func finalizers(_ namespace: JSON) -> [JSON] { namespace.items(at: "spec", "finalizers") }
+
+extension TablePrinter {
+    static let namespace = TablePrinter(
+        [.name, TableColumn("Status", "Phase of the namespace."), .age]
+    ) { object, now in
+        [name(object), text(object["status"]?["phase"]?.stringValue), age(object, now)]
+    }
 }

@@ -7,6 +7,12 @@ extension ResourceKind {
         shortNames: ["sa"], subresources: [.token]
     ) { rules in
         rules.returnsDeletedObject = true
-        rules.table = .serviceAccount
+        rules.prepareCreate = { account, _ in keepOnlySecretNames(&account) }
+        rules.prepareUpdate = { account, _ in keepOnlySecretNames(&account) }
+        rules.table = .nameAndAge
     }
+}
+
+private func keepOnlySecretNames(_ account: inout JSON) {
+    account.updateEach("secrets") { secret in secret = secret["name"].map { ["name": $0] } ?? [:] }
 }

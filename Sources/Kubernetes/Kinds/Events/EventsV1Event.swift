@@ -7,6 +7,32 @@ extension ResourceKind {
         storage: .converted(.event, toStorage: convertToStorage, fromStorage: convertFromStorage)
     ) { rules in
         rules.createsOnUpdate = true
+        rules.validateCreate = { event in
+            event["metadata"]["name"].optional(NameRules.dnsSubdomain)
+            event["eventTime"].requirePresent()
+            if !["Normal", "Warning"].contains(event["type"].text) {
+                event["type"].orEmpty.invalid("must be Normal or Warning")
+            }
+            let stored: Field = event.holding(convertToStorage(event.json))
+            for field in stored.members(["firstTimestamp", "lastTimestamp", "count", "source"])
+            where field.json != [:] { field.invalid("is deprecated and must not be set") }
+        }
+        rules.validate = { event in
+            guard let series: Field = event["series"].present else { return }
+            series["count"].orZero.atLeast(2)
+            series["lastObservedTime"].requirePresent()
+        }
+        rules.validateUpdate = { event, update in
+            event.immutable(
+                [
+                    "reason", "type", "eventTime", "action", "related", "reportingController",
+                    "reportingInstance",
+                ], update.old)
+            for field in renamedFields where field.served != "reportingController" {
+                event[field.stored].holding(event[field.served].json).immutable(
+                    update.old[field.served])
+            }
+        }
         let reference: [String] = [
             "kind", "namespace", "name", "uid", "apiVersion", "resourceVersion", "fieldPath",
         ]

@@ -1,4 +1,6 @@
+import Documents
 public import Objects
+import Views
 
 extension ResourceKind {
     public static let runtimeClass: ResourceKind = ResourceKind(
@@ -8,5 +10,21 @@ extension ResourceKind {
         rules.requiresQualifiedFinalizers = false
         rules.createsOnUpdate = true
         rules.allowsUnconditionalUpdate = false
+        rules.validate = { runtime in
+            runtime["handler"].check(NameRules.dnsLabel)
+            runtime["overhead"].holding(["limits": runtime["overhead"]["podFixed"].json])
+                .checkRequirements()
+            runtime["scheduling"]["nodeSelector"].checkLabels()
+            let tolerations: Field = runtime["scheduling"]["tolerations"]
+            tolerations.checkTolerations()
+            var seen: Set<JSON> = []
+            for item in tolerations.items {
+                item.holding(item.json.removing(["tolerationSeconds"])).unique(in: &seen)
+            }
+        }
+        rules.validateUpdate = { $0.immutable(["handler"], $1.old) }
+        rules.table = TablePrinter([
+            Column<JSON>.name, .value("Handler", "The runtime's name for it.", at: "handler"), .age,
+        ])
     }
 }

@@ -1,3 +1,4 @@
+import Documents
 public import Objects
 
 extension ResourceKind {
@@ -7,5 +8,12 @@ extension ResourceKind {
     ) { rules in
         rules.createsOnUpdate = true
         rules.name = NameRules.pathSegment
+        rules.validate = { role in
+            role["rules"].checkPolicyRules(isNamespaced: false)
+            guard let selectors: Field = role["aggregationRule"].present?["clusterRoleSelectors"]
+            else { return }
+            selectors.require()
+            for selector in selectors.items { selector.checkSelector() }
+        }
     }
 }

@@ -1,3 +1,4 @@
+import Documents
 public import Objects
 
 extension ResourceKind {
@@ -7,5 +8,6 @@ extension ResourceKind {
     ) { rules in
         rules.createsOnUpdate = true
         rules.name = NameRules.pathSegment
+        rules.useBindingRules(isNamespaced: false)
     }
 }

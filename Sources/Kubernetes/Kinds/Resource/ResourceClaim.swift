@@ -1,4 +1,6 @@
+import Documents
 public import Objects
+import Views
 
 extension ResourceKind {
     public static let resourceClaim: ResourceKind = ResourceKind(
@@ -6,5 +8,117 @@ extension ResourceKind {
         subresources: [.status]
     ) { rules in
         rules.returnsDeletedObject = true
+        rules.defaults = { $0.updatePresent("spec", Defaults.applyDeviceClaim) }
+        rules.validate = { $0["spec"].checkDeviceClaim() }
+        rules.validateUpdate = { $0.immutable(["spec"], $1.old) }
+        rules.validateStatus = validateStatus
+        rules.warnStoredOnly("dynamic resource allocation")
+        rules.table = TablePrinter([
+            Column<JSON>.name, .text("State", "Progress of the allocation.", state), .age,
+        ])
     }
+}
+
+extension Defaults {
+    static func applyDeviceClaim(_ spec: inout JSON) {
+        func apply(_ request: inout JSON) {
+            request.fill(["allocationMode": "ExactCount"])
+            if request["allocationMode"] == "ExactCount" { request.fillZeros(["count": 1]) }
+            request.updateEach("tolerations") { $0.fill(["operator": "Equal"]) }
+        }
+        spec.updatePresent("devices") { devices in
+            devices.updateEach("requests") { request in
+                request.updatePresent("exactly", apply)
+                request.updateEach("firstAvailable", apply)
+            }
+        }
+    }
+}
+
+extension ValidatedField {
+    func checkDeviceClaim() {
+        let devices: Field = self["devices"]
+        for list in devices.members(["requests", "constraints"]) { list.atMost(items: 32) }
+        var names: Set<JSON> = []
+        for request in devices["requests"].items {
+            request["name"].check(NameRules.dnsLabel)
+            request["name"].unique(in: &names)
+            let forms: Int = request.members(["exactly", "firstAvailable"]).count
+            if forms == 0 { request.required("needs exactly or firstAvailable") }
+            if forms > 1 { request.invalid("exactly and firstAvailable exclude each other") }
+            request["exactly"].present?.checkDeviceRequest()
+            request["firstAvailable"].atMost(items: 8)
+            for option in request["firstAvailable"].items {
+                option["name"].check(NameRules.dnsLabel)
+                option["name"].holding(text: "\(request["name"].text)/\(option["name"].text)")
+                    .unique(in: &names)
+                option.checkDeviceRequest()
+            }
+        }
+        devices["config"].checkDeviceConfigurations()
+        for constraint in devices["constraints"].items {
+            let attributes: [Field] = constraint.members(["matchAttribute", "distinctAttribute"])
+            if attributes.isEmpty {
+                constraint.required("needs matchAttribute or distinctAttribute")
+            }
+            for attribute in attributes { attribute.checkAttributeName(needsDomain: true) }
+        }
+        for item in devices["constraints"].items + devices["config"].items {
+            var seen: Set<JSON> = []
+            for name in item["requests"].items {
+                name.unique(in: &seen)
+                if !names.contains(name.json) { name.invalid("is not a request of this claim") }
+            }
+        }
+    }
+
+    private func checkDeviceRequest() {
+        self["deviceClassName"].require(NameRules.dnsSubdomain)
+        self["selectors"].checkDeviceSelectors()
+        self["allocationMode"].oneOf(["All", "ExactCount"])
+        self["count"].atLeast(1)
+        if self["allocationMode"].text == "All" {
+            self["count"].present?.invalid("needs allocationMode: ExactCount")
+        }
+        for toleration in self["tolerations"].items {
+            toleration["key"].optional(NameRules.qualifiedName)
+            toleration["operator"].oneOf(["Equal", "Exists"])
+            toleration["value"].optional {
+                toleration["operator"].text == "Exists"
+                    ? ["must be empty for Exists"] : NameRules.labelValue($0)
+            }
+            toleration["effect"].oneOf(["NoExecute", "NoSchedule", "None"])
+        }
+    }
+}
+
+private func validateStatus(_ claim: Field, _ update: KindRules.Update) {
+    let allocation: Field = claim["status"]["allocation"]
+    let consumers: Field = claim["status"]["reservedFor"]
+    consumers.atMost(items: 256)
+    var uids: Set<JSON> = []
+    for consumer in consumers.items {
+        consumer.requireAll("resource", "name", "uid")
+        consumer["uid"].unique(in: &uids)
+    }
+    guard allocation.exists else { return consumers.forbid("needs an allocation") }
+    if let old: JSON = update.old.path("status", "allocation") { allocation.immutable(old) }
+    allocation["nodeSelector"].present?.checkNodeSelector()
+    let requests: Set<String> = Set(
+        claim["spec"]["devices"]["requests"].items.map { $0["name"].text })
+    for result in allocation["devices"]["results"].items {
+        if !requests.contains(String(result["request"].text.prefix { $0 != "/" })) {
+            result["request"].invalid("is not a request of this claim")
+        }
+        result["driver"].checkDriverName()
+        result["pool"].checkPoolName()
+        result["device"].check(NameRules.dnsLabel)
+    }
+}
+
+private func state(_ claim: JSON) -> String {
+    var states: [String] = claim.path("metadata", "deletionTimestamp") == nil ? [] : ["deleted"]
+    if claim.path("status", "allocation") != nil { states.append("allocated") }
+    if !claim.items(at: "status", "reservedFor").isEmpty { states.append("reserved") }
+    return states.cell(empty: "pending")
 }

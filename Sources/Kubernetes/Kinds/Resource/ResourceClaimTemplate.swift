@@ -1,3 +1,4 @@
+import Documents
 public import Objects
 
 extension ResourceKind {
@@ -6,5 +7,15 @@ extension ResourceKind {
         plural: "resourceclaimtemplates"
     ) { rules in
         rules.returnsDeletedObject = true
+        rules.defaults = {
+            $0.updatePresent("spec") { $0.updatePresent("spec", Defaults.applyDeviceClaim) }
+        }
+        rules.validate = { template in
+            template["spec"]["metadata"].checkTemplateMetadata()
+            template["spec"]["spec"].checkDeviceClaim()
+        }
+        rules.validateUpdate = { $0.immutable(["spec"], $1.old) }
+        rules.warnStoredOnly("dynamic resource allocation")
+        rules.table = .nameAndAge
     }
 }

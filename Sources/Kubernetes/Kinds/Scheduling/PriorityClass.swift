@@ -1,4 +1,6 @@
+import Documents
 public import Objects
+import Views
 
 extension ResourceKind {
     public static let priorityClass: ResourceKind = ResourceKind(
@@ -6,5 +8,36 @@ extension ResourceKind {
         shortNames: ["pc"], isNamespaced: false
     ) { rules in
         rules.generationFields = [["value"]]
+        rules.defaults = { $0.fill(["preemptionPolicy": "PreemptLowerPriority"]) }
+        rules.validate = validate
+        rules.validateUpdate = { priority, update in
+            priority.forbidChanges(["value"], update.old)
+            priority.immutable(["preemptionPolicy"], update.old)
+        }
+        rules.table = TablePrinter([
+            Column<SchedulingV1.PriorityClass>.name,
+            .integer("Value", "Priority of the pods.") { $0.value },
+            .value(
+                "Global-Default", "Whether pods without a class get it.", at: "globalDefault",
+                type: "boolean", absent: false), .age,
+            .value("PreemptionPolicy", "Whether its pods preempt others.", at: "preemptionPolicy"),
+        ])
     }
+}
+
+private let systemClasses: [String: Int64] = [
+    "system-node-critical": 2_000_001_000, "system-cluster-critical": 2_000_000_000,
+]
+
+private func validate(_ priority: Field) {
+    let name: Field = priority["metadata"]["name"]
+    if name.text.hasPrefix("system-") {
+        if systemClasses[name.text] != priority["value"].number || priority["globalDefault"].isTrue
+        {
+            name.forbidden("the prefix system- is reserved for the built-in classes")
+        }
+    } else if priority["value"].number > 1_000_000_000 {
+        priority["value"].forbidden("values above 1000000000 are reserved")
+    }
+    priority["preemptionPolicy"].requireOneOf(["Never", "PreemptLowerPriority"])
 }

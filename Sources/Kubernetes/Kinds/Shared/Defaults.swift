@@ -1,71 +1,62 @@
 import Documents
 import Objects
 
-/// Upstream's defaults of the kinds served, so that what is stored says all that counts.
+/// Defaults that several kinds share.
 enum Defaults {
     /// Sets a member that is absent or an empty string.
     static func set(_ json: inout JSON, _ key: String, _ value: @autoclosure () -> JSON) {
         if (json[key] ?? .null) == .null || json[key] == "" { json[key] = value() }
     }
 
-    static func applyDeploymentSpec(_ spec: inout JSON) {
-        set(&spec, "replicas", 1)
-        set(&spec, "revisionHistoryLimit", 10)
-        set(&spec, "progressDeadlineSeconds", 600)
-        spec.update("strategy") { strategy in
-            set(&strategy, "type", "RollingUpdate")
-            guard strategy["type"] == "RollingUpdate" else { return }
-            strategy.update("rollingUpdate") { rolling in
-                set(&rolling, "maxUnavailable", "25%")
-                set(&rolling, "maxSurge", "25%")
+    /// Rounds the quantities of the named resource lists up to thousandths.
+    static func roundResources(_ json: inout JSON, _ lists: String...) {
+        for list in lists {
+            json.updatePresent(list) { amounts in
+                for entry in amounts.objectValue ?? JSONObject() {
+                    guard var amount = Quantity(entry.value), amount.nanos % 1_000_000 != 0 else {
+                        continue
+                    }
+                    amount.nanos = (amount.nanos / 1_000_000 + amount.nanos.signum()) * 1_000_000
+                    amounts[entry.key] = .string(amount.canonical)
+                }
             }
         }
-        spec.update("template", applyPodTemplate)
+    }
+}
+
+extension JSON {
+    /// Sets the members that are absent.
+    mutating func fill(_ defaults: KeyValuePairs<String, JSON>) {
+        for (key, value) in defaults where self[key]?.isNull ?? true { self[key] = value }
     }
 
-    static func applyPodTemplate(_ template: inout JSON) {
-        template["metadata"] = template["metadata"] ?? [:]
-        template.update("spec", applyPodSpec)
+    /// Sets the numbers that are absent or zero.
+    mutating func fillZeros(_ defaults: KeyValuePairs<String, Int64>) {
+        for (key, value) in defaults where (self[key] ?? 0) == 0 { self[key] = .integer(value) }
     }
 
-    static func applyServiceSpec(_ spec: inout JSON) {
-        set(&spec, "sessionAffinity", "None")
-        set(&spec, "type", "ClusterIP")
-        if spec["sessionAffinity"] == "ClientIP",
-            spec.path("sessionAffinityConfig", "clientIP", "timeoutSeconds") == nil
-        {
-            spec.set(10800, at: "sessionAffinityConfig", "clientIP", "timeoutSeconds")
-        } else if spec["sessionAffinity"] == "None" {
-            spec["sessionAffinityConfig"] = nil
+    /// Adds the entries of a map that the map under `key` lacks.
+    mutating func fill(_ key: String, from source: JSON?) {
+        guard let entries: JSONObject = source?.objectValue else { return }
+        update(key) { target in
+            for entry in entries where target[entry.key] == nil { target[entry.key] = entry.value }
         }
-        spec.updateEach("ports") { port in
-            set(&port, "protocol", "TCP")
-            if port["targetPort"] == 0 { port["targetPort"] = nil }
-            if let number = port["port"] { set(&port, "targetPort", number) }
-        }
-        let type = spec["type"]?.stringValue
-        if type == "NodePort" || type == "LoadBalancer" {
-            set(&spec, "externalTrafficPolicy", "Cluster")
-        }
-        if type != "ExternalName" {
-            set(&spec, "internalTrafficPolicy", "Cluster")
-            set(&spec, "ipFamilies", ["IPv4"])
-            set(&spec, "ipFamilyPolicy", "SingleStack")
-            if let clusterIP = spec["clusterIP"]?.stringValue, !clusterIP.isEmpty {
-                set(&spec, "clusterIPs", [.string(clusterIP)])
-            }
-        }
-        if type == "LoadBalancer" { set(&spec, "allocateLoadBalancerNodePorts", true) }
     }
 
-    /// `stringData` is for writing only: it goes into `data`.
-    static func applySecret(_ secret: inout JSON) {
-        set(&secret, "type", "Opaque")
-        guard let plain = secret["stringData"]?.objectValue else { return }
-        secret["stringData"] = nil
-        for member in plain {
-            let text = member.value.stringValue ?? ""
-            secret.set(.string(Base64.encode(text.utf8)), at: "data", member.key)
-        }
+    mutating func updatePresent(_ key: String, _ body: (inout JSON) -> Void) {
+        if self[key] != nil { update(key, body) }
+    }
+
+    func removing(_ keys: [String]) -> JSON {
+        var result: JSON = self
+        for key in keys { result[key] = nil }
+        return result
+    }
+
+    func text(at keys: String...) -> String {
+        keys.reduce(Optional(self)) { $0?[$1] }?.stringValue ?? ""
+    }
+    func items(at keys: String...) -> [JSON] {
+        keys.reduce(Optional(self)) { $0?[$1] }?.elements ?? []
     }
 }

@@ -1,3 +1,4 @@
+import Documents
 public import Objects
 
 extension ResourceKind {
@@ -6,5 +7,12 @@ extension ResourceKind {
         plural: "csistoragecapacities"
     ) { rules in
         rules.allowsUnconditionalUpdate = false
+        rules.validate = { capacity in
+            capacity["nodeTopology"].checkSelector()
+            capacity["storageClassName"].check(NameRules.dnsSubdomain)
+            capacity["capacity"].checkQuantity()
+        }
+        rules.validateUpdate = { $0.immutable(["nodeTopology", "storageClassName"], $1.old) }
+        rules.warnStoredOnly("CSI")
     }
 }

@@ -7,55 +7,48 @@ extension Defaults {
         pod.update("spec") { spec in
             applyPodSpec(&spec)
             set(&spec, "enableServiceLinks", true)
+            if (spec["terminationGracePeriodSeconds"]?.intValue ?? 0) < 0 {
+                spec["terminationGracePeriodSeconds"] = 1
+            }
             for key in ["containers", "initContainers"] {
-                spec.updateEach(key) { container in
-                    container.update("resources", requestLimits)
+                spec.updateEach(key) {
+                    $0.update("resources") { $0.fill("requests", from: $0["limits"]) }
                 }
             }
+            applyHostPorts(&spec)
+            PodResources.applyDefaults(&spec)
         }
-    }
-
-    /// A resource that is limited and not requested is requested at its limit.
-    private static func requestLimits(_ resources: inout JSON) {
-        guard let limits = resources["limits"]?.objectValue else { return }
-        resources.update("requests") { requests in
-            for limit in limits { set(&requests, limit.key, limit.value) }
-        }
-    }
-
-    /// What admission gives to new pods: account, priority, tolerations of a lost node.
-    static func admitPod(_ pod: inout JSON) {
-        pod.update("spec") { spec in
-            let account = spec["serviceAccount"] ?? "default"
-            set(&spec, "serviceAccountName", account)
-            spec["serviceAccount"] = spec["serviceAccountName"]
-            let className = spec["priorityClassName"]?.stringValue
-            set(&spec, "priority", priority(className))
-            set(&spec, "preemptionPolicy", "PreemptLowerPriority")
-            var tolerations = spec["tolerations"]?.elements ?? []
-            for key in ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"]
-            where !tolerations.contains(where: { tolerates($0, key) }) {
-                tolerations.append([
-                    "key": .string(key), "operator": "Exists", "effect": "NoExecute",
-                    "tolerationSeconds": 300,
-                ])
+        pod.updatePresent("status") { status in
+            if let address = status["podIP"], status["podIPs"]?[0]?["ip"] != address {
+                status["podIPs"] = [["ip": address]]
             }
-            spec["tolerations"] = .array(tolerations)
+            status["podIP"] = status["podIPs"]?[0]?["ip"]
         }
     }
 
-    private static func priority(_ name: String?) -> JSON {
-        switch name {
-        case "system-node-critical": 2_000_001_000
-        case "system-cluster-critical": 2_000_000_000
-        default: 0
+    /// On the host network every container port is a host port.
+    private static func applyHostPorts(_ spec: inout JSON) {
+        guard spec["hostNetwork"] == true else { return }
+        for key in ["containers", "initContainers"] {
+            spec.updateEach(key) {
+                $0.updateEach("ports") { $0["hostPort"] = $0["hostPort"] ?? $0["containerPort"] }
+            }
         }
     }
 
-    private static func tolerates(_ toleration: JSON, _ key: String) -> Bool {
-        let own = toleration["key"]?.stringValue ?? ""
-        let effect = toleration["effect"]?.stringValue ?? ""
-        return (own == key || own.isEmpty) && (effect == "NoExecute" || effect.isEmpty)
+    /// Earlier releases stored host ports in templates too. Omitting them is not a new template.
+    static func keepStoredHostPorts(_ workload: inout JSON, old: JSON) {
+        guard var spec = workload.path("spec", "template", "spec"), spec["hostNetwork"] == true,
+            var stored = old.path("spec", "template", "spec")
+        else { return }
+        applyHostPorts(&spec)
+        applyPodSpec(&stored)
+        if spec == stored { workload.set(spec, at: "spec", "template", "spec") }
+    }
+
+    static func applyPodTemplate(_ template: inout JSON) {
+        template.fill(["metadata": [:]])
+        template.update("spec", applyPodSpec)
     }
 
     static func applyPodSpec(_ spec: inout JSON) {
@@ -64,29 +57,21 @@ extension Defaults {
         set(&spec, "terminationGracePeriodSeconds", 30)
         set(&spec, "schedulerName", "default-scheduler")
         set(&spec, "securityContext", [:])
-        if let account = spec["serviceAccountName"] { spec["serviceAccount"] = account }
-        let usesHostNetwork = spec["hostNetwork"] == true
-        for key in ["containers", "initContainers", "ephemeralContainers"] {
-            spec.updateEach(key) { container in
-                applyContainer(&container)
-                guard usesHostNetwork else { return }
-                container.updateEach("ports") { port in
-                    if let number = port["containerPort"] { set(&port, "hostPort", number) }
-                }
-            }
-        }
+        spec["serviceAccountName"] = spec["serviceAccountName"] ?? spec["serviceAccount"]
+        spec["serviceAccount"] = spec["serviceAccountName"]
+        for key in Field.containerLists { spec.updateEach(key, applyContainer) }
+        roundResources(&spec, "overhead")
+        spec.updatePresent("resources") { roundResources(&$0, "requests", "limits") }
         spec.updateEach("volumes", applyVolume)
     }
 
     private static func applyContainer(_ container: inout JSON) {
         set(&container, "terminationMessagePath", "/dev/termination-log")
         set(&container, "terminationMessagePolicy", "File")
-        if let image = container["image"]?.stringValue {
-            set(&container, "imagePullPolicy", pullPolicy(ofImage: image))
-        } else {
-            set(&container, "imagePullPolicy", "IfNotPresent")
-        }
+        let image = container.text(at: "image")
+        set(&container, "imagePullPolicy", pullPolicy(ofImage: image))
         set(&container, "resources", [:])
+        container.update("resources") { roundResources(&$0, "requests", "limits") }
         container.updateEach("ports") { set(&$0, "protocol", "TCP") }
         for key in ["livenessProbe", "readinessProbe", "startupProbe"]
         where container[key] != nil {
@@ -103,9 +88,15 @@ extension Defaults {
 
     /// `latest`, named or implied, is always pulled. A digest is not a tag.
     private static func pullPolicy(ofImage image: String) -> JSON {
-        if image.contains("@") { return "IfNotPresent" }
-        let last = image.split(separator: "/").last ?? ""
-        let tag = last.split(separator: ":", maxSplits: 1).dropFirst().first ?? "latest"
+        let name = image.prefix { $0 != "@" }
+        let parts = (name.split(separator: "/").last ?? "").split(separator: ":", maxSplits: 1)
+        // A malformed reference has no tag.
+        guard let repository = parts.first, repository == repository.lowercased(),
+            NameRules.labelValue(String(repository.prefix(1) + repository.suffix(1))).isEmpty,
+            name.first != "/", name.first != ".",
+            TextRules.consists(image, ofAlphanumericsOr: "._-/:@[]")
+        else { return "IfNotPresent" }
+        let tag = parts.dropFirst().first ?? (name == image ? "latest" : "")
         return tag == "latest" ? "Always" : "IfNotPresent"
     }
 
@@ -131,6 +122,7 @@ extension Defaults {
     }
 
     private static func applyFieldSource(_ source: inout JSON) {
+        source.updatePresent("fileKeyRef") { $0.fill(["optional": false]) }
         if source["fieldRef"] != nil {
             source.update("fieldRef") { set(&$0, "apiVersion", "v1") }
         }
@@ -150,8 +142,12 @@ extension Defaults {
                 source.updateEach("sources", applyProjection)
             }
         }
-        if volume["hostPath"] != nil {
-            if volume.path("hostPath", "type") == nil { volume.set("", at: "hostPath", "type") }
+        applyVolumeSource(&volume)
+        volume.updatePresent("image") {
+            $0.fill(["pullPolicy": pullPolicy(ofImage: $0.text(at: "reference"))])
+        }
+        volume.updatePresent("ephemeral") {
+            $0.updatePresent("volumeClaimTemplate") { $0.update("spec", applyClaimSpec) }
         }
     }
 

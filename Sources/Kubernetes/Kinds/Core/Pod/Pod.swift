@@ -1,3 +1,4 @@
+import Basics
 import Documents
 public import Objects
 import Views
@@ -10,21 +11,26 @@ extension ResourceKind {
     ) { rules in
         rules.generationFields = [["spec"]]
         rules.returnsDeletedObject = true
-        rules.validateCreate = { new in Validation.run(new) { $0.checkPod(new.json, old: nil) } }
-        rules.validateUpdate = { new, update in
-            Validation.run(new) { $0.checkPod(new.json, old: update.old) }
-        }
         rules.defaults = Defaults.applyPod
-        rules.prepareCreate = { pod, _ in
-            Defaults.admitPod(&pod)
-            pod["status"] = ["phase": "Pending", "qosClass": .string(QOSClass.of(pod))]
+        rules.prepareCreate = prepareCreate
+        rules.prepareUpdate = PodUpdate.prepare
+        rules.validate = { pod in
+            let spec: Field = pod["spec"]
+            pod["metadata"]["annotations"].checkPodAnnotations(spec)
+            spec.checkPodSpec()
+            for container in spec.allContainers { container["image"].check(TextRules.trimmed) }
+            for volume in spec["volumes"].items { volume["image"].present?["reference"].require() }
         }
-        rules.prepareUpdate = { pod, update in
-            guard update.subresource == .status else { return }
-            pod.set(
-                update.old.path("metadata", "ownerReferences"), at: "metadata", "ownerReferences")
-            pod.set(update.old.path("status", "qosClass"), at: "status", "qosClass")
+        rules.validateCreate = { pod in
+            let spec: Field = pod["spec"]
+            spec["ephemeralContainers"].forbid("use the ephemeralcontainers subresource")
+            if !spec["schedulingGates"].isEmpty {
+                spec["nodeName"].forbid("the pod has scheduling gates")
+            }
         }
+        rules.validateUpdate = PodUpdate.validate
+        rules.validateStatus = PodUpdate.validateStatus
+        rules.warnAboutPodSpec(at: "spec")
         rules.gracePeriod = gracePeriod
         rules.selectableFields = [
             "spec.nodeName", "spec.restartPolicy", "spec.schedulerName", "spec.serviceAccountName",
@@ -34,6 +40,48 @@ extension ResourceKind {
             SelectableField("status.podIPs", paths: ["status.podIPs.ip"]),
         ]
         rules.table = .pod
+    }
+}
+
+private func prepareCreate(_ pod: inout JSON, now: WallTime) {
+    pod["status"] = ["phase": "Pending", "qosClass": .string(QOSClass.of(pod))]
+    if !pod.items(at: "spec", "schedulingGates").isEmpty {
+        let condition: JSON = [
+            "type": "PodScheduled", "status": "False", "reason": "SchedulingGated",
+            "message": "The pod has scheduling gates", "lastTransitionTime": .string(now.rfc3339),
+        ]
+        pod.set([condition], at: "status", "conditions")
+    }
+    guard let labels: JSON = pod.path("metadata", "labels") else { return }
+    pod.update("spec") { spec in
+        spec.updateEach("topologySpreadConstraints") { resolveLabelKeys(&$0, labels) }
+        spec.updatePresent("affinity") { affinity in
+            for key in ["podAffinity", "podAntiAffinity"] {
+                affinity.updatePresent(key) { terms in
+                    terms.updateEach(Field.requiredTerms) { resolveLabelKeys(&$0, labels) }
+                    terms.updateEach(Field.preferredTerms) {
+                        $0.updatePresent("podAffinityTerm") { resolveLabelKeys(&$0, labels) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Adds the pod's values of `matchLabelKeys` and `mismatchLabelKeys` to a term's selector.
+private func resolveLabelKeys(_ term: inout JSON, _ labels: JSON) {
+    guard term["labelSelector"] != nil else { return }
+    var expressions: [JSON] = term.items(at: "labelSelector", "matchExpressions")
+    var seen: Set<JSON> = Set(expressions)
+    for (list, relation) in [("matchLabelKeys", "In"), ("mismatchLabelKeys", "NotIn")] {
+        for key in term.items(at: list) {
+            guard let value: JSON = labels[key.stringValue ?? ""] else { continue }
+            let expression: JSON = ["key": key, "operator": .string(relation), "values": [value]]
+            if seen.insert(expression).inserted { expressions.append(expression) }
+        }
+    }
+    if !expressions.isEmpty {
+        term.set(.array(expressions), at: "labelSelector", "matchExpressions")
     }
 }
 

@@ -7,8 +7,9 @@ public enum QOSClass {
 
     public static func of(_ pod: JSON) -> String {
         let spec = pod["spec"]
-        let containers =
+        var containers =
             (spec?["containers"]?.elements ?? []) + (spec?["initContainers"]?.elements ?? [])
+        if let spec, (spec["resources"] ?? [:]) != [:] { containers = [spec] }
         var isBestEffort = true
         var isGuaranteed = true
         for container in containers {

@@ -98,10 +98,10 @@ public struct PodSummary {
         {
             let count = container["restartCount"]?.intValue ?? 0
             let isSideCar = sideCars.contains(container["name"]?.stringValue ?? "")
-            restarts += count
+            restarts = restarts.saturatingAdd(count)
             lastRestart = Self.later(lastRestart, container)
             if isSideCar {
-                sideCarRestarts += count
+                sideCarRestarts = sideCarRestarts.saturatingAdd(count)
                 sideCarLastRestart = Self.later(sideCarLastRestart, container)
             }
             if Self.exitCode(container) == 0 { continue }
@@ -130,7 +130,7 @@ public struct PodSummary {
     private mutating func countContainers(_ status: JSON?, isReady: Bool) {
         var hasRunning = false
         for container in (status?["containerStatuses"]?.arrayValue ?? []).reversed() {
-            restarts += container["restartCount"]?.intValue ?? 0
+            restarts = restarts.saturatingAdd(container["restartCount"]?.intValue ?? 0)
             lastRestart = Self.later(lastRestart, container)
             let state = container["state"]
             if let waiting = state?["waiting"]?["reason"]?.stringValue, !waiting.isEmpty {

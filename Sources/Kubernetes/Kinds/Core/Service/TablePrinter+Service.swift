@@ -2,38 +2,6 @@ import Documents
 import Objects
 
 extension TablePrinter {
-    static let deployment = TablePrinter(
-        [
-            .name, TableColumn("Ready", "Ready pods of those wanted."),
-            TableColumn("Up-to-date", "Pods that have the newest template."),
-            TableColumn("Available", "Pods that have been ready for long enough."), .age,
-            .containers, .images, .selector,
-        ]
-    ) { object, now in
-        let status = object["status"]
-        let ready = status?["readyReplicas"]?.intValue ?? 0
-        let wanted = object["spec"]?["replicas"]?.intValue ?? 0
-        return [
-            name(object), .string("\(ready)/\(wanted)"), number(status?["updatedReplicas"]),
-            number(status?["availableReplicas"]), age(object, now),
-        ] + containers(object) + [selector(object)]
-    }
-
-    static let replicaSet = TablePrinter(
-        [
-            .name, TableColumn("Desired", "Pods wanted.", type: "integer"),
-            TableColumn("Current", "Pods that exist.", type: "integer"),
-            TableColumn("Ready", "Pods that are ready.", type: "integer"), .age, .containers,
-            .images, .selector,
-        ]
-    ) { object, now in
-        let status = object["status"]
-        return [
-            name(object), number(object["spec"]?["replicas"]), number(status?["replicas"]),
-            number(status?["readyReplicas"]), age(object, now),
-        ] + containers(object) + [selector(object)]
-    }
-
     static let service = TablePrinter(
         [
             .name, TableColumn("Type", "How the service is exposed."),

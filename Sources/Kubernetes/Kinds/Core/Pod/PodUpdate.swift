@@ -1,0 +1,191 @@
+import Documents
+import Objects
+
+/// What may change in a stored pod, by subresource.
+enum PodUpdate {
+    private static let resizable: [String] = ["resources", "resizePolicy"]
+
+    static func prepare(_ pod: inout JSON, _ update: KindRules.Update) {
+        var result: JSON = update.old
+        switch update.subresource {
+        case .status:
+            pod.set(
+                update.old.path("metadata", "ownerReferences"), at: "metadata", "ownerReferences")
+            pod.set(update.old.path("status", "qosClass"), at: "status", "qosClass")
+            return
+        case .ephemeralContainers:
+            result.set(pod.path("spec", "ephemeralContainers"), at: "spec", "ephemeralContainers")
+        case .resize:
+            let new: JSON = pod["spec"] ?? [:]
+            result.update("spec") { spec in
+                spec["resources"] = new["resources"]
+                copy(["name"] + resizable, from: new, toContainersOf: &spec)
+                for list in ["containers", "initContainers"]
+                where spec.items(at: list).count != new.items(at: list).count {
+                    spec[list] = new[list]
+                }
+            }
+        default: return
+        }
+        result.set(pod.path("metadata", "managedFields"), at: "metadata", "managedFields")
+        pod = result
+    }
+
+    /// Copies fields between the containers at the same positions of two pod specs.
+    static func copy(_ keys: [String], from source: JSON, toContainersOf spec: inout JSON) {
+        for list in ["containers", "initContainers"] {
+            var others: IndexingIterator<[JSON]> = source.items(at: list).makeIterator()
+            spec.updateEach(list) { container in
+                guard let other: JSON = others.next() else { return }
+                for key in keys { container[key] = other[key] }
+            }
+        }
+    }
+
+    static func validate(_ pod: Field, _ update: KindRules.Update) {
+        let spec: Field = pod["spec"]
+        let old: JSON = update.old["spec"] ?? [:]
+        let mirror: String = "kubernetes.io/config.mirror"
+        let annotation: Field = pod["metadata"]["annotations"][key: mirror]
+        if annotation.differs(from: update.old.path("metadata", "annotations", mirror)) {
+            annotation.forbidden("field is immutable")
+        }
+        guard spec.json != old else { return }
+        switch update.subresource {
+        case .ephemeralContainers:
+            let containers: Field = spec["ephemeralContainers"]
+            if !Set(containers.json.elements).isSuperset(of: old.items(at: "ephemeralContainers")) {
+                containers.forbidden("existing ephemeral containers cannot be changed or removed")
+            }
+        case .resize:
+            if QOSClass.of(pod.json) != QOSClass.of(update.old) {
+                spec.holding(text: QOSClass.of(pod.json)).invalid(
+                    "a resize cannot change the QoS class")
+            }
+            validateResize(spec, old: old)
+        default: validateSpec(spec, old: old)
+        }
+    }
+
+    private static func validateResize(_ spec: Field, old: JSON) {
+        var masked: JSON = spec.json
+        copy(resizable, from: old, toContainersOf: &masked)
+        guard masked.removing(["resources"]) == old.removing(["resources"]) else {
+            return spec.forbidden("a resize cannot add, remove, rename or reorder containers")
+        }
+        var pairs: [(Field, JSON)] = [(spec, old)]
+        for list in ["containers", "initContainers"] {
+            pairs += zip(spec[list].items, old.items(at: list))
+        }
+        for (holder, before) in pairs {
+            var changesOthers: Bool = holder["resources"]["claims"].differs(
+                from: before.path("resources", "claims"))
+            for list in ["requests", "limits"] {
+                let amounts: Field = holder["resources"][list]
+                let stored: Field = amounts.holding(before.path("resources", list) ?? [:])
+                if stored.keys.contains(where: { !amounts[$0].exists }) {
+                    amounts.forbidden("a resize cannot remove \(list)")
+                }
+                for name in amounts.keys
+                where name != "cpu" && name != "memory"
+                    && amounts[name].quantity != stored[name].quantity
+                { changesOthers = true }
+            }
+            if changesOthers { spec.forbidden("only cpu and memory can be resized") }
+        }
+    }
+
+    private static func validateSpec(_ spec: Field, old: JSON) {
+        for list in ["containers", "initContainers"]
+        where spec[list].count != old.items(at: list).count {
+            return spec[list].forbidden("pod updates may not add or remove containers")
+        }
+        let deadline: Field = spec["activeDeadlineSeconds"]
+        if let before: Int64 = old["activeDeadlineSeconds"]?.intValue,
+            !deadline.exists || deadline.number > before
+        {
+            deadline.invalid("can only be lowered from \(before)")
+        }
+        let tolerations: Set<JSON> = Set(
+            spec["tolerations"].json.elements.map { $0.removing(["tolerationSeconds"]) })
+        if !old.items(at: "tolerations").allSatisfy({
+            tolerations.contains($0.removing(["tolerationSeconds"]))
+        }) {
+            spec["tolerations"].forbidden(
+                "existing tolerations can change only in tolerationSeconds")
+        }
+        let gates: Set<JSON> = Set(old.items(at: "schedulingGates"))
+        for gate in spec["schedulingGates"].items where !gates.contains(gate.json) {
+            gate["name"].forbidden("scheduling gates can only be removed")
+        }
+
+        var mutable: [String] = ["activeDeadlineSeconds", "tolerations", "schedulingGates"]
+        if !gates.isEmpty {
+            validateNarrowedPlacement(spec, old: old)
+            mutable.append("nodeSelector")
+            if hasSamePodAffinity(spec.json, old) { mutable.append("affinity") }
+        }
+        var masked: JSON = spec.json.removing(mutable)
+        copy(["image"], from: old, toContainersOf: &masked)
+        if masked != old.removing(mutable) {
+            spec.forbidden(
+                "pod updates may not change fields other than `spec.containers[*].image`,"
+                    + "`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,"
+                    + "`spec.tolerations` (only additions to existing tolerations),"
+                    + "`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was "
+                    + "previously negative)")
+        }
+    }
+
+    static func hasSamePodAffinity(_ spec: JSON, _ old: JSON) -> Bool {
+        ["podAffinity", "podAntiAffinity"].allSatisfy {
+            spec.path("affinity", $0) == old.path("affinity", $0)
+        }
+    }
+
+    /// A gated pod may gain node constraints but not lose any.
+    private static func validateNarrowedPlacement(_ spec: Field, old: JSON) {
+        let selector: Field = spec["nodeSelector"]
+        if (old["nodeSelector"]?.objectValue ?? JSONObject()).contains(where: {
+            selector[$0.key].json != $0.value
+        }) {
+            selector.invalid("entries can only be added")
+        }
+        let before: [JSON] = old.items(
+            at: "affinity", "nodeAffinity", Field.requiredTerms, "nodeSelectorTerms")
+        let terms: Field = spec["affinity"]["nodeAffinity"][Field.requiredTerms][
+            "nodeSelectorTerms"]
+        guard before.isEmpty || before.count == terms.count else {
+            return terms.invalid("terms cannot be added or removed")
+        }
+        for (term, stored) in zip(terms.items, before) {
+            let keepsAll: Bool = ["matchExpressions", "matchFields"].allSatisfy {
+                term[$0].json.elements.starts(with: stored.items(at: $0))
+            }
+            if !keepsAll { term.invalid("requirements can only be appended") }
+        }
+    }
+
+    static func validateStatus(_ pod: Field, _ update: KindRules.Update) {
+        let status: Field = pod["status"]
+        status.notNegative("observedGeneration")
+        status["nominatedNodeName"].optional(NameRules.dnsSubdomain)
+        for condition in status["conditions"].items {
+            condition["type"].check(NameRules.qualifiedName)
+            condition.notNegative("observedGeneration")
+        }
+        for list in status.members(["podIPs", "hostIPs"]) {
+            for item in list.items { item.holding(item["ip"].json).check(TextRules.ipAddress) }
+            list.checkOnePerFamily(list.items.map { $0["ip"].text })
+        }
+    }
+}
+
+extension ValidatedField {
+    /// Addresses or ranges of a dual-stack field.
+    func checkOnePerFamily(_ addresses: [String]) {
+        if Set(addresses.map { $0.contains(":") }).count < addresses.count {
+            invalid("may have only one entry for each IP family")
+        }
+    }
+}

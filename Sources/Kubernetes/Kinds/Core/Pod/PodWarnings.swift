@@ -1,0 +1,70 @@
+import Basics
+import Documents
+import Objects
+
+extension ValidatedField {
+    private static let mountedVolumeTypes: Set<String> = [
+        "emptyDir", "hostPath", "secret", "configMap", "downwardAPI", "projected",
+        "persistentVolumeClaim", "ephemeral",
+    ]
+    private static let replacedNodeLabels: [String: String] = [
+        "beta.kubernetes.io/arch": "kubernetes.io/arch",
+        "beta.kubernetes.io/os": "kubernetes.io/os",
+        "beta.kubernetes.io/instance-type": "node.kubernetes.io/instance-type",
+        "failure-domain.beta.kubernetes.io/region": "topology.kubernetes.io/region",
+        "failure-domain.beta.kubernetes.io/zone": "topology.kubernetes.io/zone",
+        "node-role.kubernetes.io/master": "node-role.kubernetes.io/control-plane",
+    ]
+
+    /// Points out what is valid but probably a mistake, or has no effect.
+    func warnAboutPodSpec() {
+        for (label, entry) in self["nodeSelector"].entries {
+            if let replacement: String = Self.replacedNodeLabels[label] {
+                entry.warn("deprecated; use \(replacement)")
+            }
+        }
+        for secret in self["imagePullSecrets"].items where secret["name"].isEmpty {
+            secret["name"].warn("is empty")
+        }
+        for constraint in self["topologySpreadConstraints"].items
+        where !constraint["labelSelector"].exists {
+            constraint["labelSelector"].warn("is absent, so the constraint matches no pod")
+        }
+        if self["terminationGracePeriodSeconds"].number < 0 {
+            self["terminationGracePeriodSeconds"].warn("is negative and counts as 1")
+        }
+        var unimplemented: [Field] = members(["resourceClaims", "schedulingGroup"])
+        for volume in self["volumes"].items {
+            unimplemented += volume.members(
+                volume.keys.filter { $0 != "name" && !Self.mountedVolumeTypes.contains($0) })
+            unimplemented += volume["projected"]["sources"].items.flatMap {
+                $0.members(["clusterTrustBundle", "podCertificate"])
+            }
+        }
+        for field in unimplemented { field.warn("is not implemented by Martlet") }
+        for container in allContainers { container.warnAboutContainer() }
+    }
+
+    private func warnAboutContainer() {
+        var names: Set<String> = []
+        for variable in self["env"].items {
+            let name: String = variable["name"].text
+            if !names.insert(name).inserted, !variable["value"].text.contains("$(\(name))") {
+                variable.warn("hides an earlier variable of the same name")
+            }
+        }
+        var ports: Set<JSON> = []
+        for port in self["ports"].items where !ports.insert(port.json.removing(["name"])).inserted {
+            port.warn("repeats an earlier port")
+        }
+        for list in self["resources"].members(["requests", "limits"]) {
+            for key in ["memory", "ephemeral-storage"] { list[key: key].warnAboutFractionalBytes() }
+        }
+    }
+
+    func warnAboutFractionalBytes() {
+        if let quantity, quantity.nanos % 1_000_000_000 != 0 {
+            warn("\(quantity) is not a whole number of bytes; the suffix m means thousandths")
+        }
+    }
+}
