@@ -182,8 +182,11 @@ let package = Package(
             ]),
         floor("Plugins/Controllers", plugin + ["PKI"]),
         floor("Plugins/Scheduler", plugin + network),
-        floor("Plugins/CRI", ["Basics", "HTTP", nioCore, protobuf]),
-        floor("Plugins/NodeAgent", plugin + network + ["CMartlet", "CRI", crypto]),
+        .target(name: "CNode", path: "Sources/Support/CNode"),
+        .target(
+            name: "CRI", dependencies: ["Basics", "HTTP", nioCore, protobuf],
+            path: "Sources/Plugins/CRI", exclude: ["cri.proto"], swiftSettings: house),
+        floor("Plugins/NodeAgent", plugin + network + ["CMartlet", "CNode", "CRI", crypto]),
         floor("Plugins/ServiceProxy", plugin + network),
         floor("Plugins/Ingress", plugin + network + ["PKI"]),
         floor("Plugins/ClusterDNS", plugin + ["CLDNS", nioCore, nioPosix]),
@@ -204,7 +207,7 @@ let package = Package(
             ]),
         floor(
             "Programs/CLI",
-            objects + network + ["Cluster", "Backup", "EtcdAPI", "Replica", arguments]),
+            objects + network + ["Cluster", "Backup", "EtcdAPI", "Replica", "NodeAgent", arguments]),
         .executableTarget(
             name: "martlet", dependencies: ["CLI", "CJemalloc"], path: "Sources/Programs/martlet",
             swiftSettings: house,
@@ -318,7 +321,8 @@ let package = Package(
         tests(
             "NodeAgent",
             [
-                "NodeAgent", "Basics", "CMartlet", "HTTP", "Keyspace", "Store", "Documents",
+                "NodeAgent", "Basics", "CMartlet", "CRI", "Kinds", "HTTP", "Keyspace", "Store",
+                "Documents",
                 "Objects",
                 "Informers", nioCore, nioPosix, nioEmbedded,
             ]),

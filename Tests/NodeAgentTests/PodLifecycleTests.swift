@@ -24,7 +24,7 @@ import Testing
         _ = driver.lifecycle.advance(now: driver.now)
         let failed = driver.lifecycle.volumesPrepared(failure: "no such map", now: driver.now)
         #expect(failed.events == ["FailedMount"])
-        #expect(driver.pass(9_999).isEmpty)
+        #expect(driver.pass(499).isEmpty)
         #expect(driver.pass(1) == [.prepareVolumes])
     }
 

@@ -10,6 +10,7 @@ public struct Martlet: AsyncParsableCommand {
         subcommands: [
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
             PluginsCommand.self, NetworkCommand.self,
+            ImageCommand.self,
         ])
 
     public init() {}

@@ -5,6 +5,7 @@ import Glibc
 package struct LocalCluster {
     package let directory: DataDirectory
     package let shape: ClusterShape
+    package var runtime: RuntimeSettings.Request = RuntimeSettings.Request()
     package var kubernetes: KubernetesOptions = KubernetesOptions()
     /// The flags that give a child process the same `kubernetes` options.
     package var kubernetesArguments: [String] = []
@@ -28,8 +29,13 @@ package struct LocalCluster {
             network = try RangeSelection().settings(
                 for: directory, kubernetes.network, nodeCount: shape.nodeCount)
         }
+        let settings: RuntimeSettings = try RuntimeSettings.resolve(runtime, in: directory)
+        if runtime.kind == nil, !directory.hasLayout, shape.nodeCount > 0 {
+            say("pods run the host's programs; images need --runtime containerd")
+        }
         let layout = try directory.layout(for: shape)
         try network?.write(to: directory)
+        try settings.write(to: directory)
         try checkPortsAreFree(layout)
         try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
@@ -42,6 +48,8 @@ package struct LocalCluster {
                 if !layout.isBootstrapped { try directory.write(bootstrapped) }
             }, whenReady: { say(readyLine(layout, directory)) },
             upkeep: { renewal.renewIfDue(now: .now()) })
+        // Removing a container and its network takes far longer than ending a process.
+        if settings.kind != .process { supervisor.agentStopMilliseconds = 60_000 }
         try supervisor.run()
     }
 

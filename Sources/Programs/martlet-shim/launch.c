@@ -70,11 +70,9 @@ static void run_command(const struct config *config, int failure, int out, int e
         report(failure, "setting up standard input and output", errno);
     fcntl(failure, F_SETFD, FD_CLOEXEC);
     const char *cwd = config->cwd ? config->cwd : "/";
-    if (chdir(cwd) != 0) {
-        // As container engines do, a working directory that is missing is made.
-        if (errno != ENOENT || !config->isolated || mkdir(cwd, 0755) != 0 || chdir(cwd) != 0)
-            report(failure, "entering the working directory", errno);
-    }
+    if (chdir(cwd) != 0) report(failure, "entering the working directory", errno);
+    // Opening /dev/stdout by name checks the owner of the pipe.
+    for (int fd = 1; fd <= 2; fd++) (void)!fchown(fd, config->uid, (gid_t)-1);
     umask(022);
     int error = drop_privileges(config);
     if (error) report(failure, "dropping privileges", error);

@@ -64,8 +64,8 @@ static void log_record(
         {head, (size_t)head_count}, {(void *)text, count}, {(void *)"\n", 1}};
     ssize_t written = writev(log->fd, parts, 3);
     if (written > 0) log->bytes += written;
-    // Rotation waits for the end of a line, so that no line is spread over two files.
-    if (log->bytes > log_bytes_max && tag == 'F') log_rotate(log);
+    // Rotation waits for the end of a line, unless that takes another megabyte.
+    if (log->bytes > log_bytes_max + (tag == 'F' ? 0 : 1 << 20)) log_rotate(log);
 }
 
 static void take(struct stream *stream, struct log *log, const char *bytes, size_t count) {

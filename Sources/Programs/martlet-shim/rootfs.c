@@ -92,6 +92,8 @@ static int make_directories(const char *path) {
 static int make_mount_point(const char *target, bool is_directory) {
     struct stat status;
     if (stat(target, &status) == 0) return 0;
+    // On many hosts it is a link into /run, which is empty here.
+    if (!strcmp(target, "/etc/resolv.conf")) unlink(target);
     if (is_directory) return make_directories(target);
     char parent[4096];
     if (strlen(target) >= sizeof parent) return ENAMETOOLONG;
@@ -213,6 +215,8 @@ int rootfs_enter(const struct config *config, const char *directory, const char 
             return error;
         }
     }
+    // As in container engines, a missing working directory is made.
+    if (config->cwd) TRY("making the working directory", make_mount_point(config->cwd, true));
     TRY("leaving the old root", CALL(umount2(old_root, MNT_DETACH)));
     rmdir(old_root);
     if (config->read_only_root)

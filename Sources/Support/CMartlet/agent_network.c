@@ -126,6 +126,9 @@ int martlet_net_bridge(const char *name, uint32_t address, int prefix) {
         start(&request, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL);
         put(&request, sizeof(struct ifinfomsg));
         attribute(&request, IFLA_IFNAME, name, strlen(name) + 1);
+        // Otherwise the bridge takes the address of a port, and changes it when that pod ends.
+        uint8_t hardware[6] = {2, 'm', address >> 24, address >> 16, address >> 8, address};
+        attribute(&request, IFLA_ADDRESS, hardware, sizeof hardware);
         struct rtattr *information = begin(&request, IFLA_LINKINFO);
         link_kind(&request, "bridge");
         end(&request, information);
@@ -159,6 +162,20 @@ static int add_pair(int fd, int32_t pid, int bridge, const char *host_name) {
     return ask(fd, &request);
 }
 
+// Lets a pod reach itself through a Service.
+static int enable_hairpin(int fd, const char *host_name) {
+    struct request request;
+    start(&request, RTM_SETLINK, 0);
+    struct ifinfomsg *message = put(&request, sizeof *message);
+    message->ifi_family = AF_BRIDGE;
+    message->ifi_index = (int)if_nametoindex(host_name);
+    struct rtattr *port = begin(&request, IFLA_PROTINFO | NLA_F_NESTED);
+    uint8_t on = 1;
+    attribute(&request, IFLA_BRPORT_MODE, &on, sizeof on);
+    end(&request, port);
+    return ask(fd, &request);
+}
+
 // A netlink socket that lives in the other namespace; this thread comes back before it returns.
 static int open_netlink_of(int32_t pid, int *index) {
     char path[64];
@@ -188,6 +205,7 @@ int martlet_net_attach(
         martlet_net_delete(host_name);
         error = add_pair(fd, pid, (int)if_nametoindex(bridge), host_name);
     }
+    if (!error) error = enable_hairpin(fd, host_name);
     close(fd);
     if (error) return error;
     int index = 0;

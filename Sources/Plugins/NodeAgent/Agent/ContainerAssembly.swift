@@ -2,13 +2,22 @@ import Basics
 import Documents
 import Host
 import Objects
+import Views
 
-/// Puts together what the runtime is told of a container. Pure but for the resolution of paths.
+/// Puts together what the runtime is told of a container. Blocking: it prepares mounts.
 struct ContainerAssembly {
     let facts: PodFacts
     let sources: ConfigSources
     let volumes: VolumeDirectory
-    let isIsolated: Bool
+    let sandbox: SandboxConfiguration
+    /// Nil on the process runtime.
+    let image: RuntimeImage?
+    /// Where subPaths are mounted until the container has started.
+    let pins: String
+
+    private static let tokenPath: String = "/var/run/secrets/kubernetes.io/serviceaccount"
+
+    var isIsolated: Bool { volumes.canMount }
 
     /// Where volumes stand for containers without a mount namespace.
     var volumesVariable: String { isIsolated ? "/run/martlet/volumes" : volumes.root }
@@ -16,27 +25,36 @@ struct ContainerAssembly {
     func configuration(
         _ container: JSON, attempt: Int
     ) throws(RuntimeError) -> ContainerConfiguration {
-        let pod = facts.pod
         var environment = try ContainerEnvironment(
             container: container, facts: facts, sources: sources)
         if environment["MARTLET_VOLUMES"] == nil {
             environment.set("MARTLET_VOLUMES", volumesVariable)
         }
         if environment["POD_IP"] == nil { environment.set("POD_IP", facts.podIP) }
+        var bytes: Int = 0
         func expanded(_ member: String) -> [String] {
             (container[member]?.elements ?? []).compactMap(\.stringValue).map {
-                Expansion.expand($0) { environment[$0] }
+                guard bytes <= Expansion.bytesMax else { return "" }
+                let text: String = Expansion.expand($0) { environment[$0] }
+                bytes += text.utf8.count
+                return text
             }
         }
         var result = ContainerConfiguration(
             name: container["name"]?.stringValue ?? "", attempt: attempt,
             image: container["image"]?.stringValue ?? "", command: expanded("command"),
             arguments: expanded("args"))
+        guard bytes <= Expansion.bytesMax else {
+            throw RuntimeError("CreateContainerConfigError", "the command is larger than 2 MiB")
+        }
         // Without an image there is no entry point that arguments could go to.
-        if result.command.isEmpty, !result.arguments.isEmpty { result.arguments = [] }
+        if result.command.isEmpty, image == nil { result.arguments = [] }
         result.environment = environment.variables
         result.workingDirectory = container["workingDir"]?.stringValue ?? ""
-        result.hostname = pod.spec["hostname"]?.stringValue ?? pod.name
+        result.hostname = sandbox.hostname
+        result.spec = container
+        result.sandbox = sandbox
+        result.resolvedImage = image
         result.mounts = try mounts(container, environment)
         try setIdentity(container, &result)
         return result
@@ -46,6 +64,7 @@ struct ContainerAssembly {
         _ container: JSON, _ environment: ContainerEnvironment
     ) throws(RuntimeError) -> [Mount] {
         var mounts: [Mount] = []
+        var generated: [Mount] = []
         let all = facts.pod.spec["volumes"]?.elements ?? []
         for mount in container["volumeMounts"]?.elements ?? [] {
             let name = mount["name"]?.stringValue ?? ""
@@ -53,19 +72,24 @@ struct ContainerAssembly {
                 throw RuntimeError("CreateContainerConfigError", "volume \"\(name)\" not found")
             }
             var source = volumes.path(volume)
-            let target = Expansion.expand(mount["mountPath"]?.stringValue ?? "") {
+            var target = Expansion.expand(mount["mountPath"]?.stringValue ?? "") {
                 environment[$0]
             }
             var part = mount["subPath"]?.stringValue ?? ""
             if let expression = mount["subPathExpr"]?.stringValue {
                 part = Expansion.expand(expression) { environment[$0] }
             }
-            if !part.isEmpty { source = try subPath(part, in: source) }
+            if !part.isEmpty {
+                source = try subPath(part, in: source, pin: "\(pins)/\(mounts.count)")
+            }
+            if image != nil, !target.hasPrefix("/") { target = "/" + target }
             guard target.hasPrefix("/"), !target.split(separator: "/").contains("..") else {
                 throw RuntimeError(
                     "CreateContainerError", "mountPath \"\(target)\" must be absolute, without '..'"
                 )
             }
+            // Every pod gets this mount. Without root, the token is under $MARTLET_VOLUMES.
+            if !isIsolated, target == Self.tokenPath { continue }
             guard isIsolated || VolumeDirectory.isBelow(target, volumes.root) else {
                 throw RuntimeError(
                     "CreateContainerError",
@@ -75,27 +99,50 @@ struct ContainerAssembly {
             }
             let isReadOnly =
                 mount["readOnly"]?.boolValue ?? false || VolumeFiles.isAPIData(volume)
-            mounts.append(
-                Mount(hostPath: source, containerPath: target, isReadOnly: isReadOnly))
+                || CoreV1.Volume(volume).persistentVolumeClaim.readOnly
+            var result = Mount(hostPath: source, containerPath: target, isReadOnly: isReadOnly)
+            result.propagation = CoreV1.VolumeMount(mount).mountPropagation
+            mounts.append(result)
+            if VolumeFiles.isAPIData(volume) { generated.append(result) }
         }
+        for outer in generated { makeMountPoints(for: mounts, in: outer) }
         return mounts
     }
 
-    private func subPath(_ part: String, in source: String) throws(RuntimeError) -> String {
-        let path = source + "/" + (try VolumeFiles.checked(part))
-        if !Files.exists(path) {
-            do {
-                try Files.makeDirectories(path, mode: 0o755)
-            } catch {
-                throw RuntimeError("CreateContainerConfigError", error.description)
-            }
+    /// The runtime cannot make them in a read-only volume. It reports those that fail here.
+    private func makeMountPoints(for mounts: [Mount], in outer: Mount) {
+        for inner in mounts where inner.components.starts(with: outer.components) {
+            let names: [Substring] =
+                [outer.hostPath[...]] + inner.components.dropFirst(outer.components.count)
+            let path: String = names.joined(separator: "/")
+            if Files.exists(path) { continue }
+            let isFile: Bool = !Files.isDirectory(inner.hostPath)
+            try? Files.makeDirectories(
+                isFile ? names.dropLast().joined(separator: "/") : path, mode: 0o755)
+            if isFile { try? Files.write([], to: path) }
         }
-        let root = Files.resolved(source) ?? source
-        guard let real = Files.resolved(path), VolumeDirectory.isBelow(real, root) else {
-            throw RuntimeError(
-                "CreateContainerConfigError", "subPath \"\(part)\" leaves its volume")
+    }
+
+    private func subPath(_ part: String, in source: String, pin: String) throws(RuntimeError)
+        -> String
+    {
+        let entry: VolumeTree.Entry = try VolumeTree.open(part, in: source)
+        guard isIsolated else { return source + "/" + part }
+        do {
+            try Files.makeDirectories(pins)
+            try VolumeTree.pin(entry, at: pin)
+            return pin
+        } catch {
+            throw RuntimeError("CreateContainerConfigError", error.description)
         }
-        return real
+    }
+
+    private func identifier(_ json: JSON?) throws(RuntimeError) -> UInt32? {
+        guard let number = json?.intValue else { return nil }
+        guard let id = UInt32(exactly: number), id != .max else {
+            throw RuntimeError("CreateContainerConfigError", "\(number) is not a user or group id")
+        }
+        return id
     }
 
     private func setIdentity(
@@ -104,14 +151,22 @@ struct ContainerAssembly {
         let own = container["securityContext"]
         let pod = facts.pod.spec["securityContext"]
         func setting(_ name: String) -> JSON? { own?[name] ?? pod?[name] }
-        if own?["privileged"]?.boolValue == true {
+        if own?["privileged"]?.boolValue == true, image == nil {
             throw RuntimeError(
                 "CreateContainerError",
                 "privileged containers are refused: they would see the cluster's keys")
         }
-        result.user = setting("runAsUser")?.intValue.map { UInt32(truncatingIfNeeded: $0) }
-        result.group = setting("runAsGroup")?.intValue.map { UInt32(truncatingIfNeeded: $0) }
-        let isRoot = result.user.map { $0 == 0 } ?? isIsolated
+        result.user = try identifier(setting("runAsUser"))
+        result.group = try identifier(setting("runAsGroup"))
+        let user: Int64? = result.user.map { Int64($0) } ?? image?.userID
+        if setting("runAsNonRoot")?.boolValue == true, user == nil, let name = image?.userName,
+            !name.isEmpty
+        {
+            throw RuntimeError(
+                "CreateContainerConfigError",
+                "container has runAsNonRoot, and the image's user \"\(name)\" is not numeric")
+        }
+        let isRoot = user.map { $0 == 0 } ?? isIsolated
         if setting("runAsNonRoot")?.boolValue == true, isRoot {
             throw RuntimeError(
                 "CreateContainerConfigError",
@@ -119,9 +174,10 @@ struct ContainerAssembly {
                     ? "container has runAsNonRoot and no runAsUser, and would run as root"
                     : "container's runAsUser breaks non-root policy")
         }
-        var groups = (pod?["supplementalGroups"]?.elements ?? []).compactMap(\.intValue)
-        if let group = pod?["fsGroup"]?.intValue { groups.append(group) }
-        result.supplementalGroups = groups.map { UInt32(truncatingIfNeeded: $0) }
+        let groups: [JSON] = pod?["supplementalGroups"]?.elements ?? []
+        for group in groups + [pod?["fsGroup"] ?? .null] {
+            if let id = try identifier(group) { result.supplementalGroups.append(id) }
+        }
         let capabilities = own?["capabilities"]
         result.addedCapabilities = (capabilities?["add"]?.elements ?? []).compactMap(\.stringValue)
         result.droppedCapabilities = (capabilities?["drop"]?.elements ?? [])

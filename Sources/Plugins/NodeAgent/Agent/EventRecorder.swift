@@ -41,6 +41,18 @@ final class EventRecorder: Sendable {
         mailbox.post(Pending(pod: pod, event: event, time: .now()))
     }
 
+    func warnAboutNode(_ reason: String, _ message: String) {
+        // `kubectl describe node` looks for the name as the uid.
+        let metadata: JSON = ["name": .string(nodeName), "uid": .string(nodeName)]
+        record(
+            PodEvent(reason, message, isWarning: true),
+            pod: Object(kind: .node, json: ["metadata": metadata]))
+    }
+
+    private static func namespace(for object: Object) -> String {
+        object.namespace.isEmpty ? "default" : object.namespace
+    }
+
     func run() async {
         while !Task.isCancelled {
             let batch = await mailbox.next()
@@ -50,7 +62,7 @@ final class EventRecorder: Sendable {
             for pending in batch {
                 let json = json(pending)
                 let key = ResourceKind.event.key(
-                    namespace: pending.pod.namespace,
+                    namespace: Self.namespace(for: pending.pod),
                     name: json.path("metadata", "name")?.stringValue ?? "")
                 let object = Object(kind: ResourceKind.event, json: json)
                 let mutation = CommitRequest.Mutation.put(
@@ -118,10 +130,11 @@ final class EventRecorder: Sendable {
     private func fresh(_ pod: Object, _ event: PodEvent, _ time: WallTime, number: Int64) -> JSON {
         var random = SystemRandomNumberGenerator()
         var involved: JSON = [
-            "kind": "Pod", "namespace": .string(pod.namespace), "name": .string(pod.name),
+            "kind": .string(pod.kind.kind), "name": .string(pod.name),
             "uid": .string(pod.uid), "apiVersion": "v1",
             "resourceVersion": .string(String(pod.revision)),
         ]
+        if !pod.namespace.isEmpty { involved["namespace"] = .string(pod.namespace) }
         if !event.container.isEmpty {
             let isInit = (pod.spec["initContainers"]?.elements ?? []).contains {
                 $0["name"]?.stringValue == event.container
@@ -133,7 +146,7 @@ final class EventRecorder: Sendable {
             "kind": "Event", "apiVersion": "v1",
             "metadata": [
                 "name": .string("\(pod.name).\(String(number, radix: 16))"),
-                "namespace": .string(pod.namespace),
+                "namespace": .string(Self.namespace(for: pod)),
                 "uid": .string(Names.uid(using: &random)),
                 "creationTimestamp": .string(time.rfc3339),
             ],

@@ -1,8 +1,11 @@
 import Basics
 import Documents
 import Host
+import Informers
 import Keyspace
+import Kinds
 import Objects
+import Views
 
 extension NodeAgent {
     /// Upstream lets a hook take as long as it likes; one that hangs would hold a task for ever.
@@ -10,27 +13,31 @@ extension NodeAgent {
 
     /// Begins an action; its answer comes back as a message.
     func perform(
-        _ action: PodAction, _ object: Object, _ lifecycle: PodLifecycle,
+        _ action: PodAction, _ entry: PodEntry,
         _ group: inout DiscardingTaskGroup
     ) {
+        let (object, lifecycle) = (entry.object, entry.lifecycle)
         let uid = object.uid
         switch action {
         case .event(let event): events.record(event, pod: object)
         case .remove: break
         case .prepareVolumes:
-            group.addTask { await self.prepareVolumes(object, podIP: lifecycle.podIP) }
+            group.addTask {
+                await self.prepareVolumes(
+                    object, podIP: lifecycle.podIP, isRefresh: lifecycle.isRefreshingVolumes)
+            }
         case .runSandbox:
-            let usesHostNetwork = lifecycle.pod.usesHostNetwork
-            group.addTask { await self.runSandbox(object, usesHostNetwork) }
+            group.addTask { await self.runSandbox(object) }
         case .startContainer(let name, let attempt):
             group.addTask {
-                await self.startContainer(object, name, attempt, podIP: lifecycle.podIP)
+                await self.startContainer(entry, name, attempt)
             }
         case .stopContainer(let id, let graceSeconds, let preStop):
             let container = lifecycle.records.first { $0.runningID == id }?.description
             let podIP = lifecycle.podIP
             group.addTask {
-                await self.stopContainer(id, graceSeconds, preStop, container, podIP: podIP)
+                await self.stopContainer(
+                    id, graceSeconds, preStop, container, of: object, podIP: podIP)
             }
         case .stopSandbox:
             group.addTask {
@@ -43,7 +50,8 @@ extension NodeAgent {
             let podIP = lifecycle.podIP
             group.addTask {
                 let outcome = await self.probes.run(
-                    probe.check, timeoutSeconds: probe.timeoutSeconds, container: container,
+                    ProbeRunner.expanded(probe.check, container),
+                    timeoutSeconds: probe.timeoutSeconds, container: container,
                     id: id, podIP: podIP)
                 self.report(uid) { lifecycle, now, _ in
                     lifecycle.probeFinished(
@@ -62,31 +70,57 @@ extension NodeAgent {
 
     private func volumeDirectory(_ uid: String) -> VolumeDirectory {
         VolumeDirectory(
-            root: runtime.volumeDirectory(sandbox: uid), canMount: runtime.isIsolated,
-            hiddenPaths: runtime.configuration.hiddenPaths)
+            root: runtime.volumeDirectory(sandbox: uid), isolation: runtime.host.isolation,
+            hiddenPaths: runtime.host.hiddenPaths)
     }
 
-    private func sources(_ object: Object) async throws(RuntimeError) -> ConfigSources {
+    /// Reads what the pod's volumes need, or with `container` what its environment needs.
+    private func sources(_ object: Object, for container: CoreV1.Container? = nil)
+        async throws(RuntimeError) -> ConfigSources
+    {
+        var part = CoreV1.Pod()
+        if let container {
+            part.spec.containers = [container]
+        } else {
+            part.spec.volumes = CoreV1.Pod(object).spec.volumes
+        }
         do {
-            return try await access.sources(
-                ConfigSources.references(of: object), namespace: object.namespace)
+            var sources: ConfigSources = try await access.sources(
+                ConfigSources.references(of: Object(kind: .pod, json: part.json)),
+                namespace: object.namespace)
+            if container != nil { sources.services = try await access.services(for: object) }
+            return sources
         } catch {
             throw RuntimeError("CreateContainerConfigError", error.message)
         }
     }
 
-    private func prepareVolumes(_ object: Object, podIP: String) async {
+    /// Runs blocking work on a pod's values; a crash in it counts against the pod.
+    private func guarded<Value: Sendable>(
+        _ pod: Object, _ body: @escaping @Sendable () throws -> Value
+    ) async throws(RuntimeError) -> Value {
+        try await runtime.host.blocking("CreateContainerError") { [crashGuard] in
+            guard let result = crashGuard.run(pod, { Result(catching: body) }) else {
+                throw RuntimeError(CrashGuard.eventReason, "the pod crashed the agent twice")
+            }
+            return try result.get()
+        }
+    }
+
+    private func prepareVolumes(_ object: Object, podIP: String, isRefresh: Bool) async {
         var failure: String?
         do throws(RuntimeError) {
             let facts = podFacts(object, podIP: podIP)
             let directory = volumeDirectory(object.uid)
-            if object.spec["volumes"]?.elements.isEmpty == false {
-                let sources = try await sources(object)
-                try await runtime.blocking {
-                    Result { () throws(RuntimeError) in
-                        try directory.prepare(object, facts: facts, sources: sources)
-                    }
-                }
+            if isRefresh, let excess = try await guarded(object, { directory.excess(object) }) {
+                report(object.uid) { lifecycle, now, _ in lifecycle.fail(excess, now: now) }
+            }
+            var sources: ConfigSources = try await sources(object)
+            sources.tokens = try await tokens.current(for: object, now: .now())
+            let claims: [String: ClaimedVolume]? =
+                isRefresh ? nil : try await storage.claims(of: object)
+            try await guarded(object) { [sources] in
+                try directory.prepare(object, facts: facts, sources: sources, claims: claims)
             }
         } catch {
             failure = error.message
@@ -96,12 +130,51 @@ extension NodeAgent {
         }
     }
 
-    private func runSandbox(_ object: Object, _ usesHostNetwork: Bool) async {
-        let sandbox = SandboxConfiguration(
+    /// Blocking.
+    private func sandbox(_ object: Object) -> SandboxConfiguration {
+        let names = PodNames(object, domain: configuration.clusterDomain)
+        var sandbox = SandboxConfiguration(
             uid: object.uid, namespace: object.namespace, name: object.name,
-            usesHostNetwork: usesHostNetwork)
-        do {
+            usesHostNetwork: CoreV1.Pod(object).spec.hostNetwork)
+        var host = ResolverConfiguration(Files.readText("/etc/resolv.conf") ?? "")
+        // A pod cannot reach systemd's stub resolver, only the servers behind it.
+        if !sandbox.usesHostNetwork, host.nameservers == ["127.0.0.53"],
+            let text = Files.readText("/run/systemd/resolve/resolv.conf")
+        {
+            host = ResolverConfiguration(text)
+        }
+        sandbox.pod = object.json
+        sandbox.hostname = names.hostname
+        sandbox.resolver = names.resolver(host: host, clusterDNS: configuration.clusterDNS)
+        return sandbox
+    }
+
+    /// Writes `hosts` and `resolv.conf` once for each sandbox. Blocking.
+    private func writeNameFiles(_ object: Object, podIP: String) throws(FileError) {
+        let directory: PodDirectory = runtime.host.pod(object.uid)
+        guard !Files.exists(directory.resolver) else { return }
+        let hosts: String = PodNames(object, domain: configuration.clusterDomain)
+            .hosts(podIP: podIP, hostFile: Files.readText("/etc/hosts") ?? "")
+        try Files.write(Bytes(hosts.utf8), to: directory.hosts, mode: 0o644)
+        try Files.write(
+            Bytes(sandbox(object).resolver.text.utf8), to: directory.resolver, mode: 0o644)
+    }
+
+    private func runSandbox(_ object: Object) async {
+        do throws(RuntimeError) {
+            var sandbox: SandboxConfiguration = try await guarded(object) {
+                Files.remove(self.runtime.host.pod(object.uid).resolver)
+                return self.sandbox(object)
+            }
+            if runtime.images != nil, let name = CoreV1.Pod(object).spec.runtimeClassName,
+                !name.isEmpty
+            {
+                let found: Object = try await access.require(
+                    .runtimeClass, namespace: "", name: name)
+                sandbox.handler = NodeV1.RuntimeClass(found).handler
+            }
             let started = try await runtime.runPodSandbox(sandbox)
+            try await guarded(object) { try self.writeNameFiles(object, podIP: started.ip) }
             report(object.uid) { lifecycle, now, _ in
                 lifecycle.sandboxStarted(ip: started.ip, now: now)
             }
@@ -113,79 +186,99 @@ extension NodeAgent {
         }
     }
 
-    private func startContainer(
-        _ object: Object, _ name: String, _ attempt: Int, podIP: String
-    ) async {
-        let uid = object.uid
-        do throws(RuntimeError) {
-            let all =
-                (object.spec["initContainers"]?.elements ?? [])
-                + (object.spec["containers"]?.elements ?? [])
-            guard let container = all.first(where: { $0["name"]?.stringValue == name }) else {
-                throw RuntimeError("CreateContainerError", "no such container in the pod")
-            }
-            let assembly = ContainerAssembly(
-                facts: podFacts(object, podIP: podIP), sources: try await sources(object),
-                volumes: volumeDirectory(uid), isIsolated: runtime.isIsolated)
-            let configuration = try assembly.configuration(container, attempt: attempt)
-            // The current attempt and the one before keep their logs.
-            for old in await runtime.listContainers(sandbox: uid)
-            where old.name == name && old.attempt < attempt - 1 {
-                await runtime.removeContainer(old.id)
-            }
-            let id = try await runtime.createContainer(sandbox: uid, configuration)
-            let started = try await runtime.startContainer(id)
-            report(uid) { lifecycle, now, _ in
-                lifecycle.containerStarted(
-                    name, id: id, startedAt: started.startedAt, now: now)
-            }
-            // It may have ended before the agent's loop knew that it runs.
-            if let current = await runtime.containerStatus(id), current.state != .running {
-                mailbox.post(.runtime(.containerExited(current)))
-            }
-            await runPostStart(object, container, id, podIP: podIP)
+    private func startContainer(_ entry: PodEntry, _ name: String, _ attempt: Int) async {
+        let uid: String = entry.object.uid
+        guard let container = entry.lifecycle.pod.all.first(where: { $0.name == name }) else {
+            return
+        }
+        let spec = CoreV1.Container(container.json)
+        let started: RuntimeContainer
+        do {
+            started = try await launch(spec, attempt: attempt, entry)
         } catch {
-            report(uid) { lifecycle, now, wall in
+            return report(uid) { lifecycle, now, wall in
                 lifecycle.containerFailed(name, error, now: now, wall: wall)
             }
         }
+        report(uid) { lifecycle, now, _ in
+            lifecycle.containerStarted(
+                name, id: started.id, startedAt: started.startedAt, imageID: started.imageID,
+                now: now)
+        }
+        // It may have ended before the agent's loop knew that it runs.
+        if let current = await runtime.containerStatus(started.id), current.state != .running {
+            mailbox.post(.runtime(.containerExited(current)))
+        }
+        guard let hook = spec.lifecycle.postStart.ifPresent else { return }
+        let failure: String? = await runHook(
+            hook.json, seconds: Self.postStartSecondsMax, container, id: started.id,
+            podIP: entry.lifecycle.podIP)
+        report(uid) { lifecycle, now, _ in
+            lifecycle.postStartFinished(name, id: started.id, failure: failure, now: now)
+        }
     }
 
-    /// A container whose hook fails is stopped; the restart policy says what follows.
-    private func runPostStart(
-        _ object: Object, _ container: JSON, _ id: String, podIP: String
-    ) async {
-        guard let hook = container.path("lifecycle", "postStart") else { return }
-        if let seconds = hook.path("sleep", "seconds")?.intValue {
-            try? await Task.sleep(for: .seconds(seconds))
-            return
+    private func launch(
+        _ container: CoreV1.Container, attempt: Int, _ entry: PodEntry
+    ) async throws(RuntimeError) -> RuntimeContainer {
+        let (object, podIP) = (entry.object, entry.lifecycle.podIP)
+        let image: RuntimeImage? = try await ensureImage(
+            container, of: object, isObsolete: entry.arePullsObsolete)
+        let sources: ConfigSources = try await sources(object, for: container)
+        // Outside the data directory, so that removing that never reaches into a volume.
+        let pins: String = "/run/martlet/subpaths/\(object.uid)_\(container.name)"
+        defer { VolumeTree.unpinAll(in: pins) }
+        let configuration: ContainerConfiguration = try await guarded(object) {
+            VolumeTree.unpinAll(in: pins)
+            try self.writeNameFiles(object, podIP: podIP)
+            let assembly = ContainerAssembly(
+                facts: self.podFacts(object, podIP: podIP), sources: sources,
+                volumes: self.volumeDirectory(object.uid), sandbox: self.sandbox(object),
+                image: image, pins: pins)
+            return try assembly.configuration(container.json, attempt: attempt)
         }
-        guard let check = Probe.Check(hook) else { return }
-        let description = ContainerDescription(container)
-        let outcome = await probes.run(
-            check, timeoutSeconds: Self.postStartSecondsMax, container: description, id: id,
-            podIP: podIP)
-        guard !outcome.succeeded else { return }
-        events.record(
-            PodEvent(
-                "FailedPostStartHook", "PostStartHook failed: \(outcome.output)",
-                container: description.name, isWarning: true), pod: object)
-        await runtime.stopContainer(id, graceMilliseconds: 2_000)
+        // The current attempt and the one before keep their logs.
+        for old in await runtime.listContainers(sandbox: object.uid)
+        where old.name == container.name && old.attempt < attempt - 1 {
+            await runtime.removeContainer(old.id)
+        }
+        let id = try await runtime.createContainer(sandbox: object.uid, configuration)
+        return try await runtime.startContainer(id)
+    }
+
+    /// Returns the hook's failure. The container's exit ends the hook too.
+    private func runHook(
+        _ hook: JSON, seconds: Int64, _ container: ContainerDescription, id: String, podIP: String
+    ) async -> String? {
+        let failure: String?? = await interruptible { () async -> String? in
+            guard let check = Probe.Check(hook) else {
+                let asked: Int64 = CoreV1.LifecycleHandler(hook).sleep.seconds.boundedSeconds
+                try? await Task.sleep(for: .seconds(min(asked, seconds)))
+                return nil
+            }
+            let outcome: ProbeRunner.Outcome = await self.probes.run(
+                check, timeoutSeconds: seconds, container: container, id: id, podIP: podIP)
+            return outcome.succeeded ? nil : outcome.output
+        } by: {
+            await self.runtime.waitForExit(id)
+        }
+        return failure ?? nil
     }
 
     private func stopContainer(
         _ id: String, _ graceSeconds: Int64, _ preStop: JSON?, _ container: ContainerDescription?,
-        podIP: String
+        of pod: Object, podIP: String
     ) async {
         let begin = MonotonicTime.now()
-        var left = UInt64(max(0, graceSeconds)) * 1000
+        var left = graceSeconds.secondsAsMilliseconds
         if let preStop, let container, left > 0 {
-            if let seconds = preStop.path("sleep", "seconds")?.intValue {
-                try? await Task.sleep(for: .seconds(min(seconds, graceSeconds)))
-            } else if let check = Probe.Check(preStop) {
-                _ = await probes.run(
-                    check, timeoutSeconds: graceSeconds, container: container, id: id,
-                    podIP: podIP)
+            if let failure = await runHook(
+                preStop, seconds: graceSeconds, container, id: id, podIP: podIP)
+            {
+                let event = PodEvent(
+                    "FailedPreStopHook", "PreStopHook failed: \(failure)",
+                    container: container.name, isWarning: true)
+                events.record(event, pod: pod)
             }
             // Whatever the hook took, two seconds are left, as upstream.
             let spent = MonotonicTime.now().milliseconds(since: begin)

@@ -1,6 +1,10 @@
 import Basics
+import Documents
 import Host
+import Informers
+import NIOCore
 import Objects
+import Views
 
 /// The loop's own state; only `NodeAgent.loop` touches it.
 struct AgentState {
@@ -16,6 +20,7 @@ extension NodeAgent {
 
     func loop(_ group: inout DiscardingTaskGroup) async {
         var state = AgentState()
+        defer { for entry in state.pods.values { entry.timer?.task.cancel() } }
         while true {
             for message in await mailbox.next() {
                 if case .cancelled = message { return }
@@ -31,6 +36,10 @@ extension NodeAgent {
         case .pod(let object): await take(object, &state, &group)
         case .podGone(let key):
             guard let uid = state.uidOfKey[key.readable] else { return }
+            if state.pods[uid] == nil {
+                state.uidOfKey[key.readable] = nil
+                group.addTask { await self.discard(uid) }
+            }
             remove(uid, &state, &group)
         case .listed(let uids):
             for uid in state.pods.keys.sorted() where !uids.contains(uid) {
@@ -41,12 +50,16 @@ extension NodeAgent {
         case .runtime(let event): handle(event, &state, &group)
         case .input(let uid, let input): apply(uid, &state, &group, input)
         case .wake(let uid):
-            state.pods[uid]?.wakeAt = nil
+            state.pods[uid]?.timer?.task.cancel()
+            state.pods[uid]?.timer = nil
             apply(uid, &state, &group) { lifecycle, now, _ in lifecycle.advance(now: now) }
         case .written(let uid, let object):
             state.pods[uid]?.isWriting = false
             if let known = state.pods[uid]?.object, known.revision < object.revision {
                 await take(object, &state, &group)
+            } else if state.pods[uid]?.object.revision == object.revision {
+                // The stored form of this status may differ; that is no reason to write it again.
+                state.pods[uid]?.object.status = object.status
             }
             write(uid, &state, &group)
         case .writeFailed(let uid):
@@ -69,6 +82,7 @@ extension NodeAgent {
             apply(container.sandbox, &state, &group) { lifecycle, now, wall in
                 lifecycle.containerExited(container, now: now, wall: wall)
             }
+        case .warning(let reason, let message): events.warnAboutNode(reason, message)
         case .sandboxLost(let id):
             apply(id, &state, &group) { lifecycle, now, wall in
                 lifecycle.sandboxLost(now: now, wall: wall)
@@ -83,10 +97,24 @@ extension NodeAgent {
     ) async {
         let uid = object.uid
         if let known = state.pods[uid] {
+            if object.revision == known.object.revision {
+                // The agent's own write, to which the server may have added defaults.
+                state.pods[uid]?.object = object
+                state.pods[uid]?.object.status = known.object.status
+            }
             guard object.revision > known.object.revision else { return }
             let before = known.lifecycle.pod
-            let description = PodDescription(object)
+            guard let description = crashGuard.run(object, { PodDescription(object) }) else {
+                return
+            }
             state.pods[uid]?.object = object
+            if object.spec != known.object.spec {
+                warnOfUnsupportedFields(object, since: known)
+            }
+            if description.all.map(\.image) != before.all.map(\.image) {
+                known.arePullsObsolete.update { $0 = true }
+                state.pods[uid]?.arePullsObsolete = Watched(false)
+            }
             if description != before {
                 apply(uid, &state, &group) { lifecycle, now, _ in
                     lifecycle.podChanged(description, now: now)
@@ -101,12 +129,75 @@ extension NodeAgent {
         state.uidOfKey[key] = uid
         let sandbox = await runtime.listPodSandboxes().first { $0.id == uid }
         let containers = await runtime.listContainers(sandbox: uid)
-        let lifecycle = PodLifecycle(
-            PodDescription(object), sandbox: sandbox, containers: containers,
-            status: object.status, now: .now(), wall: .now())
-        state.pods[uid] = PodEntry(object: object, lifecycle: lifecycle)
+        let isNew: Bool = sandbox == nil && CoreV1.Pod(object).status.startTime == nil
+        var rejection: RuntimeError?
+        let entry: PodEntry? = crashGuard.run(object) {
+            var lifecycle = PodLifecycle(
+                PodDescription(object), sandbox: sandbox, containers: containers,
+                status: object.status, now: .now(), wall: .now())
+            lifecycle.runtimeName = String(runtime.version.prefix { $0 != ":" })
+            if sandbox?.isReady != true {
+                // A pod that was admitted before keeps its place.
+                let free: [String: Int64] =
+                    isNew ? free(state) : facts.allocatable.mapValues { _ in .max }
+                rejection = PodAdmission.rejection(
+                    object, free: free, isolation: runtime.host.isolation)
+            }
+            if isNew, rejection == nil { warnOfUnsupportedFields(object, since: nil) }
+            return PodEntry(
+                object: object, lifecycle: lifecycle, original: object,
+                requests: PodAdmission.requests(of: object))
+        }
+        guard let entry else { return skip(object, &group) }
+        state.pods[uid] = entry
         sandboxOfPod.withLock { $0["\(object.namespace)/\(object.name)"] = uid }
-        apply(uid, &state, &group) { lifecycle, now, _ in lifecycle.advance(now: now) }
+        apply(uid, &state, &group) { [rejection] lifecycle, now, _ in
+            guard let rejection else { return lifecycle.advance(now: now) }
+            return lifecycle.fail(rejection, now: now)
+        }
+    }
+
+    private func free(_ state: AgentState) -> [String: Int64] {
+        var free: [String: Int64] = facts.allocatable
+        for entry in state.pods.values where entry.lifecycle.endingSince == nil {
+            free.merge(entry.requests) { $0.saturatingSubtract($1) }
+        }
+        return free
+    }
+
+    private func warnOfUnsupportedFields(_ pod: Object, since known: PodEntry?) {
+        func fields(_ object: Object) -> [String] {
+            UnsupportedFields.of(
+                object, started: known?.original ?? pod, isolation: runtime.host.isolation)
+        }
+        let told: [String] = known.map { fields($0.object) } ?? []
+        let place: String = runtime.images == nil ? "the process runtime" : "this node"
+        for field in fields(pod) where !told.contains(field) {
+            let message: String = "\(field) is not supported by \(place) and is not enforced"
+            events.record(PodEvent("UnsupportedField", message, isWarning: true), pod: pod)
+        }
+    }
+
+    /// A pod that crashed the agent twice is left alone, but it can still be deleted.
+    private func skip(_ pod: Object, _ group: inout DiscardingTaskGroup) {
+        if let message = crashGuard.takeWarning(for: pod) {
+            configuration.log("pod \(pod.namespace)/\(pod.name): \(message)")
+            events.record(PodEvent(CrashGuard.eventReason, message, isWarning: true), pod: pod)
+        }
+        guard pod.isBeingDeleted else { return }
+        group.addTask {
+            await self.discard(pod.uid)
+            while pod.finalizers.isEmpty, !Task.isCancelled,
+                case .failed = await self.access.delete(pod)
+            {
+                try? await Task.sleep(for: .seconds(1))
+            }
+        }
+    }
+
+    private func discard(_ uid: String) async {
+        await runtime.stopPodSandbox(uid)
+        await runtime.removePodSandbox(uid)
     }
 
     private func remove(
@@ -118,6 +209,8 @@ extension NodeAgent {
 
     private func forget(_ uid: String, _ state: inout AgentState) {
         guard let entry = state.pods.removeValue(forKey: uid) else { return }
+        entry.timer?.task.cancel()
+        tokens.forget(pod: uid)
         let key = entry.object.key.readable
         if state.uidOfKey[key] == uid { state.uidOfKey[key] = nil }
         let name = "\(entry.object.namespace)/\(entry.object.name)"
@@ -127,12 +220,9 @@ extension NodeAgent {
     private func removeOrphans(
         _ uids: Set<String>, _ group: inout DiscardingTaskGroup
     ) async {
-        for sandbox in await runtime.listPodSandboxes() where !uids.contains(sandbox.id) {
-            group.addTask { [runtime] in
-                await runtime.stopPodSandbox(sandbox.id)
-                await runtime.removePodSandbox(sandbox.id)
-            }
-        }
+        var found: Set<String> = Set(await runtime.listPodSandboxes().map(\.id))
+        found.formUnion(Files.list(runtime.host.directory + "/pods"))
+        for uid in found.subtracting(uids) { group.addTask { await self.discard(uid) } }
     }
 
     // MARK: The lifecycle's inputs and what follows from them
@@ -143,22 +233,28 @@ extension NodeAgent {
     ) {
         guard var entry = state.pods[uid], !state.isStopping else { return }
         let now = MonotonicTime.now()
-        let actions = input(&entry.lifecycle, now, .now())
+        var wake: MonotonicTime?
+        let actions: [PodAction]? = crashGuard.run(entry.object) {
+            defer { wake = entry.lifecycle.wake() }
+            return input(&entry.lifecycle, now, .now())
+        }
+        if entry.lifecycle.endingSince != nil { entry.arePullsObsolete.update { $0 = true } }
         state.pods[uid]?.lifecycle = entry.lifecycle
-        for action in actions {
+        for action in actions ?? [] {
             if case .remove = action {
                 state.pods[uid]?.isLeaving = true
                 continue
             }
-            perform(action, entry.object, entry.lifecycle, &group)
+            perform(action, entry, &group)
         }
-        if let wake = entry.lifecycle.wake(), entry.wakeAt.map({ wake < $0 }) ?? true {
-            state.pods[uid]?.wakeAt = wake
-            group.addTask { [mailbox] in
-                let milliseconds = wake.milliseconds(since: .now()) + 1
-                try? await Task.sleep(for: .milliseconds(milliseconds))
+        if let wake, entry.timer.map({ wake < $0.due }) ?? true {
+            entry.timer?.task.cancel()
+            let delay: TimeAmount = .milliseconds(Int64(wake.milliseconds(since: now)) + 1)
+            let task: Scheduled<Void> = runtime.host.group.any().scheduleTask(in: delay) {
+                [mailbox] in
                 mailbox.post(.wake(uid: uid))
             }
+            state.pods[uid]?.timer = (wake, task)
         }
         write(uid, &state, &group)
         leave(uid, &state, &group)
@@ -172,8 +268,10 @@ extension NodeAgent {
             !entry.lifecycle.isObjectGone
         else { return }
         var object = entry.object
-        object.status = entry.lifecycle.status(
-            stored: entry.object.status, hostIP: facts.hostIP, wall: .now())
+        crashGuard.run(entry.object) {
+            object.status = entry.lifecycle.status(
+                stored: entry.object.status, hostIP: facts.hostIP, wall: .now())
+        }
         let isChanged = object.status != entry.object.status
         guard isChanged || (entry.isLeaving && object.finalizers.isEmpty) else { return }
         state.pods[uid]?.isWriting = true
@@ -186,6 +284,12 @@ extension NodeAgent {
                 mailbox.post(.written(uid: uid, other))
             case .conflict: mailbox.post(.removed(uid: uid))
             case .failed:
+                // A status that is rejected must not keep the pod from being deleted.
+                if isChanged, entry.isLeaving, object.finalizers.isEmpty,
+                    case .written = await access.delete(object)
+                {
+                    return mailbox.post(.removed(uid: uid))
+                }
                 try? await Task.sleep(for: .milliseconds(500))
                 mailbox.post(.writeFailed(uid: uid))
             }

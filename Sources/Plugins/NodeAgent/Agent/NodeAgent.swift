@@ -1,5 +1,6 @@
-import Basics
+public import Basics
 import Host
+import Informers
 import NIOCore
 import Objects
 public import Store
@@ -14,6 +15,12 @@ public final class NodeAgent: Sendable {
         public var hiddenPaths: [String]
         /// More labels for the Node object.
         public var labels: [(String, String)] = []
+        /// Nil gives pods the host's resolvers.
+        public var clusterDNS: IPAddress?
+        public var clusterDomain: String = "cluster.local"
+        /// For ServiceAccount tokens.
+        public var api: APIClient?
+        public var log: @Sendable (String) -> Void = { _ in }
 
         public init(nodeName: String, directory: String, hiddenPaths: [String]) {
             self.nodeName = nodeName
@@ -24,23 +31,37 @@ public final class NodeAgent: Sendable {
 
     let configuration: Configuration
     let store: any Store
-    let runtime: ProcessRuntime
+    let runtime: any ContainerRuntime
     let access: ObjectAccess
     let mailbox = Mailbox<AgentMessage>()
     let events: EventRecorder
     let probes: ProbeRunner
     let facts: HostFacts
+    let tokens: ServiceAccountTokens
+    let storage: LocalStorage
+    let crashGuard: CrashGuard
     let sandboxOfPod = Locked<[String: String]>([:])
 
-    public init(_ configuration: Configuration, store: any Store, runtime: ProcessRuntime) {
+    public init(_ configuration: Configuration, store: any Store, runtime: any ContainerRuntime) {
         self.configuration = configuration
         self.store = store
         self.runtime = runtime
-        access = ObjectAccess(store: store)
+        access = ObjectAccess(store: store, log: configuration.log)
         events = EventRecorder(store: store, nodeName: configuration.nodeName)
-        probes = ProbeRunner(runtime: runtime, group: runtime.group)
+        probes = ProbeRunner(runtime: runtime, group: runtime.host.group)
         try? Files.makeDirectories(configuration.directory)
-        facts = HostFacts.read(directory: configuration.directory)
+        var facts = HostFacts.read(directory: configuration.directory)
+        facts.hostIP = runtime.host.address
+        self.facts = facts
+        tokens = ServiceAccountTokens { path, body in
+            guard let api = configuration.api else {
+                throw RuntimeError("Unavailable", "the agent has no API server")
+            }
+            return try await api.post(path, body)
+        }
+        storage = LocalStorage(access: access, host: runtime.host, nodeName: configuration.nodeName)
+        crashGuard = CrashGuard(
+            directory: configuration.directory, name: "agent", log: configuration.log)
     }
 
     /// Runs until the task is cancelled; pods run on after it.
@@ -48,7 +69,7 @@ public final class NodeAgent: Sendable {
         runtime.setEventHandler { [mailbox] in mailbox.post(.runtime($0)) }
         let reporter = NodeReporter(
             access: access, nodeName: configuration.nodeName, facts: facts,
-            runtimeVersion: runtime.version, labels: configuration.labels)
+            runtime: runtime, storageDirectory: storage.directory, labels: configuration.labels)
         let watcher = PodWatcher(
             store: store, nodeName: configuration.nodeName, mailbox: mailbox)
         await withTaskCancellationHandler {
@@ -56,6 +77,8 @@ public final class NodeAgent: Sendable {
                 group.addTask { await reporter.run() }
                 group.addTask { await watcher.run() }
                 group.addTask { await self.events.run() }
+                group.addTask { await self.runtime.monitor() }
+                group.addTask { await self.storage.reclaim(log: self.configuration.log) }
                 await loop(&group)
                 group.cancelAll()
                 events.stop()

@@ -3,6 +3,7 @@ import Documents
 import Kinds
 import Objects
 import Store
+import Views
 
 /// Registers the node, keeps its status and renews its Lease.
 struct NodeReporter: Sendable {
@@ -16,7 +17,8 @@ struct NodeReporter: Sendable {
     let access: ObjectAccess
     let nodeName: String
     let facts: HostFacts
-    let runtimeVersion: String
+    let runtime: any ContainerRuntime
+    let storageDirectory: String
     let labels: [(String, String)]
 
     func run() async {
@@ -35,7 +37,7 @@ struct NodeReporter: Sendable {
         }
     }
 
-    /// Writes the node if it is missing, not Ready or stale; false if the store did not take it.
+    /// Writes the node if it is missing, outdated or stale; false if the store did not take it.
     private func report(isStale: Bool) async -> Bool {
         let key = ResourceKind.node.key(namespace: "", name: nodeName)
         var found: Object?
@@ -44,6 +46,7 @@ struct NodeReporter: Sendable {
         } catch {
             return false
         }
+        let images: [CoreV1.ContainerImage]? = await images()
         for _ in 0..<5 {
             let wall = WallTime.now()
             var node: Object
@@ -52,7 +55,11 @@ struct NodeReporter: Sendable {
                 let isReady = (node.status["conditions"]?.elements ?? []).contains {
                     $0["type"] == "Ready" && $0["status"] == "True"
                 }
-                guard isStale || !isReady else { return true }
+                let stored = CoreV1.NodeStatus(node.status)
+                let isCurrent: Bool =
+                    isReady == (runtime.problem == nil) && stored.capacity == stored.allocatable
+                    && (images ?? stored.images).map(\.names) == stored.images.map(\.names)
+                guard isStale || !isCurrent else { return true }
                 for (key, value) in allLabels where node.label(key) != value {
                     node.setLabel(key, value)
                 }
@@ -60,7 +67,10 @@ struct NodeReporter: Sendable {
                 guard let fresh = fresh(wall) else { return false }
                 node = fresh
             }
-            node.status = status(node.status, wall)
+            var status = CoreV1.NodeStatus(status(node.status, wall))
+            if let images { status.images = images }
+            node.status = status.json
+            node.setAnnotation(LocalStorage.pathAnnotation, storageDirectory)
             switch await access.put(node) {
             case .written: return true
             case .conflict(let other): found = other
@@ -68,6 +78,23 @@ struct NodeReporter: Sendable {
             }
         }
         return false
+    }
+
+    /// The 50 largest, for the scheduler's image locality. Nil if the runtime does not answer.
+    private func images() async -> [CoreV1.ContainerImage]? {
+        guard let store = runtime.images else { return [] }
+        let listed: [RuntimeImage]?? = await interruptible {
+            try? await store.list()
+        } by: {
+            try? await Task.sleep(for: .seconds(2))
+        }
+        guard let images = listed ?? nil else { return nil }
+        return images.sorted { ($0.bytes, $0.id) > ($1.bytes, $1.id) }.prefix(50).map { image in
+            var entry = CoreV1.ContainerImage()
+            entry.names = Array(image.digests.prefix(2) + image.tags.prefix(3))
+            entry.sizeBytes = Int64(clamping: image.bytes)
+            return entry
+        }
     }
 
     private var allLabels: [(String, String)] {
@@ -81,9 +108,12 @@ struct NodeReporter: Sendable {
     private func fresh(_ wall: WallTime) -> Object? {
         var labels = JSONObject()
         for (key, value) in allLabels { labels[key] = .string(value) }
+        var spec = CoreV1.NodeSpec()
+        spec.podCIDR = runtime.host.podRange.description
+        spec.podCIDRs = [spec.podCIDR]
         let json: JSON = [
             "apiVersion": "v1", "kind": "Node",
-            "metadata": ["name": .string(nodeName), "labels": .object(labels)], "spec": [:],
+            "metadata": ["name": .string(nodeName), "labels": .object(labels)], "spec": spec.json,
         ]
         var random = SystemRandomNumberGenerator()
         let prepared = try? Strategy.prepareCreate(
@@ -93,12 +123,16 @@ struct NodeReporter: Sendable {
 
     private func status(_ stored: JSON, _ wall: WallTime) -> JSON {
         var status = stored
-        let resources: JSON = [
+        var resources: JSON = [
             "cpu": .string(String(facts.processors)),
             "ephemeral-storage": .string("\(facts.diskBytes / 1024)Ki"),
             "memory": .string("\(facts.memoryBytes / 1024)Ki"),
             "pods": .string(String(Self.podsMax)),
         ]
+        // Extended resources are added by the cluster's operator.
+        for member in CoreV1.NodeStatus(stored).capacity where member.key.contains("/") {
+            resources[member.key] = member.value
+        }
         status["capacity"] = resources
         status["allocatable"] = resources
         status["addresses"] = [
@@ -109,7 +143,7 @@ struct NodeReporter: Sendable {
             "machineID": .string(facts.machineID), "systemUUID": .string(facts.systemUUID),
             "bootID": .string(facts.bootID), "kernelVersion": .string(facts.kernel),
             "osImage": .string(facts.osImage),
-            "containerRuntimeVersion": .string(runtimeVersion),
+            "containerRuntimeVersion": .string(runtime.version),
             "kubeletVersion": .string(Self.kubeletVersion), "kubeProxyVersion": "",
             "operatingSystem": "linux", "architecture": .string(facts.architecture),
         ]
@@ -118,7 +152,7 @@ struct NodeReporter: Sendable {
     }
 
     private func conditions(_ old: [JSON], _ wall: WallTime) -> [JSON] {
-        let own: [(type: String, status: String, reason: String, message: String)] = [
+        var own: [(type: String, status: String, reason: String, message: String)] = [
             (
                 "MemoryPressure", "False", "KubeletHasSufficientMemory",
                 "kubelet has sufficient memory available"
@@ -130,6 +164,7 @@ struct NodeReporter: Sendable {
             ),
             ("Ready", "True", "KubeletReady", "kubelet is posting ready status"),
         ]
+        if let problem = runtime.problem { own[3] = ("Ready", "False", "KubeletNotReady", problem) }
         var result = old.filter { condition in
             !own.contains { $0.type == condition["type"]?.stringValue }
         }

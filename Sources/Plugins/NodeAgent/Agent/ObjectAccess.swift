@@ -3,6 +3,7 @@ import Keyspace
 import Kinds
 import Objects
 import Store
+import Views
 
 /// The agent's reads and writes of single objects.
 struct ObjectAccess: Sendable {
@@ -14,6 +15,19 @@ struct ObjectAccess: Sendable {
     }
 
     let store: any Store
+    var log: @Sendable (String) -> Void = { _ in }
+    /// Writes are retried, so each distinct failure is logged once.
+    private let logged: Locked<Set<String>> = Locked([])
+
+    private func failed(_ object: Object, _ error: StoreError) -> WriteResult {
+        let line: String = "cannot write \(object.key.readable): \(error.message)"
+        let isNew: Bool = logged.withLock { logged in
+            if logged.count > 1_000 { logged = [] }
+            return logged.insert(line).inserted
+        }
+        if isNew { log(line) }
+        return WriteResult.failed(error)
+    }
 
     func get(_ key: Bytes) async throws(StoreError) -> Object? {
         let response = try await store.range(RangeRequest(.key(key)))
@@ -23,6 +37,36 @@ struct ObjectAccess: Sendable {
         } catch {
             throw StoreError(.corrupt, "\(error)")
         }
+    }
+
+    func require(_ kind: ResourceKind, namespace: String, name: String) async throws(RuntimeError)
+        -> Object
+    {
+        do {
+            if let object = try await get(kind.key(namespace: namespace, name: name)) {
+                return object
+            }
+        } catch {
+            throw RuntimeError(
+                "Unavailable", "cannot read \(kind.kind) \"\(name)\": \(error.message)")
+        }
+        throw RuntimeError("NotFound", "\(kind.kind) \"\(name)\" not found")
+    }
+
+    /// The API server's Service, and with service links those of the pod's namespace.
+    func services(for pod: Object) async throws(StoreError) -> [Object] {
+        let hasLinks: Bool = CoreV1.Pod(pod).spec.enableServiceLinks != false
+        var services: [Object] = []
+        if !hasLinks || pod.namespace != "default",
+            let api = try await get(
+                ResourceKind.service.key(namespace: "default", name: "kubernetes"))
+        {
+            services.append(api)
+        }
+        guard hasLinks else { return services }
+        let request = RangeRequest(ResourceKind.service.prefix(namespace: pod.namespace))
+        return services
+            + (try await store.range(request)).keyValues.compactMap { try? Object.decode($0) }
     }
 
     /// Writes the object if it still is the one that was read; `revision` 0 creates it.
@@ -40,7 +84,7 @@ struct ObjectAccess: Sendable {
             case .guardFailed: return .conflict(try await get(key))
             }
         } catch {
-            return .failed(error)
+            return failed(object, error)
         }
     }
 
@@ -55,7 +99,7 @@ struct ObjectAccess: Sendable {
             case .guardFailed: return .conflict(try await get(key))
             }
         } catch {
-            return .failed(error)
+            return failed(object, error)
         }
     }
 

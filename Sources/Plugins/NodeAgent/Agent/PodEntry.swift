@@ -1,4 +1,5 @@
 import Basics
+import NIOCore
 import Objects
 
 /// A pod of this node in the agent's loop.
@@ -10,6 +11,10 @@ struct PodEntry {
     /// Nothing runs any more: after the last status the object goes.
     var isLeaving = false
     var isForgetting = false
-    /// When the pod's sleeper ends; later sleepers find nothing to do.
-    var wakeAt: MonotonicTime?
+    /// The pod as this agent first saw it.
+    let original: Object
+    let requests: [String: Int64]
+    var timer: (due: MonotonicTime, task: Scheduled<Void>)?
+    /// Set to abandon the image pulls that are under way.
+    var arePullsObsolete: Watched<Bool> = Watched(false)
 }

@@ -5,6 +5,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import Objects
+import Views
 
 /// Runs the checks of probes and of lifecycle hooks.
 struct ProbeRunner: Sendable {
@@ -29,31 +30,65 @@ struct ProbeRunner: Sendable {
             }
             let target = host.isEmpty ? podIP : host
             let isTLS = scheme.uppercased() == "HTTPS"
-            return await http(target, number, path, headers, timeoutSeconds, isTLS: isTLS)
+            return await http(
+                target, number, Self.target(path), headers, timeoutSeconds, isTLS: isTLS)
         case .tcp(let host, let port):
             guard let number = Self.number(port, container) else {
                 return Outcome(succeeded: false, output: "invalid port")
             }
             return await tcp(host.isEmpty ? podIP : host, number, timeoutSeconds)
-        case .unsupported(let text):
-            return Outcome(succeeded: false, output: text)
+        case .grpc(let port, let service):
+            guard let number = Self.number(port, container) else {
+                return Outcome(succeeded: false, output: "invalid port")
+            }
+            return await grpc(podIP, number, service: service, timeout: timeoutSeconds)
         }
     }
 
+    /// A probe's command with the container's literal variables filled in.
+    static func expanded(_ check: Probe.Check, _ container: ContainerDescription) -> Probe.Check {
+        guard case .exec(let command) = check else { return check }
+        let variables: [CoreV1.EnvVar] = CoreV1.Container(container.json).env
+        var room: Int = Expansion.bytesMax
+        return .exec(
+            command.map { word in
+                guard room > 0 else { return word }
+                let text: String = Expansion.expand(word) { name in
+                    variables.last { $0.name == name }?.value
+                }
+                room -= text.utf8.count
+                return text
+            })
+    }
+
     static func number(_ port: Probe.Port, _ container: ContainerDescription) -> Int? {
+        let number: Int
         switch port {
-        case .number(let number): return number
+        case .number(let given): number = given
         case .name(let name):
-            let ports = container.json["ports"]?.elements ?? []
-            return ports.first { $0["name"]?.stringValue == name }?["containerPort"]?.intValue
-                .map(Int.init)
+            let ports: [CoreV1.ContainerPort] = CoreV1.Container(container.json).ports
+            number = Int(ports.first { $0.name == name }?.containerPort ?? 0)
         }
+        return (1...65_535).contains(number) ? number : nil
+    }
+
+    /// A path as a request target: absolute, with spaces and control characters escaped.
+    private static func target(_ path: String) -> String {
+        var text: String = path.hasPrefix("/") ? "" : "/"
+        for byte in path.utf8 {
+            let isPlain: Bool = byte > 0x20 && byte < 0x7f
+            text +=
+                isPlain
+                ? String(UnicodeScalar(byte))
+                : "%" + PodNetwork.hexadecimal(UInt64(byte), digits: 2)
+        }
+        return text
     }
 
     private func exec(_ command: [String], _ id: String, _ timeout: Int64) async -> Outcome {
         do {
             let result = try await runtime.execSync(
-                id, command: command, timeoutMilliseconds: UInt64(timeout) * 1000)
+                id, command: command, timeoutMilliseconds: timeout.secondsAsMilliseconds)
             if result.hasTimedOut {
                 let text = "command timed out: \"\(command.joined(separator: " "))\" timed out "
                 return Outcome(succeeded: false, output: text + "after \(timeout)s")
@@ -92,6 +127,9 @@ struct ProbeRunner: Sendable {
         if !names.contains("host") { request += "Host: \(host):\(port)\r\n" }
         if !names.contains("user-agent") { request += "User-Agent: kube-probe/1.36\r\n" }
         if !names.contains("accept") { request += "Accept: */*\r\n" }
+        guard !headers.contains(where: { ($0.name + $0.value).contains(where: \.isNewline) }) else {
+            return Outcome(succeeded: false, output: url + "a header contains a line break")
+        }
         for header in headers { request += "\(header.name): \(header.value)\r\n" }
         request += "Connection: close\r\n\r\n"
         do {
@@ -114,7 +152,11 @@ struct ProbeRunner: Sendable {
             let timer = channel.eventLoop.scheduleTask(in: .seconds(timeout)) {
                 channel.close(promise: nil)
             }
-            let code = await line.wait()
+            let code = await withTaskCancellationHandler {
+                await line.wait()
+            } onCancel: {
+                line.finish(nil)
+            }
             timer.cancel()
             channel.close(promise: nil)
             switch code {

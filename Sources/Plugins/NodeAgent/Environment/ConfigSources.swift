@@ -1,5 +1,5 @@
 public import Basics
-import Documents
+public import Documents
 import Kinds
 public import Objects
 
@@ -23,6 +23,10 @@ public struct ConfigSources: Sendable {
     }
 
     public var objects: [Reference: Object]
+    /// By the `serviceAccountToken` source of a projected volume.
+    public var tokens: [JSON: String] = [:]
+    /// The Services that the pod's containers get variables for.
+    public var services: [Object] = []
 
     public init(_ objects: [Reference: Object] = [:]) {
         self.objects = objects

@@ -3,7 +3,7 @@ public import Documents
 import Kinds
 import Objects
 
-/// Computes a container's variables: `envFrom`, then `env` in order, with references expanded.
+/// Computes a container's variables: Services, `envFrom`, then `env` with references expanded.
 public struct ContainerEnvironment: Sendable {
     public private(set) var variables: [(name: String, value: String)] = []
     private var positions: [String: Int] = [:]
@@ -11,9 +11,13 @@ public struct ContainerEnvironment: Sendable {
     public init(
         container: JSON, facts: PodFacts, sources: ConfigSources
     ) throws(RuntimeError) {
+        for service in sources.services {
+            for (name, value) in ServiceVariables.of(service) { set(name, value) }
+        }
         for source in container["envFrom"]?.elements ?? [] {
             try add(source, sources, namespace: facts.pod.namespace)
         }
+        var bytes: Int = 0
         for variable in container["env"]?.elements ?? [] {
             guard let name = variable["name"]?.stringValue else { continue }
             if let from = variable["valueFrom"], !from.isNull {
@@ -22,6 +26,10 @@ public struct ContainerEnvironment: Sendable {
             } else {
                 let text = variable["value"]?.stringValue ?? ""
                 set(name, Expansion.expand(text) { self[$0] })
+            }
+            bytes += self[name]?.utf8.count ?? 0
+            guard bytes <= Expansion.bytesMax else {
+                throw Self.missing("the environment is larger than 2 MiB")
             }
         }
     }

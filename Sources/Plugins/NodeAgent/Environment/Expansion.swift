@@ -1,12 +1,15 @@
 /// Kubernetes' references in commands, arguments and variables: `$(NAME)` is replaced if NAME is
 /// known and stays as it stands if not; `$$` is a plain `$`.
 public enum Expansion {
+    /// More than Linux passes to a program. Expansion stops beyond it, and callers reject the result.
+    static let bytesMax: Int = 2 << 20
+
     public static func expand(_ text: String, _ value: (String) -> String?) -> String {
         guard text.utf8.contains(UInt8(ascii: "$")) else { return text }
         let input = Array(text.utf8)
         var output: [UInt8] = []
         var position = 0
-        while position < input.count {
+        while position < input.count, output.count <= bytesMax {
             let byte = input[position]
             guard byte == UInt8(ascii: "$"), position + 1 < input.count else {
                 output.append(byte)

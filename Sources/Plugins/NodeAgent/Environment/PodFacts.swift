@@ -1,3 +1,4 @@
+import Basics
 public import Documents
 public import Objects
 
@@ -75,18 +76,18 @@ public struct PodFacts: Sendable {
         let isCPU = parts[1] == "cpu"
         let amount: Int64
         if let text = container.path("resources", parts[0], parts[1]).map(Self.text),
-            let thousandths = Quantity(text)?.milliValue
+            let quantity = Quantity(text)
         {
-            amount = isCPU ? thousandths : (thousandths + 999) / 1000
+            amount = max(0, isCPU ? quantity.milliValue : quantity.value)
         } else {
             amount = parts[0] == "limits" ? allocatable[parts[1]] ?? 0 : 0
         }
         let divisor = reference["divisor"].map(Self.text) ?? "0"
-        guard let given = Quantity(divisor)?.milliValue else { return nil }
+        guard let given = Quantity(divisor) else { return nil }
         // A divisor of 0 means 1: one core, one byte.
-        let step = given == 0 ? 1000 : given
-        let thousandths = isCPU ? amount : amount.multipliedReportingOverflow(by: 1000).partialValue
-        return String((thousandths + step - 1) / step)
+        let unit: Quantity = given.isZero ? Quantity(1) : given
+        let step: Int64 = max(1, isCPU ? unit.milliValue : unit.value)
+        return String(amount / step + (amount % step).signum())
     }
 
     private static func text(_ json: JSON) -> String { json.stringValue ?? json.description }

@@ -45,12 +45,27 @@ public struct ContainerRecord: Sendable, Hashable {
     public var backoffStep = 0
     public var startedAt: MonotonicTime?
     public var isStopping = false
+    /// The grace period of the stop that is under way.
+    var stopGraceSeconds: Int64 = 0
+    /// Stopped for a failed probe or hook.
+    var isUnhealthy: Bool = false
+    /// Stopped because the pod names another image; it restarts whatever the policy.
+    var isOutdated: Bool = false
+    /// Its postStart hook has not returned.
+    var isAwaitingHook: Bool = false
+    /// The image of the current or last attempt.
+    var image: String
+    var imageID: String = ""
+    var pullFailures: Int = 0
+    /// When `ErrImagePull` gives way to `ImagePullBackOff`.
+    var pullBackOffAt: MonotonicTime?
     /// Whether the startup probe, if any, has succeeded.
     public var isStarted = false
     public var probes: [Probe.Kind: ProbeState] = [:]
 
     public init(_ description: ContainerDescription) {
         self.description = description
+        image = description.image
     }
 
     public var name: String { description.name }
@@ -74,7 +89,10 @@ public struct ContainerRecord: Sendable, Hashable {
 
     public var isReady: Bool {
         if description.isInit, !description.isSidecar { return termination?.code == 0 }
-        guard runningID != nil, isStarted, !isStopping else { return false }
+        // A terminating pod stays ready while it serves, so that Services can drain it.
+        guard runningID != nil, isStarted, !isUnhealthy, !isOutdated, !isAwaitingHook else {
+            return false
+        }
         return probes[.readiness].map { $0.verdict == true } ?? true
     }
 
@@ -88,6 +106,8 @@ public struct ContainerRecord: Sendable, Hashable {
         retryAt = nil
         startedAt = now
         isStopping = false
+        isUnhealthy = false
+        pullFailures = 0
         isStarted = wasStarted || description.startupProbe == nil
         probes = [:]
         if !isStarted { probes[.startup] = make(description.startupProbe, now) }
@@ -117,9 +137,11 @@ public struct ContainerRecord: Sendable, Hashable {
             backoffStep = 0
         }
         defer { backoffStep += 1 }
-        guard backoffStep > 0 else { return 0 }
-        return min(
-            Self.backoffFirstMilliseconds << UInt64(min(backoffStep - 1, 10)),
-            Self.backoffMaxMilliseconds)
+        return Self.backoffMilliseconds(step: backoffStep)
+    }
+
+    static func backoffMilliseconds(step: Int) -> UInt64 {
+        guard step > 0 else { return 0 }
+        return min(backoffFirstMilliseconds << UInt64(min(step - 1, 10)), backoffMaxMilliseconds)
     }
 }

@@ -1,5 +1,6 @@
 public import Documents
 public import Objects
+import Views
 
 /// What the lifecycle needs to know of a pod, read once from its object.
 public struct PodDescription: Sendable, Hashable {
@@ -27,6 +28,8 @@ public struct PodDescription: Sendable, Hashable {
     public var metadata: JSON
     /// Whether volumes are made of API data, which may change while the pod runs.
     public var hasAPIVolumes: Bool
+    /// Whether the volumes need a periodic look: for API data, or for a size limit.
+    var hasChangingVolumes: Bool
 
     public init(_ pod: Object) {
         let spec = pod.spec
@@ -44,8 +47,9 @@ public struct PodDescription: Sendable, Hashable {
         }
         usesHostNetwork = spec["hostNetwork"]?.boolValue ?? false
         isBeingDeleted = pod.isBeingDeleted
-        graceSeconds =
+        let grace: Int64 =
             pod.deletionGracePeriodSeconds ?? spec["terminationGracePeriodSeconds"]?.intValue ?? 30
+        graceSeconds = grace.boundedSeconds
         activeDeadlineSeconds = spec["activeDeadlineSeconds"]?.intValue
         readinessGates = (spec["readinessGates"]?.elements ?? []).compactMap {
             $0["conditionType"]?.stringValue
@@ -55,6 +59,8 @@ public struct PodDescription: Sendable, Hashable {
             "annotations": pod.json.path("metadata", "annotations") ?? [:],
         ]
         hasAPIVolumes = (spec["volumes"]?.elements ?? []).contains(where: VolumeFiles.isAPIData)
+        hasChangingVolumes =
+            hasAPIVolumes || CoreV1.PodSpec(spec).volumes.contains { $0.emptyDir.sizeLimit != nil }
     }
 
     var all: [ContainerDescription] { initContainers + containers }

@@ -1,5 +1,6 @@
 public import Basics
 import Objects
+import Views
 
 extension PodLifecycle {
     /// Whether the pod is to end, or has ended and is to be cleaned up.
@@ -17,16 +18,21 @@ extension PodLifecycle {
 
     /// Whether an init container has failed for good.
     var failedInit: Bool {
-        pod.restartPolicy == .never
-            && records.contains {
-                $0.description.isInit && !$0.description.isSidecar
-                    && ($0.termination.map { $0.code != 0 } ?? false)
-            }
+        records.contains { record in
+            guard record.description.isInit, let end = record.termination else { return false }
+            return end.code != 0 && !restarts(record, after: end)
+        }
     }
 
     func restarts(_ record: ContainerRecord, after termination: Termination) -> Bool {
-        if record.description.isSidecar { return true }
-        switch pod.restartPolicy {
+        if record.description.isSidecar || record.isOutdated { return true }
+        let spec = CoreV1.Container(record.description.json)
+        for rule in spec.restartPolicyRules where rule.action == "Restart" {
+            let isListed: Bool = rule.exitCodes.values.contains(Int64(termination.code))
+            if isListed == (rule.exitCodes.operator == "In") { return true }
+        }
+        switch PodDescription.RestartPolicy(rawValue: spec.restartPolicy ?? "") ?? pod.restartPolicy
+        {
         case .never: return false
         case .onFailure: return termination.code != 0
         case .always: return !record.description.isInit || termination.code != 0
@@ -35,6 +41,7 @@ extension PodLifecycle {
 
     /// Does what is due now. Called after every input and at `wake()`.
     public mutating func advance(now: MonotonicTime) -> [PodAction] {
+        advancedAt = now
         guard !hasFinished else { return [] }
         var actions: [PodAction] = []
         if let deadline, deadline <= now, failure == nil, !isEnding {
@@ -44,14 +51,16 @@ extension PodLifecycle {
             let message = failure?.message ?? ""
             actions.append(.event(PodEvent("DeadlineExceeded", message)))
         }
-        actions += isEnding ? end() : run(now)
+        actions += isEnding ? end(now) : run(now)
         return actions
     }
 
     // MARK: Ending
 
-    private mutating func end() -> [PodAction] {
+    private mutating func end(_ now: MonotonicTime) -> [PodAction] {
         var actions: [PodAction] = []
+        let spent = Int64(now.milliseconds(since: endingSince ?? now) / 1000)
+        endingSince = endingSince ?? now
         for index in records.indices where !records[index].description.isInit {
             actions += stop(index)
         }
@@ -61,9 +70,12 @@ extension PodLifecycle {
             if let index = records.indices.last(where: {
                 records[$0].description.isInit && records[$0].isActive
             }) {
-                actions += stop(index)
+                // All containers share one grace period.
+                let left: Int64 = max(pod.graceSeconds - spent, min(pod.graceSeconds, 2))
+                actions += stop(index, graceSeconds: records[index].isStopping ? nil : left)
             }
         }
+        for index in records.indices { actions += probes(index, now) }
         guard records.allSatisfy({ !$0.isActive }), volumes != .underWay, sandbox != .underWay,
             !isRefreshingVolumes
         else { return actions }
@@ -79,12 +91,21 @@ extension PodLifecycle {
         return actions
     }
 
-    mutating func stop(_ index: Int, announced: Bool = true) -> [PodAction] {
-        guard let id = records[index].runningID, !records[index].isStopping else { return [] }
+    mutating func stop(_ index: Int, graceSeconds: Int64? = nil, announced: Bool = true)
+        -> [PodAction]
+    {
+        guard let id = records[index].runningID else { return [] }
+        let grace: Int64 = graceSeconds ?? pod.graceSeconds
+        if records[index].isStopping, grace >= records[index].stopGraceSeconds { return [] }
+        records[index].stopGraceSeconds = grace
+        // A later deletion may shorten the grace period; the hook does not run again.
+        if records[index].isStopping {
+            return [.stopContainer(id: id, graceSeconds: grace, preStop: nil)]
+        }
         records[index].isStopping = true
         let name = records[index].name
         let stop = PodAction.stopContainer(
-            id: id, graceSeconds: pod.graceSeconds, preStop: records[index].description.preStop)
+            id: id, graceSeconds: grace, preStop: records[index].description.preStop)
         guard announced else { return [stop] }
         return [.event(PodEvent("Killing", "Stopping container \(name)", container: name)), stop]
     }
@@ -111,6 +132,11 @@ extension PodLifecycle {
                 if record.description.isSidecar {
                     isInitialized = isInitialized && records[index].isStarted
                 }
+            }
+            // The next container starts after this one's postStart hook.
+            let hasHook: Bool = CoreV1.Container(record.description.json).lifecycle.postStart.exists
+            if record.isAwaitingHook || (hasHook && records[index].state == .starting) {
+                isInitialized = false
             }
             actions += probes(index, now)
         }
@@ -154,11 +180,14 @@ extension PodLifecycle {
                 ]
             }
         } else if record.isActive {
-            return []
+            return replaceIfOutdated(index)
         } else if let retryAt = record.retryAt, retryAt > now {
-            return []
+            return showPullBackOff(index, now)
         }
-        if record.hasRun { records[index].restartCount += 1 }
+        if record.hasRun, record.restartCount < Int32.max { records[index].restartCount += 1 }
+        records[index].image = record.description.image
+        records[index].isOutdated = false
+        records[index].pullBackOffAt = nil
         records[index].hasRun = false
         records[index].state = .starting
         records[index].retryAt = nil
@@ -167,15 +196,37 @@ extension PodLifecycle {
         return actions
     }
 
+    private mutating func replaceIfOutdated(_ index: Int) -> [PodAction] {
+        let record: ContainerRecord = records[index]
+        guard record.runningID != nil, !record.isStopping, record.image != record.description.image
+        else { return [] }
+        records[index].isOutdated = true
+        records[index].backoffStep = 0
+        let text: String = "Container \(record.name) has a new image and will be restarted"
+        let event: PodAction = .event(PodEvent("Killing", text, container: record.name))
+        return [event] + stop(index, announced: false)
+    }
+
+    private mutating func showPullBackOff(_ index: Int, _ now: MonotonicTime) -> [PodAction] {
+        let record: ContainerRecord = records[index]
+        guard let due = record.pullBackOffAt, due <= now, case .waiting(_, let cause) = record.state
+        else { return [] }
+        let text: String = "Back-off pulling image \"\(record.image)\""
+        records[index].pullBackOffAt = nil
+        records[index].state = .waiting(reason: "ImagePullBackOff", message: "\(text): \(cause)")
+        return [.event(PodEvent("BackOff", text, container: record.name))]
+    }
+
     /// Go's way to write whole seconds: 10s, 2m40s.
     static func duration(_ seconds: UInt64) -> String {
         seconds < 60 ? "\(seconds)s" : "\(seconds / 60)m\(seconds % 60)s"
     }
 
     private mutating func probes(_ index: Int, _ now: MonotonicTime) -> [PodAction] {
-        guard let id = records[index].runningID, !records[index].isStopping else { return [] }
+        guard let id = records[index].runningID, !records[index].isAwaitingHook else { return [] }
         var actions: [PodAction] = []
-        for kind in Probe.Kind.allCases {
+        let isLeaving: Bool = records[index].isStopping || endingSince != nil
+        for kind in Probe.Kind.allCases where kind == .readiness || !isLeaving {
             guard let state = records[index].probes[kind],
                 records[index].probes[kind]?.begin(now: now) == true
             else { continue }

@@ -1,5 +1,6 @@
 public import Basics
 import Objects
+import Views
 
 extension PodLifecycle {
     static let retryMilliseconds: UInt64 = 10_000
@@ -7,9 +8,14 @@ extension PodLifecycle {
     static let volumeRefreshMilliseconds: UInt64 = 60_000
 
     public mutating func podChanged(_ changed: PodDescription, now: MonotonicTime) -> [PodAction] {
-        // The containers of a pod do not change but for their images, which the next restart uses.
         for container in changed.all {
-            if let index = index(container.name) { records[index].description = container }
+            guard let index = index(container.name) else { continue }
+            // A corrected image does not wait for the back-off of the wrong one.
+            if records[index].description.image != container.image {
+                records[index].retryAt = nil
+                records[index].pullFailures = 0
+            }
+            records[index].description = container
         }
         if changed.metadata != pod.metadata, volumes == .done, pod.hasAPIVolumes {
             volumesDue = now
@@ -21,18 +27,27 @@ extension PodLifecycle {
     /// The object is gone: whatever grace was left, the node has no reason to keep the pod.
     public mutating func objectRemoved(now: MonotonicTime) -> [PodAction] {
         isRemoved = true
-        if !pod.isBeingDeleted { pod.graceSeconds = min(pod.graceSeconds, 2) }
+        pod.graceSeconds = min(pod.graceSeconds, 2)
         pod.isBeingDeleted = true
         return advance(now: now)
+    }
+
+    /// Fails the whole pod: the node rejects or evicts it.
+    public mutating func fail(_ error: RuntimeError, now: MonotonicTime) -> [PodAction] {
+        guard !isEnding else { return advance(now: now) }
+        failure = (error.reason, error.message)
+        return [.event(PodEvent(error.reason, error.message, isWarning: true))] + advance(now: now)
     }
 
     public mutating func volumesPrepared(failure: String?, now: MonotonicTime) -> [PodAction] {
         if volumes == .done {
             isRefreshingVolumes = false
+        } else if let failure {
+            volumes = .failed(message: failure, retryAt: retry(now))
         } else {
-            volumes = failure.map { .failed(message: $0, retryAt: retry(now)) } ?? .done
+            volumes = .done
         }
-        if volumes == .done, pod.hasAPIVolumes {
+        if volumes == .done, pod.hasChangingVolumes {
             // A change of the pod may have made it due already.
             volumesDue = volumesDue ?? now.advanced(milliseconds: Self.volumeRefreshMilliseconds)
         }
@@ -43,6 +58,7 @@ extension PodLifecycle {
     public mutating func sandboxStarted(ip: String, now: MonotonicTime) -> [PodAction] {
         sandbox = .done
         podIP = ip
+        stepFailures = 0
         return advance(now: now)
     }
 
@@ -87,21 +103,44 @@ extension PodLifecycle {
     }
 
     public mutating func containerStarted(
-        _ name: String, id: String, startedAt: String, now: MonotonicTime
+        _ name: String, id: String, startedAt: String, imageID: String = "", now: MonotonicTime
     ) -> [PodAction] {
         guard let index = index(name), records[index].state == .starting else { return [] }
         records[index].run(id: id, startedAt: Self.seconds(startedAt), now: now)
+        records[index].imageID = imageID
+        records[index].isAwaitingHook =
+            CoreV1.Container(records[index].description.json).lifecycle.postStart.exists
         return [
             .event(PodEvent("Created", "Container created", container: name)),
             .event(PodEvent("Started", "Container started", container: name)),
         ] + advance(now: now)
     }
 
+    /// A container whose hook fails is stopped; the restart policy says what follows.
+    public mutating func postStartFinished(
+        _ name: String, id: String, failure: String?, now: MonotonicTime
+    ) -> [PodAction] {
+        guard let index = index(name), records[index].runningID == id else { return [] }
+        records[index].isAwaitingHook = false
+        guard let failure else { return advance(now: now) }
+        records[index].isUnhealthy = true
+        let event = PodEvent(
+            "FailedPostStartHook", "PostStartHook failed: \(failure)", container: name,
+            isWarning: true)
+        let stopping: [PodAction] = stop(index, graceSeconds: min(pod.graceSeconds, 2))
+        return [.event(event)] + stopping + advance(now: now)
+    }
+
     public mutating func containerFailed(
         _ name: String, _ error: RuntimeError, now: MonotonicTime, wall: WallTime
     ) -> [PodAction] {
         guard let index = index(name), records[index].state == .starting else { return [] }
-        let text = "Error: \(error.message)"
+        if error.reason == RuntimeError.interrupted {
+            records[index].state = .waiting(reason: "ContainerCreating", message: "")
+            return advance(now: now)
+        }
+        let isPull: Bool = error.reason == "ErrImagePull"
+        let text = isPull ? error.message : "Error: \(error.message)"
         let event = PodAction.event(
             PodEvent("Failed", text, container: name, isWarning: true))
         if error.reason == "StartError" {
@@ -112,6 +151,13 @@ extension PodLifecycle {
                 startedAt: "1970-01-01T00:00:00Z", finishedAt: wall.rfc3339,
                 containerID: records[index].containerID)
             end(index, termination, now)
+        } else if isPull {
+            records[index].state = .waiting(reason: error.reason, message: error.message)
+            records[index].pullFailures += 1
+            let delay: UInt64 = ContainerRecord.backoffMilliseconds(
+                step: records[index].pullFailures)
+            records[index].retryAt = now.advanced(milliseconds: delay)
+            records[index].pullBackOffAt = now.advanced(milliseconds: 2_000)
         } else {
             records[index].state = .waiting(reason: error.reason, message: error.message)
             records[index].retryAt = retry(now)
@@ -133,6 +179,7 @@ extension PodLifecycle {
         records[index].state = .terminated(termination)
         records[index].isStarted = false
         records[index].isStopping = false
+        records[index].isAwaitingHook = false
         records[index].probes = [:]
         let delay = records[index].nextBackoffMilliseconds(now: now)
         records[index].retryAt = now.advanced(milliseconds: delay)
@@ -172,14 +219,19 @@ extension PodLifecycle {
         case .liveness where succeeded: return []
         case .startup, .liveness:
             let name = records[index].name
+            records[index].isUnhealthy = true
+            let grace: Int64? = records[index].probes[kind]?.probe.graceSeconds
             let word = kind == .startup ? "startup" : "liveness"
             let text = "Container \(name) failed \(word) probe, will be restarted"
             return [.event(PodEvent("Killing", text, container: name))]
-                + stop(index, announced: false)
+                + stop(index, graceSeconds: grace, announced: false)
         }
     }
 
-    func retry(_ now: MonotonicTime) -> MonotonicTime {
-        now.advanced(milliseconds: Self.retryMilliseconds)
+    /// The first retries are quick: what a new pod lacks is often being created beside it.
+    mutating func retry(_ now: MonotonicTime) -> MonotonicTime {
+        let delay: UInt64 = 500 << UInt64(min(stepFailures, 5))
+        stepFailures += 1
+        return now.advanced(milliseconds: min(delay, Self.retryMilliseconds))
     }
 }

@@ -5,28 +5,15 @@ import Objects
 extension PodLifecycle {
     public var phase: String {
         if failure != nil || failedInit { return "Failed" }
-        let inits = records.filter { $0.description.isInit && !$0.description.isSidecar }
         let main = records.filter { !$0.description.isInit }
-        if inits.contains(where: { $0.termination?.code != 0 }) { return "Pending" }
-        var running = 0
-        var stopped = 0
-        var succeeded = 0
-        for record in main {
-            switch record.state {
-            case .running: running += 1
-            case .terminated(let termination):
-                stopped += 1
-                if termination.code == 0 { succeeded += 1 }
-            case .starting, .waiting:
-                guard record.lastTermination != nil else { return "Pending" }
-                stopped += 1
-            }
+        if isOver || pod.isBeingDeleted, !records.contains(where: \.isActive) {
+            return main.allSatisfy { $0.termination?.code == 0 } ? "Succeeded" : "Failed"
         }
-        if running > 0 { return "Running" }
-        guard stopped > 0 else { return "Pending" }
-        if pod.restartPolicy == .always, !pod.isBeingDeleted { return "Running" }
-        if succeeded == stopped { return "Succeeded" }
-        return pod.restartPolicy == .never || pod.isBeingDeleted ? "Failed" : "Running"
+        let isStarting: Bool = main.contains { record in
+            let hasStarted: Bool = record.runningID != nil && !record.isAwaitingHook
+            return !hasStarted && record.termination == nil && record.lastTermination == nil
+        }
+        return isInitializing || isStarting ? "Pending" : "Running"
     }
 
     /// The pod's status; `stored` is the one in the store, whose foreign parts and unchanged
@@ -63,19 +50,20 @@ extension PodLifecycle {
             "name": .string(record.name), "state": state(record),
             "lastState": [:], "ready": .bool(record.isReady),
             "restartCount": .integer(Int64(record.restartCount)),
-            "image": .string(record.description.image), "imageID": "",
+            "image": .string(record.image), "imageID": .string(record.imageID),
         ]
         if let last = record.lastTermination { json["lastState"] = terminated(last) }
         if !record.containerID.isEmpty {
-            json["containerID"] = .string("martlet://\(record.containerID)")
+            json["containerID"] = .string("\(runtimeName)://\(record.containerID)")
         }
-        let isStarted = record.runningID != nil && record.isStarted
+        let isStarted = record.runningID != nil && record.isStarted && !record.isAwaitingHook
         json["started"] = .bool(isStarted)
         return json
     }
 
     private func state(_ record: ContainerRecord) -> JSON {
         switch record.state {
+        case .running where record.isAwaitingHook: return waiting("ContainerCreating", "")
         case .running(_, let startedAt): return ["running": ["startedAt": .string(startedAt)]]
         case .terminated(let termination): return terminated(termination)
         case .starting: return waiting("ContainerCreating", "")
@@ -105,7 +93,7 @@ extension PodLifecycle {
         json["startedAt"] = termination.startedAt.isEmpty ? .null : .string(termination.startedAt)
         json["finishedAt"] = .string(termination.finishedAt)
         if !termination.containerID.isEmpty {
-            json["containerID"] = .string("martlet://\(termination.containerID)")
+            json["containerID"] = .string("\(runtimeName)://\(termination.containerID)")
         }
         return ["terminated": json]
     }

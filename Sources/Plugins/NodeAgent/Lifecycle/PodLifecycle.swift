@@ -32,6 +32,14 @@ public struct PodLifecycle: Sendable {
     /// Why the whole pod failed, for example `DeadlineExceeded`.
     var failure: (reason: String, message: String)?
     var hasFinished = false
+    /// The scheme of container ids in the status.
+    var runtimeName: String = "martlet"
+    /// Failed steps in a row, for their back-off.
+    var stepFailures: Int = 0
+    var advancedAt: MonotonicTime?
+    var endingSince: MonotonicTime?
+    /// How long the pod had been active before this agent saw it.
+    private var earlierSeconds: Int64 = 0
 
     /// `observed` is what the runtime still has of the pod, `status` what the store shows.
     public init(
@@ -44,6 +52,9 @@ public struct PodLifecycle: Sendable {
         records = pod.all.map { ContainerRecord($0) }
         let phase = status["phase"]?.stringValue
         wasOver = phase == "Succeeded" || phase == "Failed"
+        if let began = WallTime(rfc3339: startTime) {
+            earlierSeconds = wall.seconds.saturatingSubtract(began.seconds).boundedSeconds
+        }
         if let observed {
             podIP = observed.ip
             if observed.isReady { sandbox = .done }
@@ -68,7 +79,8 @@ public struct PodLifecycle: Sendable {
         _ attempts: [RuntimeContainer], at index: Int, stored: JSON?, isSandboxReady: Bool,
         now: MonotonicTime, wall: WallTime
     ) {
-        records[index].restartCount = Int(stored?["restartCount"]?.intValue ?? 0)
+        records[index].restartCount = Int(
+            max(0, Int32(clamping: stored?["restartCount"]?.intValue ?? 0)))
         records[index].hasRun = stored?["containerID"]?.stringValue.map { !$0.isEmpty } ?? false
         guard let last = attempts.last else { return }
         if let previous = attempts.dropLast().last {
@@ -76,8 +88,16 @@ public struct PodLifecycle: Sendable {
         }
         records[index].restartCount = max(records[index].restartCount, last.attempt)
         records[index].containerID = last.id
+        records[index].image = last.image
+        records[index].imageID = last.imageID
         switch last.state {
         case .created: break
+        case .running where !isSandboxReady:
+            // Starting the next sandbox kills it.
+            records[index].hasRun = true
+            records[index].state = .terminated(
+                Termination(
+                    code: 137, reason: "Error", finishedAt: wall.rfc3339, containerID: last.id))
         case .running:
             let wasStarted = stored?["started"]?.boolValue ?? false
             records[index].run(
@@ -100,8 +120,9 @@ public struct PodLifecycle: Sendable {
         switch container.state {
         case .created, .running: return nil
         case .exited(let code, let finishedAt):
+            let plain: String = code == 0 ? "Completed" : "Error"
             return Termination(
-                code: code, reason: code == 0 ? "Completed" : "Error",
+                code: code, reason: container.reason.isEmpty ? plain : container.reason,
                 message: container.terminationMessage, startedAt: seconds(container.startedAt),
                 finishedAt: seconds(finishedAt), containerID: container.id)
         case .lost:
@@ -124,24 +145,29 @@ public struct PodLifecycle: Sendable {
 
     /// When `advance` is to be called again without another input; nil for never.
     public func wake() -> MonotonicTime? {
-        var times: [MonotonicTime] = []
-        if case .failed(_, let retryAt) = volumes { times.append(retryAt) }
-        if case .failed(_, let retryAt) = sandbox { times.append(retryAt) }
-        for record in records {
-            if let retryAt = record.retryAt, !record.isActive { times.append(retryAt) }
-            guard record.runningID != nil, !record.isStopping else { continue }
-            for kind in Probe.Kind.allCases {
-                if let probe = record.probes[kind], !probe.isInFlight { times.append(probe.due) }
+        var times: [MonotonicTime?] = []
+        for record in records where record.runningID != nil {
+            for (kind, probe) in record.probes where !probe.isInFlight {
+                if kind == .readiness || !record.isStopping { times.append(probe.due) }
             }
         }
-        if let volumesDue, !isRefreshingVolumes, !isEnding { times.append(volumesDue) }
-        if let deadline, failure == nil { times.append(deadline) }
-        return times.min()
+        if !isEnding {
+            if case .failed(_, let retryAt) = volumes { times.append(retryAt) }
+            if case .failed(_, let retryAt) = sandbox { times.append(retryAt) }
+            for record in records where !record.isActive {
+                times += [record.retryAt, record.pullBackOffAt]
+            }
+            times += [volumesDue, deadline]
+        }
+        // What was already due at the last `advance` waits for an input, not for the clock.
+        let last: MonotonicTime = advancedAt ?? MonotonicTime(nanoseconds: 0)
+        return times.compactMap { $0 }.filter { $0 > last }.min()
     }
 
     var deadline: MonotonicTime? {
         pod.activeDeadlineSeconds.map {
-            startedAt.advanced(milliseconds: UInt64(max(0, $0)) * 1000)
+            startedAt.advanced(
+                milliseconds: $0.saturatingSubtract(earlierSeconds).secondsAsMilliseconds)
         }
     }
 }

@@ -13,8 +13,7 @@ public struct Probe: Sendable, Hashable {
         case exec([String])
         case http(scheme: String, host: String, port: Port, path: String, headers: [Header])
         case tcp(host: String, port: Port)
-        /// gRPC health checks are not there yet; the probe says so when it runs.
-        case unsupported(String)
+        case grpc(port: Port, service: String)
     }
 
     public enum Port: Sendable, Hashable {
@@ -42,15 +41,18 @@ public struct Probe: Sendable, Hashable {
     public var timeoutSeconds: Int64
     public var successThreshold: Int64
     public var failureThreshold: Int64
+    /// Replaces the pod's grace period when this probe stops the container.
+    public var graceSeconds: Int64?
 
     public init?(_ json: JSON) {
         guard let check = Check(json) else { return nil }
         self.check = check
         initialDelaySeconds = json["initialDelaySeconds"]?.intValue ?? 0
         periodSeconds = max(1, json["periodSeconds"]?.intValue ?? 10)
-        timeoutSeconds = max(1, json["timeoutSeconds"]?.intValue ?? 1)
+        timeoutSeconds = max(1, json["timeoutSeconds"]?.intValue?.boundedSeconds ?? 1)
         successThreshold = max(1, json["successThreshold"]?.intValue ?? 1)
         failureThreshold = max(1, json["failureThreshold"]?.intValue ?? 3)
+        graceSeconds = json["terminationGracePeriodSeconds"]?.intValue?.boundedSeconds
     }
 }
 
@@ -70,8 +72,9 @@ extension Probe.Check {
                 path: http["path"]?.stringValue ?? "/", headers: headers)
         } else if let tcp = json["tcpSocket"] {
             self = .tcp(host: tcp["host"]?.stringValue ?? "", port: Probe.Port(tcp["port"]))
-        } else if json["grpc"] != nil {
-            self = .unsupported("gRPC probes are not supported by this node agent")
+        } else if let grpc = json["grpc"] {
+            self = .grpc(
+                port: Probe.Port(grpc["port"]), service: grpc["service"]?.stringValue ?? "")
         } else {
             return nil
         }

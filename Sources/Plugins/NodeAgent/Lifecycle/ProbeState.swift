@@ -14,14 +14,14 @@ public struct ProbeState: Sendable, Hashable {
 
     public init(_ probe: Probe, startedAt: MonotonicTime) {
         self.probe = probe
-        due = startedAt.advanced(milliseconds: UInt64(max(0, probe.initialDelaySeconds)) * 1000)
+        due = startedAt.advanced(milliseconds: probe.initialDelaySeconds.secondsAsMilliseconds)
     }
 
     /// Whether the probe is to be run now; if so it counts as begun.
     public mutating func begin(now: MonotonicTime) -> Bool {
         guard !isInFlight, now >= due else { return false }
         isInFlight = true
-        due = now.advanced(milliseconds: UInt64(probe.periodSeconds) * 1000)
+        due = now.advanced(milliseconds: probe.periodSeconds.secondsAsMilliseconds)
         return true
     }
 

@@ -5,7 +5,7 @@ import Host
 /// Reads a container's log, its rotated files first. Blocking.
 final class LogFile: Sendable {
     private static let chunkBytes = 65_536
-    private static let rotatedMax = 4
+    static let rotatedMax = 4
 
     private struct State {
         var descriptor: Int32 = -1

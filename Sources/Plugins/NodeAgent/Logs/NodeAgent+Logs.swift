@@ -84,13 +84,13 @@ extension NodeAgent {
         defer { follower?.stop() }
         if let follower {
             let directory = String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
-            _ = await follower.watch(directory, group: runtime.group)
+            _ = await follower.watch(directory, group: runtime.host.group)
             writer.onCancel { follower.mailbox.post(.cancelled) }
         }
         var formatter = LogFormatter(options)
         writer.start(status: 200, headers: HTTPHeaders([("content-type", "text/plain")]))
         do {
-            try await runtime.blocking { .success(file.open(tailLines: options.tailLines)) }
+            try await runtime.host.blocking { file.open(tailLines: options.tailLines) }
             guard let follower else {
                 try await copy(file, &formatter, writer)
                 return writer.finish()
@@ -123,7 +123,7 @@ extension NodeAgent {
         _ file: LogFile, _ formatter: inout LogFormatter, _ writer: HTTPResponseWriter
     ) async throws {
         while !formatter.isFull, !writer.isCancelled {
-            let bytes = try await runtime.blocking { .success(file.read()) }
+            let bytes = try await runtime.host.blocking { file.read() }
             if bytes.isEmpty { return }
             let output = formatter.take(bytes)
             if !output.isEmpty { try await writer.write(output) }

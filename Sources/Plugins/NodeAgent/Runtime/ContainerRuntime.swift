@@ -1,10 +1,17 @@
-/// What runs containers, shaped after CRI v1 so that containerd can stand here too.
+public import Documents
+
+/// What runs containers, shaped after CRI v1.
 ///
 /// Ids are the runtime's own. Calls may take long; they suspend and do not block the caller's
 /// thread. Everything survives the agent: a runtime made anew lists what the old one ran.
 public protocol ContainerRuntime: Sendable {
     /// As shown in `nodeInfo.containerRuntimeVersion`, for example `martlet://0.1`.
     var version: String { get }
+    var host: RuntimeHost { get }
+    /// Nil for a runtime that uses no images.
+    var images: ImageStore? { get }
+    /// Why the node cannot run pods, or nil.
+    var problem: String? { get }
 
     /// Makes the pod's surroundings, its network among them; running it again answers the same.
     func runPodSandbox(
@@ -37,9 +44,20 @@ public protocol ContainerRuntime: Sendable {
 
     /// Tells of every container that ends and every sandbox that is lost, from now on.
     func setEventHandler(_ handler: @escaping @Sendable (RuntimeEvent) -> Void)
+    /// Does the runtime's periodic work, if it has any, until the task is cancelled.
+    func monitor() async
+    /// Returns when the container has ended or the task is cancelled.
+    func waitForExit(_ id: String) async
+    /// Stops all pods as a reboot would, and removes the node's network.
+    func stopEverything(graceMilliseconds: UInt64) async
+    /// Releases connections and threads. Containers keep running.
+    func shutdown() async
 }
 
 public struct RuntimeError: Error, Sendable, CustomStringConvertible {
+    /// The reason of a start that was abandoned because the pod changed.
+    static let interrupted: String = "Interrupted"
+
     /// A waiting reason of Kubernetes, for example `CreateContainerError`.
     public var reason: String
     public var message: String
@@ -55,6 +73,8 @@ public struct RuntimeError: Error, Sendable, CustomStringConvertible {
 public enum RuntimeEvent: Sendable {
     case containerExited(RuntimeContainer)
     case sandboxLost(sandbox: String)
+    /// Becomes an event of the Node.
+    case warning(reason: String, message: String)
 }
 
 public struct SandboxConfiguration: Sendable, Hashable {
@@ -63,6 +83,12 @@ public struct SandboxConfiguration: Sendable, Hashable {
     public var namespace: String
     public var name: String
     public var usesHostNetwork: Bool
+    /// The Pod object.
+    public var pod: JSON = .null
+    public var hostname: String = ""
+    public var resolver: ResolverConfiguration = ResolverConfiguration()
+    /// From the pod's RuntimeClass; empty for the default.
+    public var handler: String = ""
 
     public init(uid: String, namespace: String, name: String, usesHostNetwork: Bool) {
         self.uid = uid
@@ -92,6 +118,10 @@ public struct Mount: Sendable, Hashable {
     public var hostPath: String
     public var containerPath: String
     public var isReadOnly: Bool
+    /// The `mountPropagation` of the volume mount.
+    public var propagation: String?
+
+    var components: [Substring] { containerPath.split(separator: "/") }
 
     public init(hostPath: String, containerPath: String, isReadOnly: Bool) {
         self.hostPath = hostPath
@@ -124,6 +154,10 @@ public struct ContainerConfiguration: Sendable, Hashable {
     public var droppedCapabilities: [String] = []
     public var isRootReadOnly = false
     public var hostname = ""
+    /// The container in the pod's spec.
+    public var spec: JSON = .null
+    public var sandbox: SandboxConfiguration?
+    public var resolvedImage: RuntimeImage?
 
     public init(
         name: String, attempt: Int, image: String, command: [String], arguments: [String]
@@ -155,6 +189,11 @@ public struct RuntimeContainer: Sendable, Hashable {
     public var startedAt: String
     /// What the container left in its termination message file.
     public var terminationMessage = ""
+    public var imageID: String = ""
+    /// Why it ended, if the runtime knows, for example `OOMKilled`.
+    public var reason: String = ""
+
+    var hasEnded: Bool { state != .created && state != .running }
 
     public init(
         id: String, sandbox: String, name: String, attempt: Int, image: String, state: State,

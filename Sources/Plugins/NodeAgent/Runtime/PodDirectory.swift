@@ -82,7 +82,7 @@ struct PodDirectory: Sendable {
         } else if let code = fields["code"].flatMap({ Int32($0) }) {
             container.state = .exited(
                 code: code, finishedAt: fields["finished"].map(String.init) ?? "")
-            container.terminationMessage = terminationMessage(directory)
+            container = ended(container)
         } else {
             container.state = isAlive ? .running : .lost
         }
@@ -99,10 +99,4 @@ struct PodDirectory: Sendable {
         try Files.replace(containerPath(directory) + "/container.json", with: json.bytes())
     }
 
-    /// At most 4096 bytes, as upstream.
-    private func terminationMessage(_ directory: String) -> String {
-        let path = containerPath(directory) + "/termination-log"
-        guard let bytes = try? Files.read(path, bytesMax: 4096) else { return "" }
-        return String(decoding: bytes.prefix(4096), as: UTF8.self)
-    }
 }

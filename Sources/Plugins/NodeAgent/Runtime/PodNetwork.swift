@@ -2,98 +2,122 @@ import Basics
 import CMartlet
 import Host
 
-/// Gives pods their addresses.
+/// A node's bridge, and the addresses that the process runtime hands out.
 ///
-/// As root: a bridge for the cluster on this host, one /20 out of 10.64.0.0/10 chosen by the
-/// cluster's id, and a /24 of it for each node. Otherwise: addresses out of 127.64.0.0/10.
+/// The bridge has the first address of the node's pod range. Without root there is no bridge, and
+/// the range is mapped into 127.64.0.0/10 at an offset chosen by the cluster's id.
 struct PodNetwork: Sendable {
+    static let prefixLengths: ClosedRange<Int> = 16...30
+
     let isIsolated: Bool
-    /// The first address of the node's /24, host byte order.
-    let base: UInt32
+    let range: IPNetwork
     let bridge: String
-    /// Host ends of this node's pods are named `linkPrefix` and two hexadecimal digits.
-    let linkPrefix: String
-    /// Last byte of the address that was given out last; they go round.
+    /// The bridge that all nodes shared in release 0.1, and this node's links on it.
+    private let legacy: (bridge: String, linkPrefix: String)
+    private let base: UInt32
+    private let hostMask: UInt32
+    /// Offset of the address that was given out last; they go round.
     private var last: UInt32 = 1
-    private var taken: Set<UInt32> = []
+    /// Pod uids by address.
+    private var owners: [UInt32: String] = [:]
 
-    static let prefixLength: Int32 = 20
-
-    /// Chooses the range; with isolation makes the bridge.
-    init(clusterID: String, nodeName: String, isIsolated: Bool) throws(RuntimeError) {
+    init(
+        clusterID: String, nodeName: String, range wanted: IPNetwork?, isIsolated: Bool
+    ) throws(RuntimeError) {
+        let hash: UInt64 = Self.hash(clusterID)
+        let slot: UInt32 = Self.slot(nodeName)
+        let offset: UInt32 = UInt32(hash & 0x3ff) << 12
+        let fallback = IPAddress(v4: 0x0a40_0000 | offset | slot << 8)
+        guard let range = wanted ?? IPNetwork(fallback, prefixLength: 24),
+            let first = range.base.v4, Self.prefixLengths.contains(range.prefixLength)
+        else { throw RuntimeError("NetworkNotReady", "the pod range must be IPv4, /16 to /30") }
         self.isIsolated = isIsolated
-        let hash = Self.hash(clusterID)
-        let tag = String(hash & 0xffffff | 0x1000000, radix: 16).dropFirst()
-        let slot = Self.slot(nodeName)
-        bridge = "mt\(tag)"
-        linkPrefix = "mt\(tag)" + String(slot, radix: 16) + "-"
-        guard isIsolated else {
-            base = 0x7f40_0000 | UInt32(hash & 0x3ff) << 12 | slot << 8
-            return
-        }
-        var range: UInt32 = 0
-        let present = unsafe martlet_net_address(bridge)
-        if present != 0 {
-            range = present & 0xffff_f000
-        } else {
-            for attempt in 0..<64 as Range<UInt64> {
-                range = 0x0a40_0000 | UInt32((hash &+ attempt &* 37) & 0x3ff) << 12
-                let overlaps = unsafe martlet_net_overlaps(range, Self.prefixLength, bridge)
-                if !overlaps { break }
-            }
-        }
-        base = range | slot << 8
-        let error = unsafe martlet_net_bridge(bridge, base | 1, Self.prefixLength)
+        self.range = range
+        hostMask = UInt32(range.hostMask)
+        base = isIsolated ? first : 0x7f40_0000 | ((first ^ offset) & 0x3f_ffff & ~hostMask)
+        bridge = "mt" + Self.hexadecimal(Self.hash(clusterID + "/" + nodeName), digits: 8)
+        let shared: String = "mt" + Self.hexadecimal(hash, digits: 6)
+        legacy = (shared, shared + String(slot, radix: 16) + "-")
+    }
+
+    var gateway: UInt32 { base | 1 }
+    var prefixLength: Int32 { Int32(range.prefixLength) }
+
+    /// Whether an earlier agent left the bridge with another range.
+    var hasMoved: Bool {
+        let present: UInt32 = unsafe martlet_net_address(bridge)
+        return isIsolated && present != 0 && present != gateway
+    }
+
+    func makeBridge() throws(RuntimeError) {
+        guard isIsolated else { return }
+        let error: Int32 = unsafe martlet_net_bridge(bridge, gateway, prefixLength)
         guard error == 0 else {
             throw RuntimeError(
                 "NetworkNotReady", "making the bridge \(bridge): \(errnoText(error))")
         }
     }
 
-    var gateway: UInt32 { base | 1 }
-
-    /// Removes host ends that no pod of `addresses` owns.
+    /// Removes host ends that no pod of `addresses` owns, and a legacy bridge without pods.
     func removeLeftovers(keeping addresses: [UInt32]) {
         guard isIsolated else { return }
-        let kept = addresses.map { linkName($0) }
-        var buffer = [CChar](repeating: 0, count: 65_536)
-        guard unsafe martlet_net_list(linkPrefix, &buffer, buffer.count) == 0 else { return }
-        let text = String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init), as: UTF8.self)
-        for name in text.split(separator: "\n").map(String.init) where !kept.contains(name) {
+        let kept: [String] = addresses.map { linkName($0) }
+        for name in Self.links(bridge + "-") + Self.links(legacy.linkPrefix)
+        where !kept.contains(name) {
             unsafe martlet_net_delete(name)
         }
+        if Self.links(legacy.bridge) == [legacy.bridge] { unsafe martlet_net_delete(legacy.bridge) }
     }
 
-    /// Removes the bridge when no pod of any node is on it.
     func removeBridge() {
-        guard isIsolated else { return }
-        var buffer = [CChar](repeating: 0, count: 65_536)
-        guard unsafe martlet_net_list(bridge, &buffer, buffer.count) == 0 else { return }
-        let text = String(decoding: buffer.prefix { $0 != 0 }.map(UInt8.init), as: UTF8.self)
-        if text == bridge + "\n" { unsafe martlet_net_delete(bridge) }
+        if isIsolated { unsafe martlet_net_delete(bridge) }
     }
 
-    /// An address that was free the longest; nil when all are in use.
-    mutating func allocate() -> UInt32? {
-        for _ in 0..<253 {
-            last = last >= 254 ? 2 : last + 1
-            if taken.insert(base | last).inserted { return base | last }
+    /// The pod's previous address if it is still usable, else the one that was free the longest.
+    mutating func allocate(for uid: String, previous: UInt32?) -> UInt32? {
+        if let previous, contains(previous), previous != gateway, owners[previous] ?? uid == uid {
+            owners[previous] = uid
+            return previous
+        }
+        for _ in 2..<hostMask {
+            last = last + 1 >= hostMask ? 2 : last + 1
+            guard owners[base | last] == nil else { continue }
+            owners[base | last] = uid
+            return base | last
         }
         return nil
     }
 
-    /// Marks the address of a pod that was found running.
-    mutating func claim(_ address: UInt32) {
-        taken.insert(address)
-        if address & 0xffff_ff00 == base { last = max(last, address & 0xff) }
+    /// Marks the address of a pod that was found. A running pod wins over a stopped one.
+    mutating func claim(_ address: UInt32, for uid: String, isRunning: Bool) {
+        guard contains(address), isRunning || owners[address] == nil else { return }
+        owners[address] = uid
+        last = max(last, address & hostMask)
     }
 
-    mutating func release(_ address: UInt32) {
-        taken.remove(address)
+    mutating func release(_ address: UInt32, of uid: String) {
+        if owners[address] == uid { owners[address] = nil }
     }
 
     func linkName(_ address: UInt32) -> String {
-        linkPrefix + String(address & 0xff | 0x100, radix: 16).dropFirst()
+        guard contains(address) else {
+            return legacy.linkPrefix + Self.hexadecimal(UInt64(address), digits: 2)
+        }
+        return bridge + "-" + Self.hexadecimal(UInt64(address), digits: 4)
+    }
+
+    private func contains(_ address: UInt32) -> Bool { address & ~hostMask == base }
+
+    private static func links(_ prefix: String) -> [String] {
+        var buffer = [CChar](repeating: 0, count: 65_536)
+        guard unsafe martlet_net_list(prefix, &buffer, buffer.count) == 0 else { return [] }
+        let bytes: Bytes = buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }
+        return String(decoding: bytes, as: UTF8.self).split(separator: "\n").map(String.init)
+    }
+
+    /// The low digits of a number, at most 15.
+    static func hexadecimal(_ value: UInt64, digits: Int) -> String {
+        String(String(value | 1 << 63, radix: 16).suffix(digits))
     }
 
     static func text(_ address: UInt32) -> String {
@@ -114,7 +138,7 @@ struct PodNetwork: Sendable {
         return hash ^ hash >> 32
     }
 
-    /// Which of the 16 parts is the node's: by the number at the end of its name.
+    /// The node's part of a cluster that has no range: by the number at the end of its name.
     static func slot(_ nodeName: String) -> UInt32 {
         let digits = String(nodeName.reversed().prefix { $0.isNumber }.reversed())
         if let number = UInt32(digits) { return number % 16 }

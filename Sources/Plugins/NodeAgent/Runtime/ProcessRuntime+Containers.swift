@@ -28,10 +28,7 @@ extension ProcessRuntime {
         try await blocking {
             let path = sandbox.directory.containerPath(directory)
             do {
-                Files.remove(path)
-                try Files.makeDirectories(path)
-                try Files.makeDirectories(sandbox.directory.path + "/logs/" + container.name)
-                try Files.write([], to: path + "/termination-log", mode: 0o666)
+                try sandbox.directory.prepare(container)
                 try sandbox.directory.save(created)
                 try Files.write(records.bytes, to: path + "/config")
                 return Result<Void, RuntimeError>.success(())
@@ -69,17 +66,7 @@ extension ProcessRuntime {
             records.add("hostname", String(container.hostname.prefix(63)))
             for path in configuration.hiddenPaths { records.add("hide", path) }
             if container.isRootReadOnly { records.add("read-only-root", "1") }
-            let directory = PodDirectory.containerDirectory(
-                name: container.name, attempt: container.attempt)
-            let own = [
-                Mount(
-                    hostPath: sandbox.directory.hosts, containerPath: "/etc/hosts",
-                    isReadOnly: false),
-                Mount(
-                    hostPath: sandbox.directory.containerPath(directory) + "/termination-log",
-                    containerPath: "/dev/termination-log", isReadOnly: false),
-            ]
-            for mount in own + container.mounts {
+            for mount in sandbox.directory.mounts(of: container) {
                 records.add("bind", mount.isReadOnly ? "ro" : "rw")
                 records.add("source", mount.hostPath)
                 records.add("target", mount.containerPath)
@@ -170,7 +157,7 @@ extension ProcessRuntime {
     }
 
     /// Waits until the container has ended, or the task is cancelled.
-    func waitForExit(_ id: String) async {
+    public func waitForExit(_ id: String) async {
         let token = state.withLock { state in
             state.nextWaiter += 1
             return state.nextWaiter
@@ -205,13 +192,7 @@ extension ProcessRuntime {
         state.withLock { state in
             state.sandboxes[container.sandbox]?.containers.removeAll { $0.id == id }
         }
-        _ = try? await blocking { () -> Result<Void, RuntimeError> in
-            Files.remove(directory.containerPath(name))
-            let log = directory.logPath(container: container.name, attempt: container.attempt)
-            Files.remove(log)
-            for index in 1..<5 { Files.remove("\(log).\(index)") }
-            return .success(())
-        }
+        try? await host.blocking { directory.remove(container) }
     }
 
     public func listContainers(sandbox id: String) async -> [RuntimeContainer] {

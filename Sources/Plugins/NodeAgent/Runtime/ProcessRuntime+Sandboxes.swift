@@ -12,21 +12,23 @@ extension ProcessRuntime {
                 Files.remove(directory.path)
                 continue
             }
-            let address = PodNetwork.parse(saved.ip)
-            if let address, !usesHostNetwork {
-                state.withLock { $0.network.claim(address) }
-            }
             state.withLock {
                 $0.sandboxes[id] = Sandbox(
                     sandbox: saved, directory: directory, usesHostNetwork: usesHostNetwork,
                     shimPID: directory.shimPID ?? 0)
             }
             let connection = await connect(id, directory)
+            if connection == nil, !martlet_process_exists(directory.shimPID ?? 0) {
+                Files.remove(directory.path + "/shim.sock")
+            }
             let containers = directory.containers(isAlive: connection != nil)
             state.withLock {
                 $0.sandboxes[id]?.connection = connection
                 $0.sandboxes[id]?.sandbox.isReady = connection != nil
                 $0.sandboxes[id]?.containers = containers
+                if let address = PodNetwork.parse(saved.ip) {
+                    $0.network.claim(address, for: id, isRunning: connection != nil)
+                }
             }
         }
         state.withLock { state in
@@ -63,7 +65,7 @@ extension ProcessRuntime {
             }
             state.withLock { $0.sandboxes[id]?.connection = connection }
         } catch {
-            if !configuration.usesHostNetwork { state.withLock { $0.network.release(address) } }
+            state.withLock { $0.network.release(address, of: id) }
             state.withLock { $0.sandboxes[id]?.sandbox.isReady = false }
             throw error
         }
@@ -72,16 +74,17 @@ extension ProcessRuntime {
 
     private func address(for configuration: SandboxConfiguration) throws(RuntimeError) -> UInt32 {
         // Without isolation a pod of the host's network still gets an address to bind to.
-        if configuration.usesHostNetwork, isIsolated { return martlet_net_host_address() }
-        let (before, fresh) = state.withLock { state in
+        if configuration.usesHostNetwork, isIsolated {
+            return state.withLock { $0.network.gateway }
+        }
+        let found: UInt32? = state.withLock { state in
             let before = state.sandboxes[configuration.uid]
                 .flatMap { PodNetwork.parse($0.sandbox.ip) }
-            return (before, before == nil ? state.network.allocate() : nil)
+            return state.network.allocate(for: configuration.uid, previous: before)
         }
-        guard let address = before ?? fresh else {
+        guard let address = found else {
             throw RuntimeError("CreatePodSandboxError", "no pod address is free on this node")
         }
-        state.withLock { $0.network.claim(address) }
         return address
     }
 
@@ -91,15 +94,9 @@ extension ProcessRuntime {
         let hasNetwork = isIsolated && !pod.usesHostNetwork
         do {
             try directory.make()
+            // The agent fills it once it has the address.
+            try Files.write([], to: directory.hosts, mode: 0o644)
             try directory.save(sandbox, usesHostNetwork: pod.usesHostNetwork)
-            let hosts = """
-                # Written by the node agent for this pod.
-                127.0.0.1\tlocalhost
-                ::1\tlocalhost ip6-localhost ip6-loopback
-                \(sandbox.ip)\t\(pod.name)
-
-                """
-            try Files.write(Bytes(hosts.utf8), to: directory.hosts, mode: 0o644)
         } catch {
             return .failure(RuntimeError("CreatePodSandboxError", error.description))
         }
@@ -114,7 +111,7 @@ extension ProcessRuntime {
         guard hasNetwork, let address = PodNetwork.parse(sandbox.ip) else { return .success(pid) }
         let network = state.withLock { $0.network }
         let error = unsafe martlet_net_attach(
-            pid, network.bridge, network.linkName(address), address, PodNetwork.prefixLength,
+            pid, network.bridge, network.linkName(address), address, network.prefixLength,
             network.gateway)
         guard error == 0 else {
             Files.remove(directory.path + "/shim.sock")
@@ -139,14 +136,12 @@ extension ProcessRuntime {
             connection.send("quit")
             await connection.waitForClose()
         }
-        guard !sandbox.usesHostNetwork, let address = PodNetwork.parse(sandbox.sandbox.ip) else {
-            return
-        }
+        guard let address = PodNetwork.parse(sandbox.sandbox.ip) else { return }
         let link = state.withLock { state in
-            state.network.release(address)
+            state.network.release(address, of: id)
             return state.network.isIsolated ? state.network.linkName(address) : nil
         }
-        guard let link, sandbox.sandbox.isReady else { return }
+        guard let link, !sandbox.usesHostNetwork, sandbox.sandbox.isReady else { return }
         _ = try? await blocking { () -> Result<Void, RuntimeError> in
             unsafe martlet_net_delete(link)
             return .success(())
@@ -155,14 +150,7 @@ extension ProcessRuntime {
 
     public func removePodSandbox(_ id: String) async {
         let directory = directory(id)
-        _ = try? await blocking { () -> Result<Void, RuntimeError> in
-            for volume in Files.list(directory.volumes) {
-                // A volume in memory is a mount; others answer with an error.
-                unsafe martlet_unmount(directory.volumes + "/" + volume)
-            }
-            Files.remove(directory.path)
-            return .success(())
-        }
+        try? await host.blocking { directory.remove() }
         state.withLock { _ = $0.sandboxes.removeValue(forKey: id) }
     }
 
@@ -177,12 +165,8 @@ extension ProcessRuntime {
             for (id, sandbox) in sandboxes where sandbox.connection != nil {
                 group.addTask {
                     for container in sandbox.containers where container.state == .running {
-                        let name = PodDirectory.containerDirectory(
-                            name: container.name, attempt: container.attempt)
-                        let mark = sandbox.directory.containerPath(name) + "/stopped"
-                        _ = try? await self.blocking { () -> Result<Void, RuntimeError> in
-                            try? Files.write([], to: mark)
-                            return .success(())
+                        try? await self.host.blocking {
+                            try sandbox.directory.markStopped(container)
                         }
                     }
                     await withTaskGroup(of: Void.self) { inner in
@@ -194,6 +178,7 @@ extension ProcessRuntime {
                         }
                     }
                     await self.stopPodSandbox(id)
+                    try? await self.host.blocking { sandbox.directory.unmountVolumes() }
                 }
             }
         }

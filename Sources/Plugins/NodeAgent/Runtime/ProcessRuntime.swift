@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import CMartlet
 import Host
 public import NIOCore
@@ -18,6 +18,8 @@ public final class ProcessRuntime: ContainerRuntime {
         public var hiddenPaths: [String]
         /// Namespaces and mounts of their own for pods; nil asks whether the process may.
         public var isIsolated: Bool?
+        /// The Node's `spec.podCIDR`. Nil derives a range from the cluster's id.
+        public var podRange: IPNetwork?
 
         public init(
             directory: String, nodeName: String, clusterID: String, shimPath: String,
@@ -60,6 +62,9 @@ public final class ProcessRuntime: ContainerRuntime {
     let state: Locked<State>
 
     public let version = "martlet://0.1.0"
+    public let host: RuntimeHost
+    public let images: ImageStore? = nil
+    public let problem: String? = nil
 
     /// Adopts the pods that an earlier agent left running and removes networks without a pod.
     public init(
@@ -75,11 +80,24 @@ public final class ProcessRuntime: ContainerRuntime {
         martlet_become_subreaper()
         let network = try PodNetwork(
             clusterID: configuration.clusterID, nodeName: configuration.nodeName,
-            isIsolated: isIsolated)
+            range: configuration.podRange, isIsolated: isIsolated)
+        host = RuntimeHost(
+            isolation: isIsolated ? .namespaces : .unprivileged, podRange: network.range,
+            address: PodNetwork.text(isIsolated ? network.gateway : martlet_net_host_address()),
+            group: group, directory: configuration.directory,
+            hiddenPaths: configuration.hiddenPaths, pool: pool)
         state = Locked(State(network: network))
         pool.start()
         await adopt()
+        if network.hasMoved {
+            await stopEverything(graceMilliseconds: 1_000)
+            await adopt()
+        }
+        try network.makeBridge()
     }
+
+    /// The shims report exits and rotate logs by themselves.
+    public func monitor() async {}
 
     public func setEventHandler(_ handler: @escaping @Sendable (RuntimeEvent) -> Void) {
         state.withLock { $0.handler = handler }

@@ -1,17 +1,20 @@
 import Basics
 import CMartlet
 import Documents
+import Glibc
 import Host
 import Objects
+import Views
 
 /// Lays volumes out as directories. Blocking.
 struct VolumeDirectory: Sendable {
     /// The sandbox's volume directory; each volume is a directory of its own name in it.
     let root: String
-    /// Whether mounts may be made.
-    let canMount: Bool
+    let isolation: RuntimeHost.Isolation
     /// What no hostPath may reach.
     let hiddenPaths: [String]
+
+    var canMount: Bool { isolation != .unprivileged }
 
     private static let memoryBytesMax: UInt64 = 1 << 30
 
@@ -24,62 +27,114 @@ struct VolumeDirectory: Sendable {
         if let host = volume.path("hostPath", "path")?.stringValue {
             return Files.resolved(host) ?? host
         }
-        return root + "/" + (volume["name"]?.stringValue ?? "")
+        let path: String = root + "/" + (volume["name"]?.stringValue ?? "")
+        return Files.linkTarget(path) ?? path
     }
 
-    /// Makes or updates every volume of the pod.
+    /// Makes or updates the pod's volumes. Without `claims`, only those made of API data.
     func prepare(
-        _ pod: Object, facts: PodFacts, sources: ConfigSources
+        _ pod: Object, facts: PodFacts, sources: ConfigSources, claims: [String: ClaimedVolume]?
     ) throws(RuntimeError) {
-        let group = pod.spec.path("securityContext", "fsGroup")?.intValue
+        let security: CoreV1.PodSecurityContext = CoreV1.Pod(pod).spec.securityContext
+        let group: UInt32? = security.fsGroup.flatMap { UInt32(exactly: $0) }
+        // A failing volume must not keep a later one, such as the token, from being updated.
+        var first: RuntimeError?
         for volume in pod.spec["volumes"]?.elements ?? [] {
             let name = volume["name"]?.stringValue ?? ""
             do {
                 if let files = try VolumeFiles.make(volume, facts: facts, sources: sources) {
-                    try write(files, to: root + "/" + name)
+                    try write(files, to: root + "/" + name, group: group)
+                } else if claims == nil {
+                    continue
+                } else if let claimed = claims?[name] {
+                    let isReadOnly: Bool = CoreV1.Volume(volume).persistentVolumeClaim.readOnly
+                    try link(
+                        claimed, as: name, group: isReadOnly ? nil : group,
+                        policy: security.fsGroupChangePolicy)
                 } else if let source = volume["emptyDir"] {
                     try makeEmpty(name, source, group: group)
                 } else if let source = volume["hostPath"] {
-                    try check(source)
+                    try check(
+                        source["path"]?.stringValue ?? "", type: source["type"]?.stringValue ?? "")
                 } else {
                     let kind = volume.objectValue?.keys.first { $0 != "name" } ?? "?"
                     throw RuntimeError("FailedMount", "volumes of kind \(kind) are not supported")
                 }
             } catch let error as RuntimeError {
-                throw Self.failure(name, error.message)
+                first = first ?? Self.failure(name, error.message)
             } catch {
-                throw Self.failure(name, "\(error)")
+                first = first ?? Self.failure(name, "\(error)")
             }
         }
+        if let first { throw first }
     }
 
-    private func makeEmpty(_ name: String, _ source: JSON, group: Int64?) throws {
+    /// A claim is a symbolic link in the pod's directory, so that its data outlives the pod.
+    private func link(_ volume: ClaimedVolume, as name: String, group: UInt32?, policy: String?)
+        throws
+    {
+        var group: UInt32? = group
+        switch volume.origin {
+        case .provisioned:
+            if Files.isDirectory(volume.path) { break }
+            try Files.makeDirectories(volume.path)
+            Files.setMode(volume.path, 0o777)
+        case .local: try check(volume.path, type: "Directory")
+        case .hostPath(let type):
+            let isNew: Bool = type.isEmpty && !Files.exists(volume.path)
+            try check(volume.path, type: isNew ? "DirectoryOrCreate" : type)
+            group = nil
+        }
+        let target: String = Files.resolved(volume.path) ?? volume.path
+        guard Files.linkTarget(root + "/" + name) != target else { return }
+        if let group, policy != "OnRootMismatch" || VolumeTree.Entry(target)?.status.st_gid != group
+        {
+            VolumeTree.share(target, with: group, isReadOnly: false)
+        }
+        try Files.makeDirectories(root, mode: 0o755)
+        unsafe unlink(root + "/" + name)
+        try Files.symbolicLink(root + "/" + name, to: target)
+    }
+
+    /// Why the pod is evicted for the size of an emptyDir, or nil.
+    func excess(_ pod: Object) -> RuntimeError? {
+        guard isolation == .containers else { return nil }
+        for volume in CoreV1.Pod(pod).spec.volumes {
+            guard let limit = Quantity(volume.emptyDir.sizeLimit), limit.value > 0,
+                VolumeTree.diskUsage(root + "/" + volume.name) > limit.value
+            else { continue }
+            return RuntimeError(
+                "Evicted", "The emptyDir \"\(volume.name)\" exceeds its sizeLimit of \(limit)")
+        }
+        return nil
+    }
+
+    private func makeEmpty(_ name: String, _ source: JSON, group: UInt32?) throws {
         let path = root + "/" + name
         guard !Files.isDirectory(path) else { return }
         try Files.makeDirectories(path, mode: 0o755)
         if source["medium"]?.stringValue == "Memory", canMount {
             var bytes = Self.memoryBytesMax
             if let limit = source["sizeLimit"]?.stringValue,
-                let quantity = Quantity(limit)
+                let quantity = Quantity(limit), !quantity.isZero
             {
                 bytes = UInt64(max(4096, quantity.value))
             }
             let error = unsafe martlet_mount_tmpfs(path, bytes)
             guard error == 0 else {
+                unsafe rmdir(path)
                 throw RuntimeError("FailedMount", "mounting tmpfs: \(errnoText(error))")
             }
         }
         if let group {
-            Files.setGroup(path, UInt32(truncatingIfNeeded: group))
-            Files.setMode(path, 0o2775)
+            Files.setGroup(path, group)
+            Files.setMode(path, 0o2777)
         } else {
             Files.setMode(path, 0o777)
         }
     }
 
-    private func check(_ source: JSON) throws {
-        let path = source["path"]?.stringValue ?? ""
-        let type = source["type"]?.stringValue ?? ""
+    private func check(_ path: String, type: String) throws {
         guard path.hasPrefix("/"), !path.split(separator: "/").contains("..") else {
             throw RuntimeError("FailedMount", "hostPath \(path) must be absolute, without '..'")
         }
@@ -87,6 +142,8 @@ struct VolumeDirectory: Sendable {
         let isDirectory = Files.isDirectory(path)
         switch type {
         case "DirectoryOrCreate" where !exists: try Files.makeDirectories(path, mode: 0o755)
+        case "" where !exists && isolation == .containers:
+            try Files.makeDirectories(path, mode: 0o755)
         case "FileOrCreate" where !exists: try Files.write([], to: path, mode: 0o644)
         case "Directory" where !isDirectory, "DirectoryOrCreate" where !isDirectory:
             throw RuntimeError(
@@ -110,7 +167,7 @@ struct VolumeDirectory: Sendable {
     }
 
     /// Replaces the volume's files at once: they stand in a directory to which `..data` points.
-    func write(_ files: [VolumeFile], to path: String) throws(FileError) {
+    func write(_ files: [VolumeFile], to path: String, group: UInt32?) throws(FileError) {
         let current = Files.linkTarget(path + "/..data")
         if let current, isUnchanged(files, in: path + "/" + current) { return }
         try Files.makeDirectories(path, mode: 0o755)
@@ -126,6 +183,7 @@ struct VolumeDirectory: Sendable {
             }
             try Files.write(file.content, to: target, mode: file.mode)
         }
+        if let group { VolumeTree.share(path + "/" + fresh, with: group, isReadOnly: true) }
         Files.remove(path + "/..data_tmp")
         try Files.symbolicLink(path + "/..data_tmp", to: fresh)
         try Files.rename(path + "/..data_tmp", to: path + "/..data")
@@ -134,11 +192,12 @@ struct VolumeDirectory: Sendable {
             let name = String(file.path.prefix { $0 != "/" })
             if !names.contains(name) { names.append(name) }
         }
-        for name in names where Files.linkTarget(path + "/" + name) == nil {
+        for name in names where !Files.exists(path + "/" + name) {
             try Files.symbolicLink(path + "/" + name, to: "..data/" + name)
         }
         for name in Files.list(path) where !name.hasPrefix("..") && !names.contains(name) {
-            Files.remove(path + "/" + name)
+            // What is not a link is the mount point of another volume.
+            if Files.linkTarget(path + "/" + name) != nil { Files.remove(path + "/" + name) }
         }
         if let current { Files.remove(path + "/" + current) }
     }

@@ -18,7 +18,7 @@ public struct VolumeFile: Sendable, Hashable {
 
 /// Computes the files of configMap, secret, downwardAPI and projected volumes. Pure.
 public enum VolumeFiles {
-    private static let defaultMode: Int64 = 0o644
+    private static let defaultMode: UInt32 = 0o644
 
     public static func isAPIData(_ volume: JSON) -> Bool {
         ["configMap", "secret", "downwardAPI", "projected"].contains { volume[$0] != nil }
@@ -45,6 +45,12 @@ public enum VolumeFiles {
                 files += try keys(part, .init(.secret, name(part)), projected, facts, sources)
             } else if let part = source["downwardAPI"] {
                 files += try downward(part, projected, facts)
+            } else if let part = source["serviceAccountToken"], let token = sources.tokens[part] {
+                files.append(
+                    VolumeFile(
+                        path: try checked(part["path"]?.stringValue ?? ""),
+                        content: Bytes(token.utf8),
+                        mode: try checkedMode(projected["defaultMode"], or: defaultMode)))
             } else {
                 let kind = source.objectValue?.keys.first ?? "?"
                 throw failure("projected volume source \(kind) is not supported by this node")
@@ -65,13 +71,13 @@ public enum VolumeFiles {
         _ sources: ConfigSources
     ) throws(RuntimeError) -> [VolumeFile] {
         let isOptional = source["optional"]?.boolValue == true
-        let mode = volume["defaultMode"]?.intValue ?? defaultMode
+        let mode = try checkedMode(volume["defaultMode"], or: defaultMode)
         guard let data = sources.data(reference) else {
             if isOptional { return [] }
             throw failure("\(reference.kind.word) \"\(reference.name)\" not found")
         }
-        guard let items = source["items"]?.arrayValue else {
-            return data.map { VolumeFile(path: $0.key, content: $0.value, mode: UInt32(mode)) }
+        guard let items = source["items"]?.arrayValue, !items.isEmpty else {
+            return data.map { VolumeFile(path: $0.key, content: $0.value, mode: mode) }
         }
         var files: [VolumeFile] = []
         for item in items {
@@ -86,7 +92,7 @@ public enum VolumeFiles {
             files.append(
                 VolumeFile(
                     path: path, content: found.value,
-                    mode: UInt32(item["mode"]?.intValue ?? mode)))
+                    mode: try checkedMode(item["mode"], or: mode)))
         }
         return files
     }
@@ -94,7 +100,7 @@ public enum VolumeFiles {
     private static func downward(
         _ source: JSON, _ volume: JSON, _ facts: PodFacts
     ) throws(RuntimeError) -> [VolumeFile] {
-        let mode = volume["defaultMode"]?.intValue ?? defaultMode
+        let mode = try checkedMode(volume["defaultMode"], or: defaultMode)
         var files: [VolumeFile] = []
         for item in source["items"]?.elements ?? [] {
             let path = try checked(item["path"]?.stringValue ?? "")
@@ -108,9 +114,19 @@ public enum VolumeFiles {
             files.append(
                 VolumeFile(
                     path: path, content: Bytes(value.utf8),
-                    mode: UInt32(item["mode"]?.intValue ?? mode)))
+                    mode: try checkedMode(item["mode"], or: mode)))
         }
         return files
+    }
+
+    private static func checkedMode(_ json: JSON?, or fallback: UInt32) throws(RuntimeError)
+        -> UInt32
+    {
+        guard let number = json?.intValue else { return fallback }
+        guard let mode = UInt32(exactly: number), mode <= 0o7777 else {
+            throw failure("\(number) is not a file mode")
+        }
+        return mode
     }
 
     /// A path inside the volume: relative and without `..`.

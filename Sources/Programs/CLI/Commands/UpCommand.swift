@@ -19,8 +19,7 @@ struct UpCommand: ParsableCommand {
     @Option(help: "Number of node agents.")
     var nodes = 1
 
-    @Option(help: "Container runtime of the agents; only `process` is there yet.")
-    var runtime = "process"
+    @OptionGroup var runtime: RuntimeFlags
 
     @Option(help: "Local IPv4 addresses to listen on, comma-separated, one per replica.")
     var hosts: String?
@@ -55,9 +54,6 @@ struct UpCommand: ParsableCommand {
         }
         guard (0...64).contains(nodes) else {
             throw ValidationError("--nodes is 0 to 64, not \(nodes)")
-        }
-        guard runtime == "process" else {
-            throw ValidationError("--runtime \(runtime) is not there; only process is")
         }
         guard !plaintext || storeOnly else {
             throw ValidationError("--plaintext needs --store-only")
@@ -116,6 +112,7 @@ struct UpCommand: ParsableCommand {
             storePort: storePort, apiPort: apiPort, isStoreOnly: storeOnly, isPlaintext: plaintext,
             externalStore: external.store)
         var cluster: LocalCluster = LocalCluster(directory: directory, shape: shape)
+        cluster.runtime = runtime.request
         cluster.kubernetes = kubernetes.options
         cluster.kubernetesArguments = kubernetes.arguments
         cluster.serverArguments = checks.arguments + snapshots.arguments + external.arguments

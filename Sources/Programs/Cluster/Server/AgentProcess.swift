@@ -36,12 +36,15 @@ package struct AgentProcess {
         }
         let channel = GRPCChannel(endpoints: endpoints, tls: tls, group: group)
         let store = RemoteStore(channel: channel)
-        let runtime = try await makeRuntime(group)
-        let agent = NodeAgent(
-            NodeAgent.Configuration(
-                nodeName: node, directory: directory.nodePath(node),
-                hiddenPaths: [directory.path]),
-            store: store, runtime: runtime)
+        let network: NetworkSettings = try NetworkSettings.read(directory)
+        let runtime: any ContainerRuntime = try await makeRuntime(
+            podRange: network.podRange(ofNode: node), group)
+        var configuration = NodeAgent.Configuration(
+            nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
+        configuration.clusterDNS = network.nameserver(kubernetes)
+        configuration.api = APIClient(endpoints: endpoints, tls: tls, group: group)
+        configuration.log = { [log] in log.line($0) }
+        let agent = NodeAgent(configuration, store: store, runtime: runtime)
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await agent.run() }
             for endpoint in endpoints {
@@ -52,17 +55,31 @@ package struct AgentProcess {
             if reason() == .signal { await agent.stopPods() }
             tasks.cancelAll()
         }
+        await runtime.shutdown()
         channel.close()
         try? await group.shutdownGracefully()
     }
 
-    private func makeRuntime(_ group: any EventLoopGroup) async throws -> ProcessRuntime {
+    private func makeRuntime(podRange: IPNetwork?, _ group: any EventLoopGroup) async throws
+        -> any ContainerRuntime
+    {
+        let settings: RuntimeSettings = try RuntimeSettings.read(directory)
+        guard settings.kind == .process else {
+            let backend: CRIRuntime.Backend =
+                settings.kind == .cri
+                ? .socket(path: settings.socketPath) : .containerd(mirrors: settings.mirrors)
+            return try await CRIRuntime(
+                backend, directory: directory.nodePath(node), nodeName: node,
+                clusterID: hexadecimal(layout.clusterID),
+                podRange: podRange, group: group, log: { [log] in log.line($0) })
+        }
         let program = try executablePath()
         let folder = program.prefix(upTo: program.lastIndex(of: "/") ?? program.startIndex)
-        let configuration = ProcessRuntime.Configuration(
+        var configuration = ProcessRuntime.Configuration(
             directory: directory.nodePath(node), nodeName: node,
             clusterID: hexadecimal(layout.clusterID), shimPath: folder + "/martlet-shim",
             hiddenPaths: [directory.path])
+        configuration.podRange = podRange
         return try await ProcessRuntime(configuration, group: group)
     }
 

@@ -6,10 +6,10 @@ import Glibc
 ///
 /// One thread, one `poll`: signals arrive as a descriptor, children speak on their sockets.
 struct Supervisor {
-    /// Everything has to be gone this long after the first signal.
+    /// Everything has to be gone this long after the first signal, unless the agents took longer.
     static let stopMilliseconds: UInt64 = 7_500
     /// Agents end their pods first, while the servers still take their last status.
-    static let agentStopMilliseconds: UInt64 = 4_500
+    var agentStopMilliseconds: UInt64 = 4_500
     /// The longest pause between two calls of `upkeep`.
     private static let upkeepMilliseconds: UInt64 = 3_600_000
 
@@ -204,11 +204,12 @@ struct Supervisor {
     private mutating func stopAll() {
         let start = MonotonicTime.now()
         for child in children where child.role == .agent { child.send(SIGTERM) }
-        wait(until: start.advanced(milliseconds: Self.agentStopMilliseconds)) {
+        wait(until: start.advanced(milliseconds: agentStopMilliseconds)) {
             $0.role == .agent
         }
         for child in children where child.role != .agent { child.send(SIGTERM) }
-        wait(until: start.advanced(milliseconds: Self.stopMilliseconds)) { _ in true }
+        let latest: MonotonicTime = MonotonicTime.now().advanced(milliseconds: 3_000)
+        wait(until: max(latest, start.advanced(milliseconds: Self.stopMilliseconds))) { _ in true }
         for child in children where child.pid != nil {
             say("\(child.name) did not stop in time: killed")
             child.send(SIGKILL)

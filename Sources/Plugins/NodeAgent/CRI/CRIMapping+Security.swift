@@ -1,0 +1,90 @@
+import CRI
+import Views
+
+extension CRIMapping {
+    private static let maskedPaths: [String] = [
+        "/proc/acpi", "/proc/asound", "/proc/interrupts", "/proc/kcore", "/proc/keys",
+        "/proc/latency_stats", "/proc/sched_debug", "/proc/scsi", "/proc/timer_list",
+        "/proc/timer_stats", "/sys/devices/virtual/powercap", "/sys/firmware",
+    ]
+    private static let readOnlyPaths: [String] = [
+        "/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger",
+    ]
+
+    func sandboxSecurity(_ pod: CoreV1.PodSpec) -> CRILinuxSandboxSecurityContext {
+        var result = CRILinuxSandboxSecurityContext()
+        result.namespaceOptions = namespaces(pod)
+        result.privileged = pod.allContainers.contains { $0.securityContext.privileged == true }
+        result.seccomp = profile("RuntimeDefault", local: "")
+        if let options = pod.securityContext.seLinuxOptions.ifPresent {
+            result.selinuxOptions = selinux(options)
+        }
+        return result
+    }
+
+    func containerSecurity(
+        _ container: ContainerConfiguration, in pod: CoreV1.PodSpec
+    ) -> CRILinuxContainerSecurityContext {
+        let own: CoreV1.SecurityContext = CoreV1.Container(container.spec).securityContext
+        let shared: CoreV1.PodSecurityContext = pod.securityContext
+        var result = CRILinuxContainerSecurityContext()
+        result.namespaceOptions = namespaces(pod)
+        result.privileged = own.privileged ?? false
+        result.noNewPrivs = own.allowPrivilegeEscalation == false
+        result.readonlyRootfs = container.isRootReadOnly
+        result.capabilities.addCapabilities = container.addedCapabilities
+        result.capabilities.dropCapabilities = container.droppedCapabilities
+        result.supplementalGroups = container.supplementalGroups.map { Int64($0) }
+        if let group = container.group { result.runAsGroup.value = Int64(group) }
+        if let user = container.user {
+            result.runAsUser.value = Int64(user)
+        } else if container.group != nil, let image = container.resolvedImage {
+            // CRI accepts a group only together with a user.
+            result.runAsUsername = image.userName
+            if image.userName.isEmpty { result.runAsUser.value = image.userID ?? 0 }
+        }
+        if own.procMount != "Unmasked" {
+            result.maskedPaths = Self.maskedPaths
+            result.readonlyPaths = Self.readOnlyPaths
+        }
+        let seccomp: CoreV1.SeccompProfile = own.seccompProfile.ifPresent ?? shared.seccompProfile
+        result.seccomp = profile(
+            seccomp.exists ? seccomp.type : "Unconfined",
+            local: "\(nodeDirectory)/seccomp/\(seccomp.localhostProfile ?? "")")
+        if let armor = own.appArmorProfile.ifPresent ?? shared.appArmorProfile.ifPresent {
+            result.apparmor = profile(armor.type, local: armor.localhostProfile ?? "")
+        }
+        if let options = own.seLinuxOptions.ifPresent ?? shared.seLinuxOptions.ifPresent {
+            result.selinuxOptions = selinux(options)
+        }
+        return result
+    }
+
+    private func namespaces(_ pod: CoreV1.PodSpec) -> CRINamespaceOption {
+        var result = CRINamespaceOption()
+        result.network = pod.hostNetwork ? .node : .pod
+        result.ipc = pod.hostIPC ? .node : .pod
+        result.pid = pod.shareProcessNamespace == true ? .pod : .container
+        if pod.hostPID { result.pid = .node }
+        return result
+    }
+
+    private func profile(_ type: String, local: String) -> CRISecurityProfile {
+        var result = CRISecurityProfile()
+        result.profileType = type == "Unconfined" ? .unconfined : .runtimeDefault
+        if type == "Localhost" {
+            result.profileType = .localhost
+            result.localhostRef = local
+        }
+        return result
+    }
+
+    private func selinux(_ options: CoreV1.SELinuxOptions) -> CRISELinuxOption {
+        var result = CRISELinuxOption()
+        result.user = options.user
+        result.role = options.role
+        result.type = options.type
+        result.level = options.level
+        return result
+    }
+}

@@ -1,0 +1,169 @@
+import Basics
+public import CRI
+import Documents
+import Objects
+import Views
+
+/// Translates pods into CRI messages. Pure.
+public struct CRIMapping: Sendable {
+    private static let uidLabel: String = "io.kubernetes.pod.uid"
+    /// The image as the pod named it; the runtime reports only its own names.
+    private static let imageAnnotation: String = "martlet.io/image"
+
+    /// Tells this node's containers from others in a shared runtime.
+    let owner: String
+    let nodeDirectory: String
+    let cgroupParent: String
+    let memoryBytes: Int64
+
+    public init(owner: String, nodeDirectory: String, cgroupParent: String, memoryBytes: Int64) {
+        self.owner = owner
+        self.nodeDirectory = nodeDirectory
+        self.cgroupParent = cgroupParent
+        self.memoryBytes = memoryBytes
+    }
+
+    func selector(pod uid: String? = nil) -> [String: String] {
+        var labels: [String: String] = ["martlet.io/node": owner]
+        labels[Self.uidLabel] = uid
+        return labels
+    }
+
+    private func labels(_ sandbox: SandboxConfiguration) -> [String: String] {
+        var labels: [String: String] = selector(pod: sandbox.uid)
+        labels["io.kubernetes.pod.name"] = sandbox.name
+        labels["io.kubernetes.pod.namespace"] = sandbox.namespace
+        return labels
+    }
+
+    private func directory(_ sandbox: SandboxConfiguration) -> PodDirectory {
+        PodDirectory(path: "\(nodeDirectory)/pods/\(sandbox.uid)")
+    }
+
+    public func sandbox(_ sandbox: SandboxConfiguration, attempt: UInt32) -> CRIPodSandboxConfig {
+        let pod = CoreV1.Pod(sandbox.pod)
+        var config = CRIPodSandboxConfig()
+        config.metadata.name = sandbox.name
+        config.metadata.namespace = sandbox.namespace
+        config.metadata.uid = sandbox.uid
+        config.metadata.attempt = attempt
+        config.labels = labels(sandbox)
+        config.logDirectory = directory(sandbox).path + "/logs"
+        config.dnsConfig.servers = sandbox.resolver.nameservers
+        config.dnsConfig.searches = sandbox.resolver.searches
+        config.dnsConfig.options = sandbox.resolver.options
+        config.linux.cgroupParent = cgroupParent
+        config.linux.securityContext = sandboxSecurity(pod.spec)
+        for sysctl in pod.spec.securityContext.sysctls {
+            config.linux.sysctls[sysctl.dottedName] = sysctl.value
+        }
+        guard !sandbox.usesHostNetwork else { return config }
+        config.hostname = sandbox.hostname
+        for port in pod.spec.allContainers.flatMap(\.ports) where port.hostPort > 0 {
+            let transports: [String: CRITransport] = ["UDP": .udp, "SCTP": .sctp]
+            var mapping = CRIPortMapping()
+            mapping.protocol = transports[port.protocol] ?? .tcp
+            mapping.containerPort = Int32(clamping: port.containerPort)
+            mapping.hostPort = Int32(clamping: port.hostPort)
+            mapping.hostIp = port.hostIP
+            config.portMappings.append(mapping)
+        }
+        return config
+    }
+
+    public func container(
+        _ container: ContainerConfiguration, in sandbox: SandboxConfiguration
+    ) -> CRIContainerConfig {
+        let pod = CoreV1.Pod(sandbox.pod)
+        let spec = CoreV1.Container(container.spec)
+        var config = CRIContainerConfig()
+        config.metadata.name = container.name
+        config.metadata.attempt = UInt32(clamping: container.attempt)
+        config.image.image = container.resolvedImage?.id ?? container.image
+        config.command = container.command
+        config.args = container.arguments
+        config.workingDir = container.workingDirectory
+        config.labels = labels(sandbox)
+        config.labels["io.kubernetes.container.name"] = container.name
+        config.annotations[Self.imageAnnotation] = container.image
+        config.logPath = "\(container.name)/\(container.attempt).log"
+        config.stdin = spec.stdin
+        config.stdinOnce = spec.stdinOnce
+        config.tty = spec.tty
+        for (name, value) in container.environment {
+            var variable = CRIKeyValue()
+            variable.key = name
+            variable.value = value
+            config.envs.append(variable)
+        }
+        config.mounts = directory(sandbox).mounts(of: container).map { Self.mount($0) }
+        config.linux.resources = resources(spec, in: pod)
+        config.linux.securityContext = containerSecurity(container, in: pod.spec)
+        return config
+    }
+
+    private static func mount(_ mount: Mount) -> CRIMount {
+        var result = CRIMount()
+        result.hostPath = mount.hostPath
+        result.containerPath = mount.containerPath
+        result.readonly = mount.isReadOnly
+        if mount.propagation == "HostToContainer" {
+            result.propagation = .propagationHostToContainer
+        } else if mount.propagation == "Bidirectional" {
+            result.propagation = .propagationBidirectional
+        }
+        return result
+    }
+
+    private func resources(
+        _ container: CoreV1.Container, in pod: CoreV1.Pod
+    ) -> CRILinuxContainerResources {
+        func limit(_ name: String) -> Quantity {
+            Quantity(container.resources.limits[name] ?? pod.spec.resources.limits[name]) ?? .zero
+        }
+        func request(_ name: String) -> Quantity {
+            Quantity(container.resources.requests[name] ?? container.resources.limits[name])
+                ?? .zero
+        }
+        var result = CRILinuxContainerResources()
+        // The bounds are the kernel's.
+        let shares: Int64 = request("cpu").milliValue.saturatingMultiply(1024) / 1000
+        result.cpuShares = min(max(shares, 2), 262_144)
+        let quota: Int64 = limit("cpu").milliValue.saturatingMultiply(100)
+        if quota > 0 {
+            result.cpuPeriod = 100_000
+            result.cpuQuota = min(max(quota, 1_000), 0xfff_ffff_ffff)
+        }
+        result.memoryLimitInBytes = max(0, limit("memory").value)
+        switch pod.status.qosClass {
+        case "Guaranteed": result.oomScoreAdj = -997
+        case "BestEffort": result.oomScoreAdj = 1_000
+        default:
+            let permille: Int64 = request("memory").value / max(1, memoryBytes / 1_000)
+            result.oomScoreAdj = 1_000 - min(max(permille, 1), 997)
+        }
+        return result
+    }
+
+    static func container(_ status: CRIContainerStatus) -> RuntimeContainer {
+        func time(_ nanoseconds: Int64) -> String {
+            WallTime(microseconds: nanoseconds / 1_000).rfc3339
+        }
+        let state: RuntimeContainer.State
+        switch status.state {
+        case .containerCreated: state = .created
+        case .containerRunning: state = .running
+        case .containerExited:
+            state = .exited(code: status.exitCode, finishedAt: time(status.finishedAt))
+        case .containerUnknown, .UNRECOGNIZED: state = .lost
+        }
+        var container = RuntimeContainer(
+            id: status.id, sandbox: status.labels[uidLabel] ?? "", name: status.metadata.name,
+            attempt: Int(status.metadata.attempt), image: status.annotations[imageAnnotation] ?? "",
+            state: state, startedAt: status.startedAt > 0 ? time(status.startedAt) : "")
+        container.imageID = status.imageRef
+        container.reason = status.reason
+        container.terminationMessage = status.message
+        return container
+    }
+}

@@ -1,0 +1,134 @@
+import Basics
+import CRI
+
+extension CRIRuntime {
+    public func createContainer(
+        sandbox uid: String, _ container: ContainerConfiguration
+    ) async throws(RuntimeError) -> String {
+        guard let sandbox = state.value.sandboxes[uid], let pod = container.sandbox,
+            sandbox.pod.isReady, !state.value.isStopping
+        else { throw RuntimeError("CreateContainerError", "the pod has no running sandbox") }
+        var request = CRICreateContainerRequest()
+        request.podSandboxID = sandbox.runtimeID
+        request.sandboxConfig = mapping.sandbox(pod, attempt: sandbox.attempt)
+        request.config = mapping.container(container, in: pod)
+        let directory: PodDirectory = host.pod(uid)
+        try await host.blocking("CreateContainerError") { try directory.prepare(container) }
+        do throws(CRIError) {
+            // An interrupted earlier try would still hold the name.
+            for other in try await client.containers(labels: mapping.selector(pod: uid))
+            where other.metadata == request.config.metadata {
+                try await client.removeContainer(other.id)
+                state.update { $0.containers[other.id] = nil }
+            }
+            let created = RuntimeContainer(
+                id: try await client.createContainer(request), sandbox: uid, name: container.name,
+                attempt: container.attempt, image: container.image, state: .created, startedAt: "")
+            state.update { $0.containers[created.id] = created }
+            return created.id
+        } catch {
+            throw RuntimeError("CreateContainerError", error.description)
+        }
+    }
+
+    public func startContainer(_ id: String) async throws(RuntimeError) -> RuntimeContainer {
+        guard !state.value.isStopping else {
+            throw RuntimeError("RunContainerError", "the node is stopping")
+        }
+        var failure: String = "the container disappeared"
+        do throws(CRIError) {
+            try await client.startContainer(id)
+        } catch {
+            failure = error.description
+        }
+        // The status decides, because the runtime may have died after it started the container.
+        await retryUntilDone("reading container \(id)") { try await refresh(id) }
+        guard let container = state.value.containers[id] else {
+            throw RuntimeError("RunContainerError", failure)
+        }
+        guard container.startedAt.isEmpty else { return container }
+        throw RuntimeError(container.hasEnded ? "StartError" : "RunContainerError", failure)
+    }
+
+    public func stopContainer(_ id: String, graceMilliseconds: UInt64) async {
+        await retryUntilDone("stopping container \(id)") {
+            do throws(CRIError) {
+                try await client.retrying.stopContainer(
+                    id, graceSeconds: Self.seconds(graceMilliseconds))
+            } catch {
+                guard error.cause == .notFound else { throw error }
+            }
+            try await refresh(id)
+        }
+    }
+
+    public func removeContainer(_ id: String) async {
+        guard let container = state.value.containers[id], container.state != .running,
+            (try? await client.removeContainer(id)) != nil
+        else { return }
+        state.update { $0.containers[id] = nil }
+        let directory: PodDirectory = host.pod(container.sandbox)
+        try? await host.blocking { directory.remove(container) }
+    }
+
+    public func listContainers(sandbox uid: String) async -> [RuntimeContainer] {
+        let own: [RuntimeContainer] = state.value.containers.values.filter { $0.sandbox == uid }
+        return own.sorted { ($0.name, $0.attempt) < ($1.name, $1.attempt) }
+    }
+
+    public func containerStatus(_ id: String) async -> RuntimeContainer? {
+        state.value.containers[id]
+    }
+
+    public func waitForExit(_ id: String) async {
+        await state.wait { $0.containers[id]?.state != .running }
+    }
+
+    /// Waits while the runtime is down, so that its outage does not fail a liveness probe.
+    public func execSync(
+        _ id: String, command: [String], timeoutMilliseconds: UInt64
+    ) async throws(RuntimeError) -> ExecResult {
+        do throws(CRIError) {
+            let (code, output) = try await client.retrying.exec(
+                id, command: command, seconds: Self.seconds(timeoutMilliseconds))
+            return ExecResult(code: code, output: output, hasTimedOut: false)
+        } catch {
+            if error.cause == .timedOut {
+                return ExecResult(code: 137, output: "", hasTimedOut: true)
+            }
+            throw RuntimeError("ExecError", error.description)
+        }
+    }
+
+    private static func seconds(_ milliseconds: UInt64) -> Int64 {
+        Int64(Int32(clamping: milliseconds.saturatingAdd(999) / 1000))
+    }
+
+    /// Reads a container's status from the runtime, and reports it once if it has ended.
+    func refresh(_ id: String) async throws {
+        var found: RuntimeContainer?
+        do {
+            var status: CRIContainerStatus = try await client.retrying.containerStatus(id)
+            if status.state == .containerUnknown {
+                // It may still run, and must not do so beside its replacement.
+                try? await client.stopContainer(id, graceSeconds: 0)
+                status = try await client.containerStatus(id)
+            }
+            let container: RuntimeContainer = CRIMapping.container(status)
+            let directory: PodDirectory = host.pod(container.sandbox)
+            found = container
+            if container.hasEnded { found = try await host.blocking { directory.ended(container) } }
+        } catch let error as CRIError where error.cause == .notFound {
+            found = state.value.containers[id]
+            found?.state = .lost
+        }
+        guard let container = found else { return }
+        let isNews: Bool = state.update { state in
+            guard state.sandboxes[container.sandbox] != nil, state.containers[id]?.hasEnded != true
+            else { return false }
+            state.containers[id] = container
+            return container.hasEnded
+        }
+        if isNews { state.value.handler(.containerExited(container)) }
+    }
+}

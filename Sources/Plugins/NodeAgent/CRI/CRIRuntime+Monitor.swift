@@ -1,0 +1,110 @@
+import Basics
+import CRI
+import Glibc
+import Host
+
+extension CRIRuntime {
+    private static let relistMilliseconds: UInt64 = 1_000
+    /// A shorter outage, such as a restart of the runtime, leaves the node Ready.
+    private static let outageMillisecondsMax: UInt64 = 30_000
+    private static let logBytesMax: Int = 10 << 20
+
+    public func monitor() async {
+        let exits: Watched<Int> = Watched(0)
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.countExits(exits) }
+            group.addTask { await self.checkHealth() }
+            var pause: UInt64 = Self.relistMilliseconds
+            while !Task.isCancelled {
+                let seen: Int = exits.value
+                try? await relist()
+                await rotateLogs()
+                await exits.wait(milliseconds: pause) { $0 != seen }
+                // The CRI status trails containerd's event, so look again soon after one.
+                pause = exits.value == seen ? min(pause * 3, Self.relistMilliseconds) : 15
+            }
+        }
+    }
+
+    private func countExits(_ exits: Watched<Int>) async {
+        while !Task.isCancelled, version.hasPrefix("containerd:") {
+            try? await client.watchExits { exits.update { $0 += 1 } }
+            try? await Task.sleep(for: .seconds(1))
+        }
+    }
+
+    /// Finds what has ended. Only what ran before the lists were requested is compared with them.
+    private func relist() async throws {
+        let before: State = state.value
+        let running: [RuntimeContainer] = before.containers.values.filter { $0.state == .running }
+        let ready: [Sandbox] = before.sandboxes.values.filter { $0.pod.isReady }
+        guard !running.isEmpty || !ready.isEmpty else { return }
+        var alive: Set<String> = []
+        for container in try await client.containers(labels: mapping.selector())
+        where container.state == .containerRunning {
+            alive.insert(container.id)
+        }
+        for sandbox in try await client.sandboxes(labels: mapping.selector())
+        where sandbox.state == .sandboxReady {
+            alive.insert(sandbox.id)
+        }
+        for sandbox in ready where !alive.contains(sandbox.runtimeID) {
+            let uid: String = sandbox.pod.id
+            let isLost: Bool = state.update { state in
+                guard let current = state.sandboxes[uid], current.pod.isReady,
+                    current.runtimeID == sandbox.runtimeID
+                else { return false }
+                state.sandboxes[uid]?.pod.isReady = false
+                return true
+            }
+            if isLost { before.handler(.sandboxLost(sandbox: uid)) }
+        }
+        for container in running where !alive.contains(container.id) {
+            try? await refresh(container.id)
+        }
+    }
+
+    private func checkHealth() async {
+        var lastAnswer = MonotonicTime.now()
+        while !Task.isCancelled {
+            do throws(CRIError) {
+                let failed: CRIRuntimeCondition? = try await client.conditions().first {
+                    !$0.status && ["RuntimeReady", "NetworkReady"].contains($0.type)
+                }
+                let problem: String? = failed.map { "\($0.type) is false: \($0.message)" }
+                state.update { $0.problem = problem }
+                lastAnswer = .now()
+            } catch {
+                let outage: UInt64 = MonotonicTime.now().milliseconds(since: lastAnswer)
+                let problem: String = error.description
+                if outage > Self.outageMillisecondsMax { state.update { $0.problem = problem } }
+            }
+            try? await Task.sleep(for: .seconds(5))
+        }
+    }
+
+    private func rotateLogs() async {
+        let running: [RuntimeContainer] = state.value.containers.values.filter {
+            $0.state == .running
+        }
+        guard !running.isEmpty else { return }
+        let rotated: [RuntimeContainer]? = try? await host.blocking {
+            running.filter {
+                Self.rotate(
+                    self.logPath(sandbox: $0.sandbox, container: $0.name, attempt: $0.attempt))
+            }
+        }
+        for container in rotated ?? [] { try? await client.reopenLog(container.id) }
+    }
+
+    /// Returns whether the runtime has to open a new file, also after an earlier request failed.
+    private static func rotate(_ path: String) -> Bool {
+        var status = stat()
+        guard unsafe stat(path, &status) == 0 else { return true }
+        guard status.st_size > logBytesMax else { return false }
+        for index in (1...LogFile.rotatedMax).reversed() {
+            try? Files.rename(index == 1 ? path : "\(path).\(index - 1)", to: "\(path).\(index)")
+        }
+        return true
+    }
+}

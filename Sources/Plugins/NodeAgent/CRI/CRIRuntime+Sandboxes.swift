@@ -1,0 +1,82 @@
+import CRI
+
+extension CRIRuntime {
+    public func runPodSandbox(
+        _ configuration: SandboxConfiguration
+    ) async throws(RuntimeError) -> PodSandbox {
+        state.update { $0.sandboxesStarting += 1 }
+        defer { state.update { $0.sandboxesStarting -= 1 } }
+        guard !state.value.isStopping else {
+            throw RuntimeError("CreatePodSandboxError", "the node is stopping")
+        }
+        let directory: PodDirectory = host.pod(configuration.uid)
+        try await host.blocking("CreatePodSandboxError") { try directory.make() }
+        do throws(CRIError) {
+            // An earlier call may have succeeded although its response was lost.
+            let selector: [String: String] = mapping.selector(pod: configuration.uid)
+            let earlier: [CRIPodSandbox] = try await client.sandboxes(labels: selector)
+            if let ready = earlier.first(where: { $0.state == .sandboxReady }) {
+                return try await remember(ready.id, ready.metadata, isReady: true)
+            }
+            try await retire(earlier, selector: selector)
+            let attempt: UInt32 = earlier.map { $0.metadata.attempt &+ 1 }.max() ?? 0
+            let config: CRIPodSandboxConfig = mapping.sandbox(configuration, attempt: attempt)
+            let id: String = try await client.runSandbox(config, handler: configuration.handler)
+            return try await remember(id, config.metadata, isReady: true)
+        } catch {
+            throw RuntimeError("CreatePodSandboxError", error.description)
+        }
+    }
+
+    /// Stops dead sandboxes. One stays for as long as a container's last state is recorded in it.
+    private func retire(
+        _ sandboxes: [CRIPodSandbox], selector: [String: String]
+    ) async throws(CRIError) {
+        guard !sandboxes.isEmpty else { return }
+        let used: [String] = try await client.containers(labels: selector).map(\.podSandboxID)
+        for sandbox in sandboxes {
+            try await client.stopSandbox(sandbox.id)
+            if !used.contains(sandbox.id) { try await client.removeSandbox(sandbox.id) }
+        }
+    }
+
+    func remember(
+        _ id: String, _ metadata: CRIPodSandboxMetadata, isReady: Bool
+    ) async throws(CRIError) -> PodSandbox {
+        var address: String = ""
+        if isReady { address = try await client.retrying.sandboxAddress(id) }
+        let pod = PodSandbox(
+            id: metadata.uid, namespace: metadata.namespace, name: metadata.name,
+            ip: isReady && address.isEmpty ? host.address : address, isReady: isReady)
+        let sandbox = Sandbox(runtimeID: id, attempt: metadata.attempt, pod: pod)
+        state.update { $0.sandboxes[pod.id] = sandbox }
+        return pod
+    }
+
+    public func stopPodSandbox(_ uid: String) async {
+        state.update { $0.sandboxes[uid]?.pod.isReady = false }
+        await retryUntilDone("stopping pod \(uid)") {
+            for sandbox in try await client.retrying.sandboxes(labels: mapping.selector(pod: uid)) {
+                try await client.stopSandbox(sandbox.id)
+            }
+        }
+    }
+
+    public func removePodSandbox(_ uid: String) async {
+        let directory: PodDirectory = host.pod(uid)
+        await retryUntilDone("removing pod \(uid)") {
+            for sandbox in try await client.retrying.sandboxes(labels: mapping.selector(pod: uid)) {
+                try await client.removeSandbox(sandbox.id)
+            }
+            try await host.blocking { directory.remove() }
+        }
+        state.update { state in
+            state.sandboxes[uid] = nil
+            state.containers = state.containers.filter { $0.value.sandbox != uid }
+        }
+    }
+
+    public func listPodSandboxes() async -> [PodSandbox] {
+        state.value.sandboxes.values.map(\.pod).sorted { $0.id < $1.id }
+    }
+}

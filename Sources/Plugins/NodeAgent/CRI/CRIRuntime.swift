@@ -1,0 +1,201 @@
+public import Basics
+import CMartlet
+import CRI
+import Host
+public import NIOCore
+import NIOPosix
+
+/// Runs containers from images through CRI v1.
+///
+/// The agent names a sandbox by its pod's uid. The runtime holds the durable state, labelled with
+/// this node; the copy here answers the agent's reads and is refreshed by `monitor`.
+public final class CRIRuntime: ContainerRuntime {
+    public enum Backend: Sendable {
+        /// A containerd that this runtime starts and supervises.
+        case containerd(mirrors: [RegistryMirror])
+        /// Somebody else's runtime, with its own network configuration.
+        case socket(path: String)
+    }
+
+    struct Sandbox: Sendable {
+        var runtimeID: String
+        var attempt: UInt32
+        var pod: PodSandbox
+    }
+
+    struct State: Sendable {
+        /// Each pod's latest sandbox, by uid.
+        var sandboxes: [String: Sandbox] = [:]
+        var containers: [String: RuntimeContainer] = [:]
+        var sandboxesStarting: Int = 0
+        var isStopping: Bool = false
+        var hasStoppedEverything: Bool = false
+        var problem: String?
+        var handler: @Sendable (RuntimeEvent) -> Void = { _ in }
+    }
+
+    public let version: String
+    public let host: RuntimeHost
+    public let images: ImageStore?
+    let client: CRIClient
+    let mapping: CRIMapping
+    let state: Watched<State>
+    let log: @Sendable (String) -> Void
+    private let network: PodNetwork
+    private let daemon: Containerd?
+
+    /// Connects to the runtime and adopts what an earlier agent left in it.
+    public init(
+        _ backend: Backend, directory: String, nodeName: String, clusterID: String,
+        podRange: IPNetwork?, group: any EventLoopGroup, log: @escaping @Sendable (String) -> Void
+    ) async throws {
+        try Files.makeDirectories(directory)
+        let network = try PodNetwork(
+            clusterID: clusterID, nodeName: nodeName, range: podRange, isIsolated: true)
+        let state = Watched(State())
+        let address: UInt32
+        switch backend {
+        case .containerd(let mirrors):
+            let files = ContainerdFiles(nodeDirectory: directory, clusterID: clusterID)
+            let daemon = Containerd(files)
+            try await daemon.start(network: network, mirrors: mirrors) { text in
+                log(text)
+                state.value.handler(.warning(reason: "ContainerRuntimeRestarted", message: text))
+            }
+            self.daemon = daemon
+            client = CRIClient(socketPath: files.socket, group: group)
+            address = network.gateway
+        case .socket(let path):
+            daemon = nil
+            client = CRIClient(socketPath: path, group: group)
+            address = martlet_net_host_address()
+        }
+        version = try await Self.version(of: client)
+        images = ImageStore(client, snapshotter: daemon?.files.snapshotter)
+        host = RuntimeHost(
+            isolation: .containers, podRange: network.range, address: PodNetwork.text(address),
+            group: group, directory: Files.resolved(directory) ?? directory, hiddenPaths: [],
+            pool: NIOThreadPool(numberOfThreads: 4))
+        mapping = CRIMapping(
+            owner: "\(clusterID)-\(nodeName)", nodeDirectory: host.directory,
+            cgroupParent: Self.cgroupParent(isPrivate: daemon != nil),
+            memoryBytes: HostFacts.read(directory: directory).memoryBytes)
+        self.network = network
+        self.state = state
+        self.log = log
+        host.pool.start()
+        try await prepare()
+    }
+
+    private static func version(of client: CRIClient) async throws(CRIError) -> String {
+        let end: MonotonicTime = MonotonicTime.now().advanced(milliseconds: 30_000)
+        while true {
+            do throws(CRIError) {
+                let response: CRIVersionResponse = try await client.version()
+                return "\(response.runtimeName)://\(response.runtimeVersion)"
+            } catch {
+                guard error.cause == .unavailable, MonotonicTime.now() < end, !Task.isCancelled
+                else { throw error }
+                try? await Task.sleep(for: .milliseconds(10))
+            }
+        }
+    }
+
+    private static func cgroupParent(isPrivate: Bool) -> String {
+        // A runtime with the systemd driver accepts only a slice.
+        if !isPrivate, Files.isDirectory("/run/systemd/system") { return "/martlet.slice" }
+        // With cgroups v1, containers stay below the runtime's cgroup and within its limits. With
+        // v2, a cgroup that has processes cannot have children.
+        return Files.exists("/sys/fs/cgroup/cgroup.controllers") ? "/martlet" : "."
+    }
+
+    private func prepare() async throws {
+        try await adopt()
+        guard let daemon, let images else {
+            return try await client.setPodRange(network.range.description)
+        }
+        if network.hasMoved { await stopPods(graceMilliseconds: 1_000) }
+        try network.makeBridge()
+        let tags: [String] = try await images.list().flatMap(\.tags)
+        if tags.contains(BuiltInImages.sandbox), tags.contains(BuiltInImages.busybox) { return }
+        let folder: String = daemon.files.run + "/build"
+        defer { Files.remove(folder) }
+        let archive: String = try await host.blocking { try BuiltInImages.build(in: folder) }
+        _ = try await images.importArchive(archive)
+    }
+
+    private func adopt() async throws {
+        let found: [CRIPodSandbox] = try await client.sandboxes(labels: mapping.selector())
+        for sandbox in found.sorted(by: { $0.metadata.attempt < $1.metadata.attempt }) {
+            _ = try await remember(
+                sandbox.id, sandbox.metadata, isReady: sandbox.state == .sandboxReady)
+        }
+        for container in try await client.containers(labels: mapping.selector()) {
+            try await refresh(container.id)
+        }
+    }
+
+    public var problem: String? { state.value.problem }
+
+    public func setEventHandler(_ handler: @escaping @Sendable (RuntimeEvent) -> Void) {
+        state.update { $0.handler = handler }
+    }
+
+    public func logPath(sandbox: String, container: String, attempt: Int) -> String {
+        host.pod(sandbox).logPath(container: container, attempt: attempt)
+    }
+
+    public func volumeDirectory(sandbox: String) -> String { host.pod(sandbox).volumes }
+
+    public func stopEverything(graceMilliseconds: UInt64) async {
+        state.update { $0.isStopping = true }
+        await state.wait { $0.sandboxesStarting == 0 }
+        await stopPods(graceMilliseconds: graceMilliseconds)
+        state.update { $0.hasStoppedEverything = true }
+    }
+
+    private func stopPods(graceMilliseconds: UInt64) async {
+        await withDiscardingTaskGroup { group in
+            for container in state.value.containers.values where !container.hasEnded {
+                let directory: PodDirectory = host.pod(container.sandbox)
+                group.addTask {
+                    try? await self.host.blocking { try directory.markStopped(container) }
+                    await self.stopContainer(container.id, graceMilliseconds: graceMilliseconds)
+                }
+            }
+        }
+        await withDiscardingTaskGroup { group in
+            for uid in state.value.sandboxes.keys {
+                group.addTask {
+                    await self.stopPodSandbox(uid)
+                    try? await self.host.blocking { self.host.pod(uid).unmountVolumes() }
+                }
+            }
+        }
+        if daemon != nil { network.removeBridge() }
+    }
+
+    public func shutdown() async {
+        client.close()
+        await daemon?.stop()
+        if state.value.hasStoppedEverything { daemon?.removeState() }
+        try? await host.pool.shutdownGracefully()
+    }
+
+    /// Repeats a clean-up step until it succeeds: the agent must not forget what still runs.
+    func retryUntilDone(_ step: String, _ body: () async throws -> Void) async {
+        var pause: UInt64 = 100
+        while !Task.isCancelled {
+            do {
+                return try await body()
+            } catch {
+                if Task.isCancelled { return }
+                let message: String = "\(step): \(error)"
+                log(message)
+                state.value.handler(.warning(reason: "FailedKillPod", message: message))
+                try? await Task.sleep(for: .milliseconds(pause))
+                pause = min(pause * 2, 10_000)
+            }
+        }
+    }
+}

@@ -1,0 +1,137 @@
+import Basics
+import CMartlet
+import CNode
+import Glibc
+import Host
+import NIOPosix
+
+/// Supervises a node's private containerd. It ends with the agent; its containers do not.
+public final class Containerd: Sendable {
+    private struct State: Sendable {
+        var pid: Int32?
+        var isStopping: Bool = false
+        var exits: Int = 0
+    }
+
+    let files: ContainerdFiles
+    private let state = Watched(State())
+    /// The kernel ties containerd's life to the thread that started it.
+    private let thread = NIOThreadPool(numberOfThreads: 1)
+
+    /// Why containerd cannot run on this host, or nil.
+    public static func obstacle() -> String? {
+        guard martlet_can_isolate() else { return "it needs root" }
+        let programs: [String] = ["containerd", "containerd-shim-runc-v2", "ctr", "runc"]
+        var missing: [String] = programs.filter { Subprocess.find($0) == nil }
+        if pluginDirectory == nil { missing.append("the CNI plugins") }
+        if BuiltInImages.staticBusybox() == nil { missing.append("a static busybox") }
+        guard !missing.isEmpty else { return nil }
+        return "cannot find \(missing.joined(separator: ", ")); install the packages containerd,"
+            + " runc, containernetworking-plugins and busybox-static"
+    }
+
+    private static var pluginDirectory: String? {
+        ["/usr/lib/cni", "/usr/libexec/cni", "/opt/cni/bin"].first { Files.exists($0 + "/bridge") }
+    }
+
+    init(_ files: ContainerdFiles) { self.files = files }
+
+    /// Returns when the socket exists. `onExit` describes each unexpected exit.
+    func start(
+        network: PodNetwork, mirrors: [RegistryMirror],
+        onExit: @escaping @Sendable (String) -> Void
+    ) async throws {
+        guard let program = Subprocess.find("containerd"), let plugins = Self.pluginDirectory else {
+            throw RuntimeError("RuntimeNotReady", Self.obstacle() ?? "cannot find containerd")
+        }
+        try files.write(network: network, plugins: plugins, mirrors: mirrors)
+        Files.remove(files.socket)
+        thread.start()
+        thread.submit { _ in self.supervise(program, onExit) }
+        while !Files.exists(files.socket) {
+            guard state.value.exits < 3 else {
+                throw RuntimeError("RuntimeNotReady", "containerd does not start: \(lastLogLine)")
+            }
+            try await Task.sleep(for: .milliseconds(5))
+        }
+    }
+
+    func stop() async {
+        for signal in [SIGTERM, SIGKILL] {
+            state.update { state in
+                state.isStopping = true
+                if let pid = state.pid { kill(pid, signal) }
+            }
+            await state.wait(milliseconds: 1_000) { $0.pid == nil }
+        }
+        try? await thread.shutdownGracefully()
+        Files.remove(files.pidFile)
+        Files.remove(files.socket)
+    }
+
+    /// Removes the run directory, unless a container's file system is still mounted in it.
+    func removeState() {
+        guard Files.readText("/proc/self/mounts")?.contains(files.run) == false else { return }
+        Files.remove(files.run)
+        Files.remove(files.socketLink)
+    }
+
+    private var lastLogLine: String {
+        let file = LogFile(files.log)
+        file.open(tailLines: 1)
+        return String(decoding: file.read().dropLast(), as: UTF8.self)
+    }
+
+    private func supervise(_ program: String, _ onExit: (String) -> Void) {
+        var pause: UInt64 = 100
+        while let pid = spawn(program) {
+            let began = MonotonicTime.now()
+            let outcome: String = pid > 0 ? wait(for: pid) : "did not start: \(errnoText(-pid))"
+            state.update { state in
+                state.pid = nil
+                state.exits += 1
+            }
+            if state.value.isStopping { return }
+            onExit("containerd \(outcome) and is restarted; its log: \(files.log)")
+            let now = MonotonicTime.now()
+            pause = now.milliseconds(since: began) > 10_000 ? 100 : min(pause * 2, 10_000)
+            let end: MonotonicTime = now.advanced(milliseconds: pause)
+            while MonotonicTime.now() < end, !state.value.isStopping { usleep(50_000) }
+        }
+    }
+
+    /// The process id or a negative errno; nil after `stop`.
+    private func spawn(_ program: String) -> Int32? {
+        let arguments: [String] = [program, "--config", files.config]
+        let variables: [String] = Self.environment()
+        let log: String = files.log
+        return state.update { state -> Int32? in
+            guard !state.isStopping else { return nil }
+            let pid: Int32 = unsafe withCStrings(arguments) { argv in
+                unsafe withCStrings(variables) { unsafe martlet_spawn_tied(argv, $0, log) }
+            }
+            if pid > 0 { state.pid = pid }
+            return pid
+        }
+    }
+
+    private func wait(for pid: Int32) -> String {
+        try? Files.replace(files.pidFile, with: Bytes("\(pid)\n".utf8))
+        var status: Int32 = 0
+        while unsafe waitpid(pid, &status, 0) < 0, errno == EINTR {}
+        let signal: Int32 = status & 0x7f
+        return signal == 0 ? "exited with code \(status >> 8)" : "was killed by signal \(signal)"
+    }
+
+    /// The search path, proxy settings and trusted certificates are passed on.
+    private static func environment() -> [String] {
+        let own: [Substring] = (Files.readText("/proc/self/environ") ?? "").split(separator: "\0")
+        let path: Substring = own.first { $0.hasPrefix("PATH=") } ?? "PATH=/usr/local/bin"
+        let names: [String] = ["HTTP_PROXY=", "HTTPS_PROXY=", "NO_PROXY=", "SSL_CERT_"]
+        var result: [String] = ["\(path):/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"]
+        for entry in own where names.contains(where: { entry.uppercased().hasPrefix($0) }) {
+            result.append(String(entry))
+        }
+        return result
+    }
+}

@@ -1,0 +1,106 @@
+import Basics
+import CNode
+import Documents
+import Host
+
+/// The directories and configuration of a node's private containerd.
+struct ContainerdFiles: Sendable {
+    /// Images, containers and configuration.
+    let root: String
+    /// Sockets and state that must not survive a reboot. The path is short, whatever the data
+    /// directory's length, because socket paths are limited to 108 bytes.
+    let run: String
+    let log: String
+    /// A symbolic link to the socket, for `ctr` and `crictl`.
+    let socketLink: String
+
+    init(nodeDirectory: String, clusterID: String) {
+        let nodeDirectory: String = Files.resolved(nodeDirectory) ?? nodeDirectory
+        let hash: UInt64 = PodNetwork.hash(clusterID + nodeDirectory)
+        root = nodeDirectory + "/containerd"
+        run = "/run/martlet/" + PodNetwork.hexadecimal(hash, digits: 15)
+        log = nodeDirectory + "/containerd.log"
+        socketLink = nodeDirectory + "/containerd.sock"
+    }
+
+    var socket: String { run + "/containerd.sock" }
+    var config: String { root + "/config.toml" }
+    var pidFile: String { root + "/pid" }
+
+    /// Overlay layers cannot lie on an overlay, or under a path with a separator of mount options.
+    var snapshotter: String {
+        let isOnOverlay: Bool = unsafe martlet_is_on_overlay(root)
+        return isOnOverlay || root.contains { ":,\\".contains($0) } ? "native" : "overlayfs"
+    }
+
+    func write(network: PodNetwork, plugins: String, mirrors: [RegistryMirror]) throws(FileError) {
+        try Files.makeDirectories(root)
+        try Files.makeDirectories(run + "/cni")
+        try Files.replace(run + "/cni/10-martlet.conflist", with: cni(network).bytes())
+        try Files.replace(config, with: Bytes(toml(plugins: plugins).utf8))
+        Files.remove(run + "/hosts")
+        for (host, entries) in Dictionary(grouping: mirrors, by: \.host) {
+            // containerd tries each host in order and the server last.
+            var text: String = "server = \"\(entries.last?.url ?? "")\"\n"
+            for entry in entries.dropLast() { text += "[host.\"\(entry.url)\"]\n" }
+            if entries.count == 1 { text += "[host]\n" }
+            try Files.makeDirectories("\(run)/hosts/\(host)")
+            try Files.write(Bytes(text.utf8), to: "\(run)/hosts/\(host)/hosts.toml")
+        }
+        Files.remove(socketLink)
+        try Files.symbolicLink(socketLink, to: socket)
+    }
+
+    private func cni(_ network: PodNetwork) -> JSON {
+        let ipam: JSON = [
+            "type": "host-local", "subnet": .string(network.range.description),
+            "dataDir": .string(run + "/addresses"),
+        ]
+        let bridge: JSON = [
+            "type": "bridge", "bridge": .string(network.bridge), "isDefaultGateway": true,
+            "hairpinMode": true, "ipMasq": false, "ipam": ipam,
+        ]
+        let ports: JSON = ["type": "portmap", "capabilities": ["portMappings": true]]
+        return [
+            "cniVersion": "0.4.0", "name": .string(network.bridge), "plugins": [bridge, ports],
+        ]
+    }
+
+    /// A JSON string is also a TOML string.
+    private func toml(plugins: String) -> String {
+        """
+        # Written by the node agent at each start.
+        version = 2
+        root = \(JSON.string(root + "/data"))
+        state = "\(run)/state"
+        required_plugins = ["io.containerd.grpc.v1.cri"]
+        disabled_plugins = [
+          "io.containerd.internal.v1.opt", "io.containerd.nri.v1.nri",
+          "io.containerd.snapshotter.v1.aufs", "io.containerd.snapshotter.v1.btrfs",
+          "io.containerd.snapshotter.v1.devmapper", "io.containerd.snapshotter.v1.zfs",
+        ]
+        [debug]
+        level = "warn"
+        [grpc]
+        address = "\(socket)"
+        [plugins."io.containerd.grpc.v1.cri"]
+        sandbox_image = "\(BuiltInImages.sandbox)"
+        restrict_oom_score_adj = true
+        netns_mounts_under_state_dir = true
+        enable_unprivileged_ports = true
+        enable_unprivileged_icmp = true
+        [plugins."io.containerd.grpc.v1.cri".containerd]
+        snapshotter = "\(snapshotter)"
+        [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
+        runtime_type = "io.containerd.runc.v2"
+        [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
+        Root = "\(run)/runc"
+        [plugins."io.containerd.grpc.v1.cri".cni]
+        bin_dir = "\(plugins)"
+        conf_dir = "\(run)/cni"
+        [plugins."io.containerd.grpc.v1.cri".registry]
+        config_path = "\(run)/hosts"
+
+        """
+    }
+}

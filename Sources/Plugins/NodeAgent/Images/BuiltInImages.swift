@@ -1,0 +1,87 @@
+import Basics
+import Crypto
+import Documents
+import Host
+
+/// The images that every node builds from the host's busybox, so that no registry is needed.
+enum BuiltInImages {
+    static let sandbox: String = "martlet.local/pause:1"
+    static let busybox: String = "martlet.local/busybox:1"
+
+    static func staticBusybox() -> String? {
+        // A dynamically linked program names its loader in its first page.
+        guard let path = Subprocess.find("busybox"),
+            let head = try? Files.read(path, bytesMax: 4096),
+            !head.prefix(4096).contains(Bytes("/ld-".utf8))
+        else { return nil }
+        return path
+    }
+
+    /// Writes both images as one `docker save` archive in `folder` and returns its path. Blocking.
+    static func build(in folder: String) throws -> String {
+        Files.remove(folder)
+        try layOut(root: folder + "/root")
+        try pack(["."], of: folder + "/root", to: folder + "/layer.tar")
+        let hash: Bytes = Bytes(SHA256.hash(data: try Files.read(folder + "/layer.tar")))
+        let digest: String = hash.map { PodNetwork.hexadecimal(UInt64($0), digits: 2) }.joined()
+        // The shell reaps orphans when a pod shares its process namespace.
+        let pause: JSON = [
+            "User": "65535:65535",
+            "Entrypoint": ["/bin/sh", "-c", "while :; do /bin/sleep 2147483647; done"],
+        ]
+        let shell: JSON = ["Cmd": ["sh"], "Env": ["PATH=/usr/local/bin:/usr/bin:/bin"]]
+        let rootfs: JSON = ["type": "layers", "diff_ids": [.string("sha256:" + digest)]]
+        let architecture: JSON = .string(HostFacts.read(directory: folder).architecture)
+        var manifest: [JSON] = []
+        for (name, file, config) in [(sandbox, "pause", pause), (busybox, "busybox", shell)] {
+            let image: JSON = [
+                "architecture": architecture, "os": "linux", "config": config, "rootfs": rootfs,
+            ]
+            try Files.write(image.bytes(), to: folder + "/" + file)
+            manifest.append([
+                "Config": .string(file), "RepoTags": [.string(name)], "Layers": ["layer.tar"],
+            ])
+        }
+        try Files.write(JSON.array(manifest).bytes(), to: folder + "/manifest.json")
+        let archive: String = folder + "/images.tar"
+        try pack(["manifest.json", "pause", "busybox", "layer.tar"], of: folder, to: archive)
+        return archive
+    }
+
+    private static func layOut(root: String) throws {
+        guard let program = staticBusybox() else {
+            throw RuntimeError("RuntimeNotReady", "cannot find a statically linked busybox")
+        }
+        for name in ["", "/bin", "/etc", "/home", "/root", "/tmp", "/usr", "/var"] {
+            try Files.makeDirectories(root + name)
+            Files.setMode(root + name, name == "/tmp" ? 0o1777 : 0o755)
+        }
+        try Files.symbolicLink(root + "/usr/bin", to: "../bin")
+        try Files.write(try Files.read(program), to: root + "/bin/busybox", mode: 0o755)
+        for applet in try run(program, ["--list"]).split(separator: "\n") where applet != "busybox"
+        {
+            try Files.symbolicLink("\(root)/bin/\(applet)", to: "busybox")
+        }
+        let texts: [String: String] = [
+            "passwd": "root:x:0:0::/root:/bin/sh\nnobody:x:65534:65534::/home:/bin/false\n",
+            "group": "root:x:0:\nnobody:x:65534:\n", "nsswitch.conf": "hosts: files dns\n",
+        ]
+        for (name, text) in texts {
+            try Files.write(Bytes(text.utf8), to: "\(root)/etc/\(name)", mode: 0o644)
+        }
+    }
+
+    /// The fixed order and times give every node the same image id.
+    private static func pack(_ names: [String], of folder: String, to archive: String) throws {
+        let options: [String] = ["--sort=name", "--mtime=@0", "--force-local", "-cf", archive]
+        _ = try run("tar", options + ["-C", folder] + names)
+    }
+
+    private static func run(_ program: String, _ arguments: [String]) throws -> String {
+        let result: Subprocess.Result = try Subprocess.runBlocking(program, arguments)
+        guard result.status == 0 else {
+            throw RuntimeError("RuntimeNotReady", "\(program): \(result.errorText)")
+        }
+        return String(decoding: result.output, as: UTF8.self)
+    }
+}

@@ -1,0 +1,144 @@
+import Basics
+import CRI
+import Host
+public import NIOCore
+
+public struct RuntimeImage: Sendable, Hashable {
+    public var id: String
+    public var tags: [String] = []
+    public var digests: [String] = []
+    public var bytes: UInt64 = 0
+    /// The image's default user, as a number or else as a name. Neither means root.
+    public var userID: Int64?
+    public var userName: String = ""
+
+    public init(id: String) { self.id = id }
+
+    init(_ image: CRIImage) {
+        id = image.id
+        tags = image.repoTags.sorted()
+        digests = image.repoDigests.sorted()
+        bytes = image.size
+        userID = image.hasUid ? image.uid.value : nil
+        userName = image.username
+    }
+}
+
+/// The images of one CRI runtime.
+public struct ImageStore: Sendable {
+    private let client: CRIClient
+    /// Nil for containerd's default.
+    private let snapshotter: String?
+
+    init(_ client: CRIClient, snapshotter: String?) {
+        self.client = client
+        self.snapshotter = snapshotter
+    }
+
+    public init(socketPath: String, group: any EventLoopGroup) {
+        self.init(CRIClient(socketPath: socketPath, group: group), snapshotter: nil)
+    }
+
+    /// The images of a node's private containerd; nil if that is not running.
+    public init?(nodeDirectory: String, clusterID: String, group: any EventLoopGroup) {
+        let files = ContainerdFiles(nodeDirectory: nodeDirectory, clusterID: clusterID)
+        guard Files.exists(files.socket) else { return nil }
+        self.init(CRIClient(socketPath: files.socket, group: group), snapshotter: files.snapshotter)
+    }
+
+    public func close() { client.close() }
+
+    public func list() async throws -> [RuntimeImage] {
+        try await client.images().map { RuntimeImage($0) }
+    }
+
+    func find(_ name: String) async throws -> RuntimeImage? {
+        try await client.image(name).map { RuntimeImage($0) }
+    }
+
+    func pull(_ name: String, login: RegistryLogin?) async throws -> RuntimeImage {
+        var auth: CRIAuthConfig?
+        if let login {
+            auth = CRIAuthConfig()
+            auth?.username = login.user
+            auth?.password = login.password
+            auth?.identityToken = login.identityToken
+        }
+        guard let image = try await find(try await client.pullImage(name, auth: auth)) else {
+            throw RuntimeError("ErrImagePull", "the image was removed right after the pull")
+        }
+        return image
+    }
+
+    /// Removes a name, and the image with its last name. False if there is no such image.
+    public func remove(_ name: String) async throws -> Bool {
+        guard let image = try await find(name) else { return false }
+        guard !image.tags.contains(BuiltInImages.sandbox) else {
+            throw RuntimeError("ImageInUse", "\(name) is the sandbox image, which every pod needs")
+        }
+        // CRI can only remove an image with all its tags.
+        if image.tags.count > 1, let tag = ImageReference(name)?.description,
+            image.tags.contains(tag)
+        {
+            _ = try await ctr(["remove", tag])
+            try await wait(for: tag, isPresent: false)
+        } else {
+            try await client.removeImage(image.id)
+        }
+        return true
+    }
+
+    /// Loads an OCI or `docker save` archive, plain or gzipped. Returns its images' names.
+    public func importArchive(_ path: String, name: ImageReference? = nil) async throws -> [String]
+    {
+        var arguments: [String] = ["import"]
+        if let snapshotter { arguments += ["--snapshotter", snapshotter] }
+        if let name { arguments += ["--index-name", name.description] }
+        // From 2.0 on, only this mode lists the names.
+        let version: String = try await client.version().runtimeVersion
+        if !version.hasPrefix("1."), !version.hasPrefix("v1.") { arguments.append("--local") }
+        let output: Bytes = try await ctr(arguments + ["-"], input: path)
+        var names: [String] = []
+        for line in String(decoding: output, as: UTF8.self).split(separator: "\n") {
+            let words: [Substring] = line.split(separator: " ")
+            guard words.count > 1, words[0] == "unpacking",
+                let full = ImageReference(String(words[1]))?.description
+            else { continue }
+            // Pods find an image only under its fully qualified name.
+            if full != words[1] { _ = try await ctr(["tag", "--force", String(words[1]), full]) }
+            names.append(full)
+        }
+        guard !names.isEmpty else {
+            throw RuntimeError("InvalidArchive", "the archive names no image; give one with --name")
+        }
+        for name in names { try await wait(for: name, isPresent: true) }
+        return names
+    }
+
+    /// containerd's CRI service learns of a change to its images a moment later.
+    private func wait(for name: String, isPresent: Bool) async throws {
+        for _ in 0..<1_000 {
+            if (try await find(name) != nil) == isPresent { return }
+            try await Task.sleep(for: .milliseconds(10))
+        }
+        let problem: String = isPresent ? "is incomplete or for another platform" : "is still there"
+        throw RuntimeError("InvalidArchive", "the image \(name) \(problem)")
+    }
+
+    private func ctr(_ arguments: [String], input: String = "/dev/null") async throws -> Bytes {
+        let runtime: String = try await client.version().runtimeName
+        guard runtime == "containerd", let program = Subprocess.find("ctr") else {
+            throw RuntimeError(
+                "Unsupported",
+                "this needs containerd and its ctr program; the runtime is \(runtime)"
+            )
+        }
+        let command: [String] = [
+            "-c", "gzip -dcf <\"$0\" | \"$@\"", input, program, "--address", client.socketPath,
+            "--namespace", "k8s.io", "images",
+        ]
+        let result: Subprocess.Result = try await Subprocess.run("sh", command + arguments)
+        guard result.status == 0 else { throw RuntimeError("Failed", result.errorText) }
+        return result.output
+    }
+}

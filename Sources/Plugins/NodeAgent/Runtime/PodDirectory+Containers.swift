@@ -1,0 +1,95 @@
+import Basics
+import CMartlet
+import Glibc
+import Host
+import Views
+
+/// The files that containers have on either runtime. Blocking.
+extension PodDirectory {
+    var resolver: String { path + "/resolv.conf" }
+
+    private func folder(_ name: String, _ attempt: Int) -> String {
+        containerPath(Self.containerDirectory(name: name, attempt: attempt))
+    }
+
+    func prepare(_ container: ContainerConfiguration) throws(FileError) {
+        let folder: String = folder(container.name, container.attempt)
+        Files.remove(folder)
+        try Files.makeDirectories(folder)
+        try Files.makeDirectories(path + "/logs/" + container.name)
+        try Files.write([], to: folder + "/termination-log", mode: 0o666)
+        if CoreV1.Container(container.spec).terminationMessagePolicy == "FallbackToLogsOnError" {
+            try Files.write([], to: folder + "/message-from-log")
+        }
+    }
+
+    /// The container's volumes and the files that the agent provides, outer mounts first.
+    func mounts(of container: ContainerConfiguration) -> [Mount] {
+        let target: String = CoreV1.Container(container.spec).terminationMessagePath
+        let message = Mount(
+            hostPath: folder(container.name, container.attempt) + "/termination-log",
+            containerPath: target.isEmpty ? "/dev/termination-log" : target, isReadOnly: false)
+        var own: [Mount] = [
+            Mount(hostPath: hosts, containerPath: "/etc/hosts", isReadOnly: false), message,
+        ]
+        if container.sandbox != nil {
+            own.append(
+                Mount(
+                    hostPath: resolver, containerPath: "/etc/resolv.conf",
+                    isReadOnly: container.isRootReadOnly))
+        }
+        for volume in container.mounts {
+            // No mount point can be made inside a read-only volume.
+            own.removeAll {
+                $0.components == volume.components
+                    || (volume.isReadOnly && $0.components.starts(with: volume.components))
+            }
+        }
+        return (own + container.mounts).sorted { $0.components.count < $1.components.count }
+    }
+
+    /// Records that the whole node stops, so that the container's exit code is not its result.
+    func markStopped(_ container: RuntimeContainer) throws(FileError) {
+        try Files.write([], to: folder(container.name, container.attempt) + "/stopped")
+    }
+
+    /// Adds what the files say about a container that has ended.
+    func ended(_ container: RuntimeContainer) -> RuntimeContainer {
+        let folder: String = folder(container.name, container.attempt)
+        var result: RuntimeContainer = container
+        if Files.exists(folder + "/stopped") { result.state = .lost }
+        guard case .exited(let code, _) = result.state else { return result }
+        var message: Bytes = (try? Files.read(folder + "/termination-log", bytesMax: 4096)) ?? []
+        if message.isEmpty, code != 0, Files.exists(folder + "/message-from-log") {
+            let log = LogFile(logPath(container: container.name, attempt: container.attempt))
+            var formatter = LogFormatter(LogOptions())
+            log.open(tailLines: 80)
+            while case let chunk = log.read(), !chunk.isEmpty { message += formatter.take(chunk) }
+            message = Bytes(message.suffix(2048))
+        }
+        if !message.isEmpty {
+            result.terminationMessage = String(decoding: message.prefix(4096), as: UTF8.self)
+        }
+        return result
+    }
+
+    func remove(_ container: RuntimeContainer) {
+        Files.remove(folder(container.name, container.attempt))
+        let log: String = logPath(container: container.name, attempt: container.attempt)
+        Files.remove(log)
+        for index in 1...LogFile.rotatedMax { Files.remove("\(log).\(index)") }
+    }
+
+    /// Discards the volumes in memory. Unmounting fails for all others.
+    func unmountVolumes() {
+        for name in Files.list(volumes) {
+            let path: String = volumes + "/" + name
+            if unsafe martlet_unmount(path) == 0 { unsafe rmdir(path) }
+        }
+    }
+
+    func remove() {
+        unmountVolumes()
+        Files.remove(path)
+    }
+}

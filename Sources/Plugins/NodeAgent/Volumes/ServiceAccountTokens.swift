@@ -1,0 +1,70 @@
+public import Basics
+public import Documents
+public import Objects
+import Views
+
+/// The tokens of projected volumes. Each is bound to its pod and renewed before it expires.
+public final class ServiceAccountTokens: Sendable {
+    /// Posts a document to a path of the API and returns the response.
+    public typealias Post = @Sendable (_ path: String, _ body: JSON) async throws -> JSON
+
+    private struct Token: Sendable {
+        var text: String
+        var renewAt: WallTime
+        var expiresAt: WallTime
+    }
+
+    private let post: Post
+    /// By pod uid, then by the volume's `serviceAccountToken` source.
+    private let tokens: Locked<[String: [JSON: Token]]> = Locked([:])
+
+    public init(post: @escaping Post) { self.post = post }
+
+    /// The current token of each `serviceAccountToken` source of the pod.
+    public func current(for pod: Object, now: WallTime) async throws(RuntimeError) -> [JSON: String]
+    {
+        var result: [JSON: String] = [:]
+        let uid: String = pod.uid
+        for projection in CoreV1.Pod(pod).spec.volumes.flatMap(\.projected.sources) {
+            guard let source = projection.serviceAccountToken.ifPresent else { continue }
+            let held: Token? = tokens.withLock { $0[uid]?[source.json] }
+            result[source.json] = held?.text
+            if let held, now < held.renewAt { continue }
+            do {
+                let fresh: Token = try await request(source, pod, now: now)
+                tokens.withLock { $0[uid, default: [:]][source.json] = fresh }
+                result[source.json] = fresh.text
+            } catch {
+                if let held, now < held.expiresAt { continue }
+                throw RuntimeError("FailedMount", "cannot get a ServiceAccount token: \(error)")
+            }
+        }
+        return result
+    }
+
+    func forget(pod uid: String) { tokens.withLock { $0[uid] = nil } }
+
+    private func request(
+        _ source: CoreV1.ServiceAccountTokenProjection, _ pod: Object, now: WallTime
+    ) async throws -> Token {
+        let kind: JSON = ["apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest"]
+        var request = AuthenticationV1.TokenRequest(kind)
+        request.spec.audiences = source.audience.isEmpty ? [] : [source.audience]
+        request.spec.expirationSeconds = source.expirationSeconds ?? 3_600
+        request.spec.boundObjectRef.json = [
+            "apiVersion": "v1", "kind": "Pod", "name": .string(pod.name), "uid": .string(pod.uid),
+        ]
+        let named: String = CoreV1.Pod(pod).spec.serviceAccountName
+        let account: String = named.isEmpty ? "default" : named
+        let path: String = "/api/v1/namespaces/\(pod.namespace)/serviceaccounts/\(account)/token"
+        let response = AuthenticationV1.TokenRequest(try await post(path, request.json))
+        guard !response.status.token.isEmpty, let expiry = response.status.expirationTimestamp
+        else {
+            throw RuntimeError("BadResponse", "the TokenRequest has no token")
+        }
+        // After 80% of its life, and at least daily.
+        let seconds: Int64 = min(expiry.seconds.saturatingSubtract(now.seconds) / 5 * 4, 86_400)
+        return Token(
+            text: response.status.token, renewAt: now.adding(seconds: seconds), expiresAt: expiry)
+    }
+}

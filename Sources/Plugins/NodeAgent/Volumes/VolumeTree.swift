@@ -1,0 +1,108 @@
+import Basics
+import CMartlet
+import CNode
+import Glibc
+import Host
+
+/// Operations on directories that containers can change at any moment. They work on descriptors,
+/// so that replacing an entry with a symbolic link cannot lead them out of the volume. Blocking.
+enum VolumeTree {
+    private static let depthMax: Int = 200
+
+    /// An open file or directory, never a symbolic link.
+    final class Entry {
+        let descriptor: Int32
+        let status: stat
+
+        init?(_ name: String, in parent: Entry? = nil) {
+            let opened: Int32 = unsafe martlet_open_entry(parent?.descriptor ?? AT_FDCWD, name)
+            guard opened >= 0 else { return nil }
+            var status = stat()
+            guard unsafe fstat(opened, &status) == 0, status.st_mode & S_IFMT != S_IFLNK else {
+                close(opened)
+                return nil
+            }
+            descriptor = opened
+            self.status = status
+        }
+
+        deinit { close(descriptor) }
+
+        var isDirectory: Bool { status.st_mode & S_IFMT == S_IFDIR }
+
+        func withPath<Value>(_ body: (String) -> Value) -> Value {
+            withExtendedLifetime(self) { body("/proc/self/fd/\(descriptor)") }
+        }
+    }
+
+    private static func walk(_ entry: Entry?, depth: Int = 0, _ visit: (Entry) -> Void) {
+        guard let entry, depth < depthMax else { return }
+        visit(entry)
+        guard entry.isDirectory else { return }
+        for name in entry.withPath({ Files.list($0) }) {
+            walk(Entry(name, in: entry), depth: depth + 1, visit)
+        }
+    }
+
+    static func diskUsage(_ path: String) -> Int64 {
+        var bytes: Int64 = 0
+        walk(Entry(path)) { bytes = bytes.saturatingAdd(Int64($0.status.st_blocks) * 512) }
+        return bytes
+    }
+
+    /// Gives a pod's `fsGroup` access to everything in a volume.
+    static func share(_ path: String, with group: UInt32, isReadOnly: Bool) {
+        walk(Entry(path)) { entry in
+            var mode: mode_t = entry.status.st_mode & 0o7777
+            mode |= isReadOnly ? 0o440 : 0o660
+            if entry.isDirectory { mode |= 0o2110 }
+            entry.withPath { path in
+                unsafe chown(path, uid_t.max, group)
+                Files.setMode(path, mode)
+            }
+        }
+    }
+
+    /// Opens a subPath. Missing directories are created with the volume's mode.
+    static func open(_ part: String, in volume: String) throws(RuntimeError) -> Entry {
+        let failure = RuntimeError(
+            "CreateContainerConfigError",
+            "subPath \"\(part)\" leaves its volume or cannot be created")
+        guard let root = Files.resolved(volume), var entry = Entry(root) else { throw failure }
+        var path: String = root
+        for name in try VolumeFiles.checked(part).split(separator: "/") {
+            path = Files.resolved("\(path)/\(name)") ?? "\(path)/\(name)"
+        }
+        guard VolumeDirectory.isBelow(path, root) else { throw failure }
+        let mode: mode_t = entry.status.st_mode & 0o7777
+        for name in path.split(separator: "/").dropFirst(root.split(separator: "/").count) {
+            let isNew: Bool = unsafe mkdirat(entry.descriptor, String(name), mode) == 0
+            guard let next = Entry(String(name), in: entry) else { throw failure }
+            if isNew { next.withPath { Files.setMode($0, mode) } }
+            entry = next
+        }
+        return entry
+    }
+
+    /// Mounts an entry at a path that no container can change, for the runtime to mount from.
+    static func pin(_ entry: Entry, at target: String) throws(FileError) {
+        if entry.isDirectory {
+            try Files.makeDirectories(target)
+        } else if unsafe mknod(target, S_IFREG | 0o600, 0) != 0 {
+            throw FileError(operation: "create", path: target, code: errno)
+        }
+        let code: Int32 = withExtendedLifetime(entry) {
+            unsafe martlet_bind_descriptor(entry.descriptor, target)
+        }
+        guard code == 0 else { throw FileError(operation: "mount", path: target, code: code) }
+    }
+
+    /// Removes a folder of pins. It never descends into one, which would delete a volume's data.
+    static func unpinAll(in folder: String) {
+        for name in Files.list(folder) {
+            unsafe martlet_unmount(folder + "/" + name)
+            unsafe remove(folder + "/" + name)
+        }
+        unsafe rmdir(folder)
+    }
+}

@@ -1,0 +1,43 @@
+import ArgumentParser
+import NodeAgent
+
+/// The flags of `martlet up` that choose the container runtime.
+struct RuntimeFlags: ParsableArguments {
+    @Option(
+        help: """
+            Container runtime: containerd, process (runs the host's programs, without images) or \
+            cri. Remembered in the data directory; a new cluster gets process.
+            """)
+    var runtime: String?
+
+    @Option(help: ArgumentHelp("With --runtime cri: the socket, as unix:///PATH.", valueName: "url"))
+    var containerRuntimeEndpoint: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Pull the images of HOST from URL instead. Repeatable; tried in order.",
+            valueName: "host=url"))
+    var registryMirror: [String] = []
+
+    func validate() throws {
+        if let runtime, request.kind == nil {
+            throw ValidationError("--runtime is containerd, process or cri, not \(runtime)")
+        }
+        if let path = request.socketPath, !path.hasPrefix("/") {
+            throw ValidationError("--container-runtime-endpoint is unix:///PATH, not \(path)")
+        }
+        for text in registryMirror where RegistryMirror(text) == nil {
+            throw ValidationError(
+                "--registry-mirror is HOST=URL, such as docker.io=http://127.0.0.1:5000, not \(text)"
+            )
+        }
+    }
+
+    var request: RuntimeSettings.Request {
+        var request = RuntimeSettings.Request()
+        request.kind = runtime.flatMap { RuntimeSettings.Kind(rawValue: $0) }
+        request.socketPath = containerRuntimeEndpoint.map { String($0.trimmingPrefix("unix://")) }
+        request.mirrors = registryMirror.compactMap { RegistryMirror($0) }
+        return request
+    }
+}

@@ -1,0 +1,46 @@
+import NIOCore
+import NIOPosix
+package import NodeAgent
+
+/// The image stores of a running local cluster.
+package enum LocalImages {
+    /// Calls `body` for each node's store, or once for a runtime that the nodes share.
+    package static func forEachStore(
+        in directory: DataDirectory, _ body: (_ nodes: String, ImageStore) async throws -> Void
+    ) async throws {
+        let stores: [(String, ImageStore)] = try stores(in: directory)
+        defer { for (_, store) in stores { store.close() } }
+        for (nodes, store) in stores {
+            do {
+                try await body(nodes, store)
+            } catch {
+                throw CommandError("\(nodes): \((error as? RuntimeError)?.message ?? "\(error)")")
+            }
+        }
+    }
+
+    private static func stores(in directory: DataDirectory) throws -> [(String, ImageStore)] {
+        let layout: ClusterLayout = try directory.readLayout()
+        let settings: RuntimeSettings = try RuntimeSettings.read(directory)
+        let group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+        guard !layout.nodes.isEmpty else { throw CommandError("the cluster has no nodes") }
+        switch settings.kind {
+        case .process:
+            throw CommandError(
+                "the process runtime has no images; start the cluster with --runtime containerd")
+        case .cri:
+            let store = ImageStore(socketPath: settings.socketPath, group: group)
+            return [(layout.nodes.joined(separator: ","), store)]
+        case .containerd:
+            return try layout.nodes.map { node in
+                let store: ImageStore? = ImageStore(
+                    nodeDirectory: directory.nodePath(node),
+                    clusterID: hexadecimal(layout.clusterID), group: group)
+                guard let store else {
+                    throw CommandError("the containerd of \(node) is not running; run `martlet up`")
+                }
+                return (node, store)
+            }
+        }
+    }
+}

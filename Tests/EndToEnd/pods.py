@@ -1,0 +1,160 @@
+"""Pods for tests, and the behaviour that both runtimes share."""
+
+import base64
+import json
+import pathlib
+import time
+
+from cluster import wait_for
+from images import BUSYBOX
+
+# Ends at once on SIGTERM, also as PID 1.
+IDLE = "trap 'exit 0' TERM; sleep 600 & wait"
+
+
+def container(script=None, name="main", image=BUSYBOX, **fields):
+    return {"name": name, "image": image, **({"command": ["sh", "-c", script]} if script else {}),
+            **fields}
+
+
+def mount(name, path, **fields):
+    return {"name": name, "mountPath": path, **fields}
+
+
+def resource(kind, name, **fields):
+    return {"apiVersion": "v1", "kind": kind, "metadata": {"name": name}, **fields}
+
+
+def pod(name, *containers, **spec):
+    return resource("Pod", name, spec={
+        "nodeName": "node-1", "restartPolicy": "Never", "terminationGracePeriodSeconds": 1,
+        "containers": containers, **spec})
+
+
+class PodTools:
+    """For a TestCase with a `cluster`."""
+
+    def create(self, *objects):
+        document = {"apiVersion": "v1", "kind": "List", "items": objects}
+        self.cluster.kubectl("create", "--validate=false", "-f", "-", input=json.dumps(document))
+
+    def status(self, name):
+        return self.cluster.get_json("pod", name)["status"]
+
+    def main(self, name):
+        return self.status(name).get("containerStatuses", [{"state": {}}])[0]
+
+    def events(self, name):
+        found = self.cluster.get_json("events", f"--field-selector=involvedObject.name={name}")
+        return "\n".join(f"{event['reason']}: {event['message']}" for event in found["items"])
+
+    def until(self, name, condition, seconds=60):
+        try:
+            return wait_for(name, condition, seconds, every=0.2)
+        except AssertionError as error:
+            found = self.cluster.kubectl("get", "pod", name, "-ojsonpath={.status}", check=False)
+            log = (pathlib.Path(self.cluster.directory) / "node-1/agent.log").read_text()[-1500:]
+            raise AssertionError(f"{error}\n{found.out}\n{self.events(name)}\n{log}") from None
+
+    def event(self, name, pattern):
+        self.until(name, lambda: self.assertRegex(self.events(name), pattern) is None)
+
+    def ready(self, name):
+        self.until(name, lambda: self.main(name).get("ready"))
+
+    def finished(self, name):
+        self.until(name, lambda: self.status(name)["phase"] in ("Succeeded", "Failed"))
+        return self.status(name)
+
+    def output(self, name, *flags):
+        status = self.finished(name)
+        log = self.cluster.kubectl("logs", name, *flags, check=False)
+        self.assertEqual(status["phase"], "Succeeded", f"{status}\n{log}")
+        return log.out
+
+
+class SharedPodTests(PodTools):
+    def test_names_and_service_variables(self):
+        script = "hostname; cat /etc/hosts /etc/resolv.conf; env; ip route"
+        self.create(
+            resource("Service", "my-shop", spec={"ports": [{"name": "web", "port": 81}]}),
+            pod("names", container(script), hostname="larder", subdomain="house", dnsPolicy="None",
+                dnsConfig={"nameservers": ["127.0.0.1"], "searches": ["pantry.test"]},
+                hostAliases=[{"ip": "127.0.0.9", "hostnames": ["nine"]}]))
+        text = self.output("names")
+        address = self.status("names")["podIP"]
+        network = address.rsplit(".", 1)[0]
+        node = self.cluster.get_json("node", "node-1")
+        self.assertEqual(node["spec"]["podCIDR"], network + ".0/24")
+        self.assertTrue(text.startswith("larder\n"), text)
+        for part in [f"{address}\tlarder.house.default.svc.cluster.local\tlarder\n",
+                     "127.0.0.9\tnine\n", "search pantry.test\nnameserver 127.0.0.1\n",
+                     "MY_SHOP_SERVICE_PORT_WEB=81\n", "KUBERNETES_SERVICE_PORT=443\n",
+                     f"default via {network}.1 "]:
+            self.assertIn(part, text)
+
+    def test_volumes_of_a_user_who_is_not_root(self):
+        script = ("set -e; stat -Lc '%a %g' /app/word; cat /app/word /one; touch /app/cache/f;"
+                  " pwd >/dev/stdout; echo -n bye >/message")
+        mounts = [mount("data", "/app/cache", subPath="a/b"), mount("secret", "/app"),
+                  mount("secret", "/one", subPath="word")]
+        self.create(
+            resource("Secret", "fruit", stringData={"word": "plum\n"}),
+            pod("files", container(script, volumeMounts=mounts, workingDir="/srv/new/place",
+                                   terminationMessagePath="/message"),
+                securityContext={"runAsUser": 4100, "runAsGroup": 4100, "fsGroup": 4200},
+                volumes=[{"name": "data", "emptyDir": {}},
+                         {"name": "secret",
+                          "secret": {"secretName": "fruit", "defaultMode": 256}}]))
+        self.assertEqual(self.output("files"), "440 4200\nplum\nplum\n/srv/new/place\n")
+        self.assertEqual(self.main("files")["state"]["terminated"]["message"], "bye")
+
+    def test_probes_hooks_and_a_shortened_grace_period(self):
+        server = container(
+            "trap '' TERM; exec busybox httpd -f -p 80 -h /tmp",
+            env=[{"name": "FOLDER", "value": "/etc"}],
+            lifecycle={"postStart": {"exec": {"command": ["touch", "/tmp/alive"]}}},
+            startupProbe={"exec": {"command": ["ls", "$(FOLDER)"]}, "timeoutSeconds": 30},
+            readinessProbe={"httpGet": {"port": 80, "path": "alive"}, "periodSeconds": 1})
+        self.create(pod("probed", server))
+        self.ready("probed")
+        self.cluster.kubectl("delete", "pod", "probed", "--grace-period=500", "--wait=false")
+        self.event("probed", "Killing")
+        self.cluster.kubectl("delete", "pod", "probed", "--grace-period=1")
+
+    def test_a_log_without_newlines_is_rotated(self):
+        self.create(pod("flood", container("head -c 13000000 /dev/zero; " + IDLE)))
+        uid = self.cluster.get_json("pod", "flood")["metadata"]["uid"]
+        logs = pathlib.Path(self.cluster.directory) / "node-1/pods" / uid / "logs/main"
+        self.until("flood", lambda: (logs / "0.log.1").exists() and (logs / "0.log").exists())
+        self.cluster.kubectl("delete", "pod", "flood")
+        wait_for("the pod's files are removed", lambda: not logs.exists())
+
+    def test_a_projected_token_is_bound_to_its_pod(self):
+        source = {"serviceAccountToken": {"path": "token", "audience": "vault"}}
+        self.create(pod("token", container("cat /t/token", volumeMounts=[mount("t", "/t")]),
+                        volumes=[{"name": "t", "projected": {"sources": [source]}}]))
+        claims = json.loads(base64.urlsafe_b64decode(self.output("token").split(".")[1] + "=="))
+        self.assertEqual(claims["aud"], ["vault"])
+        self.assertEqual(claims["kubernetes.io"]["pod"]["name"], "token")
+        self.assertGreater(claims["exp"], time.time())
+
+    def test_a_claim_outlives_its_pod(self):
+        folder = pathlib.Path(self.cluster.scratch) / "disk"
+        size = {"storage": "1Mi"}
+        common = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+        self.create(resource("PersistentVolumeClaim", "disk", spec={
+            **common, "volumeName": "disk", "resources": {"requests": size}}))
+        uid = self.cluster.get_json("pvc", "disk")["metadata"]["uid"]
+        self.create(
+            resource("PersistentVolume", "disk", spec={
+                **common, "capacity": size, "hostPath": {"path": str(folder)},
+                "claimRef": {"namespace": "default", "name": "disk", "uid": uid}}),
+            pod("writer",
+                container("echo kept >/d/f", volumeMounts=[mount("d", "/d", subPath="s")]),
+                volumes=[{"name": "d", "persistentVolumeClaim": {"claimName": "disk"}}]))
+        self.output("writer")
+        self.cluster.kubectl("delete", "pod", "writer")
+        node = pathlib.Path(self.cluster.directory) / "node-1"
+        wait_for("the pod's files are removed", lambda: not list(node.glob("pods/*/volumes/d")))
+        self.assertEqual((folder / "s/f").read_text(), "kept\n")

@@ -1,0 +1,95 @@
+"""The node agent on the process runtime."""
+
+import os
+import pathlib
+import shutil
+import signal
+import unittest
+from unittest import mock
+
+from cluster import BINARIES, MARTLET, Cluster, run
+from pods import IDLE, PodTools, SharedPodTests, container, mount, pod
+
+
+@unittest.skipUnless(os.getuid() == 0, "namespaces need root")
+class ProcessRuntime(SharedPodTests, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(replicas=1)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.greeting = cls.cluster.up()
+
+    def test_what_needs_containerd_says_so(self):
+        self.assertIn("images need --runtime containerd", self.greeting)
+        done = run([MARTLET, "image", "list", "--data-dir", self.cluster.directory], check=False)
+        self.assertIn("--runtime containerd", done.err)
+        self.create(pod("limited", container("echo ran", resources={"limits": {"memory": "9Mi"}})))
+        self.assertEqual(self.output("limited"), "ran\n")
+        self.event("limited", r"UnsupportedField: spec.containers\[0\].resources.limits.memory")
+
+    def test_bad_runtime_flags(self):
+        directory = self.cluster.scratch + "/other"
+        for flags, message in [
+                (["--runtime=docker"], "containerd, process or cri"),
+                (["--runtime=cri"], "--container-runtime-endpoint"),
+                (["--runtime=cri", f"--container-runtime-endpoint={directory}/x"], "no socket"),
+                (["--registry-mirror=docker.io"], "HOST=URL"),
+                (["--registry-mirror=a.test=http://127.0.0.1:1"], "needs --runtime containerd")]:
+            done = run([MARTLET, "up", "--data-dir", directory, *flags], check=False)
+            self.assertNotEqual(done.code, 0)
+            self.assertIn(message, done.err)
+
+    def test_a_pod_that_does_not_fit_is_rejected(self):
+        self.create(pod("large", container(IDLE, resources={"requests": {"cpu": "9000"}})))
+        self.assertEqual(self.finished("large")["reason"], "OutOfcpu")
+
+    def test_a_subpath_stays_in_its_volume(self):
+        outside = pathlib.Path(self.cluster.scratch) / "outside"
+        outside.mkdir()
+        link = container(f"ln -s {outside} /v/link", "link", volumeMounts=[mount("v", "/v")])
+        self.create(pod("link",
+                        container("true", volumeMounts=[mount("v", "/v", subPath="link/x")]),
+                        initContainers=[link], volumes=[{"name": "v", "emptyDir": {}}]))
+        self.event("link", "leaves its volume")
+        self.assertEqual(list(outside.iterdir()), [])
+
+    def test_a_pod_that_crashed_the_agent_twice_is_skipped_until_it_changes(self):
+        agent = self.cluster.pid("node-1")
+        os.kill(agent, signal.SIGSTOP)
+        self.create(pod("poison", container("echo cured")), pod("healthy", container("echo fine")))
+        revision = self.cluster.get_json("pod", "poison")["metadata"]["resourceVersion"]
+        crashes = pathlib.Path(self.cluster.directory) / "node-1/agent.crashes"
+        crashes.write_text(f"agent /registry/pods/default/poison@{revision}\n" * 2)
+        self.cluster.kubectl("patch", "node", "node-1", "--subresource=status", "-p",
+                             '{"status":{"capacity":{"example.com/dongle":"4"}}}')
+        os.kill(agent, signal.SIGKILL)
+        self.event("poison", "SkippedAfterCrash")
+        self.assertEqual(self.output("healthy"), "fine\n")
+        self.assertEqual(self.status("poison")["phase"], "Pending")
+        self.cluster.kubectl("label", "pod", "poison", "changed=yes")
+        self.assertEqual(self.output("poison"), "cured\n")
+        # The new agent has also reported the node, keeping the extended resource.
+        allocatable = self.cluster.get_json("node", "node-1")["status"]["allocatable"]
+        self.assertEqual(allocatable["example.com/dongle"], "4")
+
+
+class WithoutRoot(PodTools, unittest.TestCase):
+    def test_pods_get_a_token_and_their_own_loopback_addresses(self):
+        self.cluster = Cluster(replicas=1, nodes=2)
+        self.addCleanup(self.cluster.close)
+        prefix = []
+        if os.getuid() == 0:
+            os.chown(self.cluster.scratch, 65534, 65534)
+            prefix = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
+        for program in ("martlet", "martlet-shim"):
+            shutil.copy(BINARIES / program, self.cluster.scratch)
+        with mock.patch("cluster.MARTLET", self.cluster.scratch + "/martlet"):
+            self.cluster.up(prefix=prefix)
+        main = container("test -s $MARTLET_VOLUMES/t/token && echo $POD_IP",
+                         volumeMounts=[mount("t", "/var/run/secrets/kubernetes.io/serviceaccount")])
+        token = {"name": "t",
+                 "projected": {"sources": [{"serviceAccountToken": {"path": "token"}}]}}
+        self.create(*[pod(f"on-{n}", main, nodeName=f"node-{n}", volumes=[token]) for n in (1, 2)])
+        first, second = self.output("on-1"), self.output("on-2")
+        self.assertRegex(first, r"^127\.")
+        self.assertNotEqual(first, second)

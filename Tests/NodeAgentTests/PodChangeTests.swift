@@ -1,0 +1,126 @@
+import Basics
+import Documents
+import NodeAgent
+import Objects
+import Testing
+
+@Suite struct PodChangeTests {
+    private func pod(_ fields: JSON = [:], more: JSON = [:]) -> Object {
+        var container: JSON = ["name": "c", "image": "i"]
+        for member in fields.objectValue ?? JSONObject() { container[member.key] = member.value }
+        return PodBuilder.pod("p", containers: [container], more: more)
+    }
+
+    private func running(_ pod: Object) -> Driver {
+        var driver = Driver(pod)
+        _ = driver.begin()
+        _ = driver.started("c")
+        return driver
+    }
+
+    private func deleted(grace: Int64) -> PodDescription {
+        var description = PodDescription(pod())
+        description.isBeingDeleted = true
+        description.graceSeconds = grace
+        return description
+    }
+
+    @Test func finishedContainersNeedNoTimer() {
+        var over = running(pod(more: ["restartPolicy": "Never", "activeDeadlineSeconds": 5]))
+        _ = over.exited("c", code: 0)
+        #expect(over.lifecycle.wake() == nil)
+        var initialized = Driver(pod(more: ["initContainers": [["name": "a", "image": "i"]]]))
+        _ = initialized.begin()
+        _ = initialized.started("a")
+        _ = initialized.exited("a", code: 0)
+        #expect(initialized.lifecycle.wake() == nil)
+    }
+
+    @Test func failedPullsBackOffUntilTheImageChanges() {
+        var driver = Driver(pod())
+        _ = driver.begin()
+        let error = RuntimeError("ErrImagePull", "not found")
+        for seconds: UInt64 in [10, 20, 40, 80, 160, 300, 300] {
+            _ = driver.lifecycle.containerFailed("c", error, now: driver.now, wall: driver.wall)
+            let waiting: [PodAction] = driver.pass(seconds * 1000 - 1)
+            #expect(waiting.events == ["BackOff"] && waiting.starts.isEmpty)
+            #expect(driver.pass(1).starts == ["c0"])
+        }
+        _ = driver.lifecycle.containerFailed("c", error, now: driver.now, wall: driver.wall)
+        let fixed = PodDescription(pod(["image": "j"]))
+        #expect(driver.lifecycle.podChanged(fixed, now: driver.now).starts == ["c0"])
+    }
+
+    @Test func aNewImageRestartsTheContainerUnderAnyPolicy() {
+        var driver = running(pod(more: ["restartPolicy": "Never"]))
+        let changed = PodDescription(pod(["image": "j"], more: ["restartPolicy": "Never"]))
+        #expect(driver.lifecycle.podChanged(changed, now: driver.now).stops == ["c0"])
+        #expect(driver.exited("c", code: 143).starts == ["c1"])
+        #expect(driver.lifecycle.phase == "Running")
+    }
+
+    @Test(arguments: [nil, "broken"]) func postStartIsAwaited(failure: String?) {
+        var driver = running(pod(["lifecycle": ["postStart": ["sleep": ["seconds": 9]]]]))
+        #expect(driver.condition("Ready") == "False")
+        let actions = driver.lifecycle.postStartFinished(
+            "c", id: "c0", failure: failure, now: driver.now)
+        #expect(actions.stops.isEmpty == (failure == nil))
+        #expect(driver.condition("Ready") == (failure == nil ? "True" : "False"))
+    }
+
+    @Test func aTerminatingPodServesAndItsGraceCanShrink() {
+        var driver = running(pod())
+        #expect(driver.lifecycle.podChanged(deleted(grace: 200), now: driver.now).stops == ["c0"])
+        #expect(driver.condition("Ready") == "True")
+        #expect(driver.pass(1_000).isEmpty)
+        let actions = driver.lifecycle.podChanged(deleted(grace: 1), now: driver.now)
+        #expect(actions == [.stopContainer(id: "c0", graceSeconds: 1, preStop: nil)])
+    }
+
+    @Test func aProbeHasItsOwnGrace() {
+        let probe: JSON = ["exec": [:], "failureThreshold": 1, "terminationGracePeriodSeconds": 1]
+        var driver = running(pod(["livenessProbe": probe]))
+        let actions = driver.lifecycle.probeFinished(
+            "c", id: "c0", kind: .liveness, succeeded: false, output: "", now: driver.now)
+        #expect(actions.contains(.stopContainer(id: "c0", graceSeconds: 1, preStop: nil)))
+    }
+
+    @Test func restartRulesOverrideThePolicy() {
+        let rule: JSON = ["action": "Restart", "exitCodes": ["operator": "In", "values": [42]]]
+        var driver = running(pod(["restartPolicy": "Never", "restartPolicyRules": [rule]]))
+        #expect(driver.exited("c", code: 42).starts == ["c1"])
+        _ = driver.started("c", attempt: 1)
+        _ = driver.exited("c", attempt: 1, code: 1)
+        #expect(driver.lifecycle.phase == "Failed")
+    }
+
+    @Test func theDeadlineCountsFromTheStoredStart() {
+        var old = pod(more: ["activeDeadlineSeconds": 100])
+        old.status["startTime"] = .string(Driver(old).wall.adding(seconds: -90).rfc3339)
+        var driver = running(old)
+        #expect(driver.pass(9_999).isEmpty)
+        #expect(driver.pass(1).stops == ["c0"])
+    }
+
+    @Test(arguments: [Int64.min, -1, 0, 99_999_999_999, .max])
+    func extremeNumbersNeitherTrapNorSpin(number: Int64) {
+        let value: JSON = .integer(number)
+        let probe: JSON = [
+            "tcpSocket": ["port": value], "initialDelaySeconds": value, "periodSeconds": value,
+            "timeoutSeconds": value, "failureThreshold": value,
+        ]
+        var extreme = pod(
+            ["livenessProbe": probe],
+            more: ["activeDeadlineSeconds": value, "terminationGracePeriodSeconds": value])
+        extreme.status["containerStatuses"] = [
+            ["name": "c", "restartCount": value, "containerID": "x"]
+        ]
+        var driver = running(extreme)
+        for _ in 0..<3 {
+            guard let wake = driver.lifecycle.wake() else { break }
+            #expect(wake > driver.now)
+            _ = driver.pass(wake.milliseconds(since: driver.now))
+        }
+        #expect(driver.status()["reason"] == "DeadlineExceeded")
+    }
+}
