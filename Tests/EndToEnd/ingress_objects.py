@@ -5,6 +5,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from cluster import Cluster, free_ports, run
+from network import require_isolated_root
 
 # EndpointSlices may not name loopback addresses.
 BACKEND_ADDRESS = "192.0.2.10"
@@ -13,8 +14,7 @@ Manifest = dict[str, Any]
 
 class IngressCluster(Cluster):
     def __init__(self) -> None:
-        if run(["ip", "route", "show", "default"]).out:
-            raise RuntimeError("this needs its own network namespace: use tools/isolated")
+        require_isolated_root()
         run(["ip", "address", "replace", BACKEND_ADDRESS + "/32", "dev", "lo"])
         super().__init__(nodes=1, replicas=1)
         self.http_port: int = free_ports(42) + 40

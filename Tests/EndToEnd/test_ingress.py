@@ -46,7 +46,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         while self.headers["Transfer-Encoding"]:
-            size = int(self.rfile.readline(), 16)
+            size = int(self.rfile.readline() or b"0", 16)
             body += self.rfile.read(size + 2)[:-2]
             if not size:
                 break
@@ -97,7 +97,6 @@ class Backend(http.server.ThreadingHTTPServer):
                 connection.shutdown(socket.SHUT_RDWR)
 
 
-@unittest.skipUnless(os.geteuid() == 0, "adding the backends' address needs root")
 class IngressTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

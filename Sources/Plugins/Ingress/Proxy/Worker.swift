@@ -18,7 +18,7 @@ enum Timeouts {
     static let write = 300
     /// For the rest of a request that has been answered.
     static let linger = 10
-    static let drain: Int64 = 3
+    static let drain: Int64 = 2
 }
 
 /// Something with timeouts. One sweep each second is cheaper than timers for each request.
