@@ -64,6 +64,15 @@ class Services(unittest.TestCase):
         self.cluster.kubectl("delete", "service", "all")
         wait_for("no rules", lambda: "default/all" not in run(["nft", "list", "ruleset"]).out)
 
+    def test_the_kernel_accepts_extreme_services(self):
+        self.cluster.service(
+            "x" * 63, {"app": "web"}, type="LoadBalancer", sessionAffinity="ClientIP",
+            sessionAffinityConfig={"clientIP": {"timeoutSeconds": 86400}},
+            internalTrafficPolicy="Local", externalIPs=["255.255.255.255"],
+            loadBalancerSourceRanges=["0.0.0.0/0", "10.0.0.0/8", "fd00::/8"],
+            ports=[{"port": 65535, "protocol": "SCTP"}])
+        wait_for("its rules", lambda: "65535/loadbalancer" in run(["nft", "list", "ruleset"]).out)
+
     def test_many_hand_written_endpoints(self):
         addresses = [f"192.0.2.{number}" for number in range(10, 40)]
         self.neighbour.run("ip", "-batch", "-",
@@ -143,6 +152,10 @@ class Services(unittest.TestCase):
         self.cluster.kubectl("delete", "pod", "slow", "--force", "--grace-period=0")
 
     def test_pods_reach_the_api_and_nothing_else_on_loopback(self):
+        self.cluster.kubectl("delete", "service,endpointslice", "kubernetes", "--wait=false")
+        wait_for("the slice is back", lambda: self.cluster.get_json("endpointslice", "kubernetes"))
+        wait_for("its rule", lambda: f"dnat to 10.244.0.1:{self.cluster.api_port}"
+                 in run(["nft", "list", "ruleset"]).out)
         context = ssl.create_default_context(cafile=self.cluster.directory + "/pki/api-ca.crt")
         for name in "kubernetes.default.svc", "kubernetes.default.svc.cluster.local", "10.96.0.1":
             with context.wrap_socket(self.c.open_socket(), server_hostname=name) as client:

@@ -55,6 +55,7 @@ def main(arguments: list[str]) -> int:
     if program is None or shutil.which("dnsperf") is None:
         parser.error("needs dnsperf, and coredns in MARTLET_TEST_KUBE_FOLDER")
     with cluster_with_services(options.services) as client, coredns(program, client.directory):
+        print(run([program, "-version"]).out.split()[0])
         queries = client.directory / "queries"
         # The last line of each four is a miss, as a pod's search path causes them.
         queries.write_text("".join(

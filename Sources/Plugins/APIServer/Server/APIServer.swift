@@ -35,8 +35,8 @@ public final class APIServer: Sendable {
     public let tunnels = AgentTunnels()
     /// Serves watches and selective lists. Other parts of the process share it.
     public let cache: ObjectCache
-    private let options: Options
-    private let service: ResourceService
+    let options: Options
+    let service: ResourceService
     private let health: HealthChecks
     private let metrics = Metrics()
     private let documents: Documents

@@ -19,6 +19,20 @@ public struct SystemNetwork: Sendable {
     }
 }
 
+extension APIServer {
+    /// Restores the `kubernetes` Service and its endpoints until the task is cancelled.
+    /// `kubectl delete all --all` removes them, and pods need them to reach the API.
+    public func maintainAPIService() async {
+        guard let network = options.network else { return }
+        let bootstrap: Bootstrap = Bootstrap(
+            service: service, apiPort: options.port, network: network)
+        while (try? await Task.sleep(for: .seconds(5))) != nil {
+            // A failure means that the store is unavailable or another server was faster.
+            try? await NetworkBootstrap(bootstrap: bootstrap, network: network).publishAPI()
+        }
+    }
+}
+
 /// Makes the stored objects agree with the network, also when no controller runs.
 ///
 /// They differ after an upgrade, after a restore into another directory, and when a port or the
@@ -41,10 +55,14 @@ struct NetworkBootstrap: Sendable {
             CoreV1.Service(old).spec.clusterIP != apiAddress
         {
             try await replace(old, with: nil)
-            try await bootstrap.ensureAPIService()
         }
-        try await publish("default", "kubernetes", [Self.port("https", "TCP", network.apiPort)])
+        try await publishAPI()
         try await publishDNS()
+    }
+
+    func publishAPI() async throws(APIError) {
+        try await bootstrap.ensureAPIService()
+        try await publish("default", "kubernetes", [Self.port("https", "TCP", network.apiPort)])
     }
 
     private func publishDNS() async throws(APIError) {

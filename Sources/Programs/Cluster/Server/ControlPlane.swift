@@ -58,6 +58,7 @@ struct ControlPlane {
                 try await Task.sleep(for: .milliseconds(200))
             }
         }
+        Task { await stop.run(server.maintainAPIService) }
         return port
     }
 
