@@ -73,8 +73,13 @@ class Connection:
     """Calls on one connection; `window` bytes may be under way for one call and for all together."""
 
     def __init__(self, port, window=1 << 30):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
-        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if isinstance(port, str):  # The path of a Unix socket.
+            self.socket = socket.socket(socket.AF_UNIX)
+            self.socket.settimeout(60)
+            self.socket.connect(port)
+        else:
+            self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
+            self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.next = 1
         self.window = window
         self.input = bytearray()
