@@ -13,6 +13,7 @@ import Testing
         (#"[{"op":"add","path":"/a/-","value":9}]"#, #"{"a":[1,2]}"#, #"{"a":[1,2,9]}"#),
         (#"[{"op":"remove","path":"/a/0"}]"#, #"{"a":[1,2]}"#, #"{"a":[2]}"#),
         (#"[{"op":"replace","path":"/a~1b","value":2}]"#, #"{"a/b":1}"#, #"{"a/b":2}"#),
+        (#"[{"op":"replace","path":"/a","value":2}]"#, #"{}"#, #"{"a":2}"#),
         (#"[{"op":"move","from":"/a","path":"/b"}]"#, #"{"a":1}"#, #"{"b":1}"#),
         (#"[{"op":"copy","from":"/a","path":"/b"}]"#, #"{"a":1}"#, #"{"a":1,"b":1}"#),
         (#"[{"op":"test","path":"/a","value":{"x":1}}]"#, #"{"a":{"x":1}}"#, #"{"a":{"x":1}}"#),
@@ -29,8 +30,8 @@ import Testing
             "error in remove for path: '/b': Unable to remove nonexistent key: b: missing value"
         ),
         (
-            #"[{"op":"replace","path":"/b","value":1}]"#,
-            "replace operation does not apply: doc is missing key: /b: missing value"
+            #"[{"op":"replace","path":"/b/c","value":1}]"#,
+            "replace operation does not apply: doc is missing key: /b/c: missing value"
         ),
         (
             #"[{"op":"add","path":"/b/c","value":1}]"#,

@@ -13,7 +13,8 @@ struct Difference {
         let old: JSON? = old == .null ? nil : old
         if old == new || (old == nil && new == .null) { return }
         let parts: [Part]
-        switch shape {
+        // An applied null replaces an empty value, so it concerns that value's owners.
+        switch new == .null && old == [:] ? Shape.atomic : shape {
         case .atomic:
             if new == nil { removed = .leaf } else { changed = .leaf }
             return

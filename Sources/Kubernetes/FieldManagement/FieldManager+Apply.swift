@@ -34,8 +34,8 @@ extension FieldManager {
         var result: JSON = shape.merge(configuration, into: live)
         if let previous, previous.fields != claimed {
             // The metadata stays even when nothing in it has an owner.
-            var owned: FieldSet = claimed.union(FieldSet(stored: ["f:metadata": [:]]))
-            for entry in managed.entries { owned = owned.union(entry.fields) }
+            let kept: [FieldSet] = [claimed, FieldSet(stored: ["f:metadata": [:]])]
+            let owned: FieldSet = FieldSet.union((kept + managed.entries.map(\.fields))[...])
             result = shape.prune(result, before: writable(previous.fields), owned: owned)
         }
         let change: Difference = difference(from: live, to: result)
@@ -92,13 +92,14 @@ extension FieldManager {
         var lines: [String] = []
         var single: String = ""
         for entry in managed.entries.sorted(by: { $0.owner.manager < $1.owner.manager }) {
-            let paths: [String] = changed.intersection(entry.fields).paths()
+            let paths: [String] = entry.fields.intersection(changed).paths()
             if paths.isEmpty { continue }
             var who: String = JSON.string(entry.owner.manager).description
             if !entry.owner.subresource.isEmpty {
                 who += " with subresource \"\(entry.owner.subresource)\""
             }
             if !entry.owner.isApply { who += " using \(entry.apiVersion)" }
+            who = InputLimits.shortened(who)
             lines.append("conflicts with \(who):")
             for path in paths {
                 lines.append("- " + path)

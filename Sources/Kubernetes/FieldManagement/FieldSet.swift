@@ -1,4 +1,5 @@
 import Documents
+import Objects
 
 /// A set of field paths, held as the `fieldsV1` tree that objects store.
 ///
@@ -68,6 +69,12 @@ struct FieldSet: Equatable {
         return FieldSet(isMember: isMember || other.isMember, children: all)
     }
 
+    /// Halving keeps the work near linear when an object has very many owners.
+    static func union(_ sets: ArraySlice<FieldSet>) -> FieldSet {
+        guard sets.count > 1 else { return sets.first ?? .empty }
+        return union(sets.prefix(sets.count / 2)).union(union(sets.dropFirst(sets.count / 2)))
+    }
+
     func subtracting(_ other: FieldSet) -> FieldSet {
         if isEmpty || other.isEmpty { return self }
         return mapChildren(isMember: isMember && !other.isMember) { $1.subtracting(other[$0]) }
@@ -82,7 +89,8 @@ struct FieldSet: Equatable {
     func paths(prefix: String = "") -> [String] {
         var result: [String] = isMember ? [prefix] : []
         for (step, set) in children {
-            result += set.paths(prefix: prefix + (PathStep(step)?.description ?? step))
+            let text: String = PathStep(step)?.description ?? step
+            result += set.paths(prefix: InputLimits.shortened(prefix + text))
         }
         return result
     }

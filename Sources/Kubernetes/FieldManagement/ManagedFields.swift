@@ -70,12 +70,13 @@ struct ManagedFields {
     private mutating func foldOldUpdates() {
         guard entries.count(where: { !$0.owner.isApply }) > Self.updatersMax else { return }
         let updates: [Entry] = entries.filter { !$0.owner.isApply && $0.owner != Self.folded }
-        for var entry in updates.dropLast(Self.updatersMax - 1) {
-            self[entry.owner] = nil
-            entry.owner = Self.folded
-            entry.fields = entry.fields.union(self[Self.folded]?.fields ?? .empty)
-            self[Self.folded] = entry
-        }
+        let old: ArraySlice<Entry> = updates.dropLast(Self.updatersMax - 1)
+        guard var merged = old.last else { return }
+        merged.owner = Self.folded
+        merged.fields = FieldSet.union(old.map(\.fields)[...]).union(
+            self[Self.folded]?.fields ?? .empty)
+        for entry in old { self[entry.owner] = nil }
+        self[Self.folded] = merged
         entries.sort(by: Self.isOrdered)
     }
 

@@ -193,6 +193,10 @@ struct JSONParser {
             case .key(let key): text += text.isEmpty ? key : "." + key
             case .index(let index): text += "[\(index)]"
             }
+            // Otherwise one huge key would be kept again for every duplicate below it.
+            if text.utf8.count > 1024 {
+                return String(decoding: text.utf8.prefix(1024), as: UTF8.self)
+            }
         }
         return text
     }

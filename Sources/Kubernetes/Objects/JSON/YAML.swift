@@ -90,14 +90,14 @@ public enum YAML {
                     throw YAML.error("a key of a mapping is not a string, number or boolean")
                 }
                 let name: String = key.stringValue ?? key.description
-                let step: String = (path.isEmpty ? "" : ".") + String(name.prefix(256))
+                let step: String = (path.isEmpty ? "" : ".") + name
                 let member: JSON = try child(step, depth: depth) ?? .null
                 if name == "<<", case .scalar(let scalar) = event.content, scalar.isPlain {
                     try merge(member, into: &object)
                     continue
                 }
                 if !written.insert(ExactString(name)).inserted, duplicates.count < JSON.faultsMax {
-                    duplicates.append(path.joined() + step)
+                    duplicates.append(InputLimits.shortened(path.joined() + step))
                 }
                 object.replace(name, with: member)
             }

@@ -252,7 +252,7 @@ public struct JSONPatch: Sendable {
             (container, token) throws(PatchError) in
             switch take(&container) {
             case .object(var object):
-                guard object[token] != nil else { throw failure }
+                // Unlike RFC 6902, Kubernetes lets this set a member that is omitted.
                 object[token] = value
                 container = .object(object)
             case .array(var elements):

@@ -40,7 +40,7 @@ struct Conformance {
             case .index(let index): text += "[\(index)]"
             }
         }
-        return text
+        return InputLimits.shortened(text)
     }
 
     /// The path as Go's type errors have it: without indexes.

@@ -112,9 +112,9 @@ extension Quantity {
         if significant.isEmpty { return 0 }
         // 2^60 of fractions matters below 10^-18 only; everything longer is rounded up there.
         var roundsUp = false
-        if significant.count > 24 {
-            power += significant.count - 24
-            significant = significant.prefix(24)
+        if significant.count > 30 {
+            power += significant.count - 30
+            significant = significant.prefix(30)
             roundsUp = true
         }
         var value: Int128 = 0

@@ -67,7 +67,8 @@ extension RequestContext {
         }
         let validation: FieldValidation = try fieldValidation()
         let faults: [String] =
-            validation == .ignore ? [] : duplicates.map { "duplicate field \"\($0)\"" }
+            validation == .ignore
+            ? [] : duplicates.map { "duplicate field \"\($0)\"" }
         if validation == .strict, !faults.isEmpty {
             throw .badRequest("error strict decoding YAML: " + faults.joined(separator: ", "))
         }
