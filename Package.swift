@@ -258,6 +258,10 @@ let package = Package(
                 "Backup", "EtcdMessages",
             ], path: "fuzz/Targets", swiftSettings: house),
         .target(
+            name: "ObjectFuzzTargets",
+            dependencies: ["Basics", "Documents", "Objects", "FieldManagement"],
+            path: "fuzz/ObjectFuzzTargets", swiftSettings: house),
+        .target(
             name: "TestSupport", dependencies: ["Basics", "Keyspace", "Store"],
             path: "Tests/TestSupport", swiftSettings: house),
         // Tests: one target each; Tests/EndToEnd drives the built binaries from outside.
@@ -330,7 +334,7 @@ let package = Package(
         tests("ClusterDNS", objects + ["ClusterDNS"]),
         tests("Ingress", plugin + network + ["Ingress", nioEmbedded]),
         tests("CLI", ["CLI", "Basics", "Store"]),
-        tests("FuzzTargets", ["FuzzTargets", "Basics"]),
+        tests("FuzzTargets", ["FuzzTargets", "ObjectFuzzTargets", "Basics"]),
         tests("StoreJudgement", ["StoreJudgement", "Simulator", "Basics", "Keyspace"]),
         tests(
             "Simulator",

@@ -1,6 +1,7 @@
 import Basics
 import FuzzTargets
 import Glibc
+import ObjectFuzzTargets
 import Testing
 
 /// Every input that ever failed, and the fuzzers' whole corpus, through the properties again.
@@ -13,6 +14,13 @@ import Testing
         }
         #expect(inputs.count > 10, "no corpus")
         for input in inputs { target.run(input) }
+    }
+
+    @Test(arguments: ObjectFuzzTarget.allCases) func apiInputs(target: ObjectFuzzTarget) throws {
+        let corpus: [Bytes] = try Self.lines(of: "fuzz/Corpus/\(target.rawValue).hex")
+        #expect(!corpus.isEmpty)
+        let failures: [Bytes] = try Self.lines(of: "fuzz/FailCases/\(target.rawValue).hex")
+        for input in corpus + failures + [[]] { target.run(input) }
     }
 
     @Test(arguments: FuzzTarget.allCases) func randomBytes(target: FuzzTarget) {

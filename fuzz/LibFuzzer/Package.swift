@@ -39,7 +39,20 @@ let package = Package(
                 "Basics", "Raft", "LMDB", "Bolt", "WriteAheadLog", "Keyspace", "ReplicaCore",
                 "Backup", "EtcdMessages",
             ]),
+        .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1"),
+        floor("Documents", ["Basics"]),
+        // The generated views take long to build, and no target uses them.
+        .target(
+            name: "Views", dependencies: ["Basics", "Documents"], exclude: ["Generated"],
+            swiftSettings: house),
+        floor("Objects", ["CYAML", "Basics", "Documents", "Keyspace", "Views"]),
+        floor("FieldManagement", ["Basics", "Documents", "Objects"]),
+        floor("ObjectFuzzTargets", ["Basics", "Documents", "Objects", "FieldManagement"]),
         .target(name: "CFuzzer"),
+        .executableTarget(
+            name: "fuzz-objects", dependencies: ["Basics", "ObjectFuzzTargets", "CFuzzer"],
+            swiftSettings: house + [.define("OBJECTS")],
+            linkerSettings: [.unsafeFlags(["-use-ld=lld"])]),
         .executableTarget(
             name: "fuzz-decoders", dependencies: ["Basics", "FuzzTargets", "CFuzzer"],
             swiftSettings: house,

@@ -1,13 +1,20 @@
 import Basics
 import CFuzzer
-import FuzzTargets
 import Glibc
+
+// This file is also the main file of fuzz-objects.
+#if OBJECTS
+    import ObjectFuzzTargets
+    typealias FuzzTarget = ObjectFuzzTarget
+#else
+    import FuzzTargets
+#endif
 
 // MARTLET_FUZZ_TARGET=TARGET fuzz-decoders [libFuzzer's own arguments]. The target is no argument,
 // because libFuzzer starts itself again with arguments of its own.
 
 /// Which input format this process fuzzes; set once, before the first input.
-nonisolated(unsafe) var chosen = FuzzTarget.command
+nonisolated(unsafe) var chosen = FuzzTarget.allCases[0]
 
 guard let name = unsafe getenv("MARTLET_FUZZ_TARGET"),
     let target = FuzzTarget(rawValue: unsafe String(cString: name))
