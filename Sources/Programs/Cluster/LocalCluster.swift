@@ -30,8 +30,9 @@ package struct LocalCluster {
                 for: directory, kubernetes.network, nodeCount: shape.nodeCount)
         }
         let settings: RuntimeSettings = try RuntimeSettings.resolve(runtime, in: directory)
+        var notices: [String] = []
         if runtime.kind == nil, !directory.hasLayout, shape.nodeCount > 0 {
-            say("pods run the host's programs; images need --runtime containerd")
+            notices.append("pods run the host's programs; images need --runtime containerd")
         }
         let layout = try directory.layout(for: shape)
         try network?.write(to: directory)
@@ -50,6 +51,7 @@ package struct LocalCluster {
             upkeep: { renewal.renewIfDue(now: .now()) })
         // Removing a container and its network takes far longer than ending a process.
         if settings.kind != .process { supervisor.agentStopMilliseconds = 60_000 }
+        supervisor.notices = notices
         try supervisor.run()
     }
 

@@ -23,6 +23,8 @@ struct Supervisor {
     /// Called once, when every child is ready for the first time.
     private let whenReady: () throws(CommandError) -> Void
     private var hasBeenReady = false
+    /// Printed just before the ready line, so that whatever delays the start comes first.
+    var notices: [String] = []
     /// Called again and again while the children run.
     private let upkeep: () -> Void
 
@@ -95,6 +97,7 @@ struct Supervisor {
         }
         guard !hasBeenReady, children.allSatisfy(\.isSettled) else { return }
         hasBeenReady = true
+        for notice in notices { say(notice) }
         try whenReady()
     }
 
@@ -111,7 +114,8 @@ struct Supervisor {
                         + " martlet store member replace \(name.dropFirst("replica-".count))"
                         + " --data-dir \(dataDirectory)", of: index)
             case .waiting(let reason): sayOnce("\(name) waits \(reason)", of: index)
-            case .notice(let text): sayOnce(text, of: index)
+            case .notice(let text) where hasBeenReady: sayOnce(text, of: index)
+            case .notice(let text): if !notices.contains(text) { notices.append(text) }
             case .failed(let reason):
                 children[index].lastWords = reason
             }
