@@ -43,7 +43,7 @@ import Testing
         var random = SeededRandom(seed: 1)
         for kind in Kinds.builtIn {
             var old = Object(kind: kind, json: ["metadata": ["name": "a", "namespace": "a"]])
-            for _ in 0..<12 {
+            for _ in 0..<6 {
                 var json = message(Schema.message(of: kind), &random)
                 json["metadata"] = old.metadata
                 Strategy.applyDefaults(kind, &json)

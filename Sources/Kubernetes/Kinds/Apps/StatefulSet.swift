@@ -12,6 +12,11 @@ extension ResourceKind {
         rules.defaults = { $0.update("spec", applyDefaults) }
         rules.prepareCreate = { set, _ in set["status"] = ["replicas": 0, "availableReplicas": 0] }
         rules.validate = { validate($0["spec"]) }
+        rules.validateCreate = { set in
+            let spec: Field = set["spec"]
+            for claim in spec["volumeClaimTemplates"].items { claim["spec"].checkClaimSpec() }
+            spec["serviceName"].optional(NameRules.dnsLabel)
+        }
         rules.validateUpdate = { set, update in
             let fixed: [String] = [
                 "selector", "serviceName", "podManagementPolicy", "volumeClaimTemplates",
@@ -58,8 +63,6 @@ private func applyDefaults(_ spec: inout JSON) {
 
 private func validate(_ spec: Field) {
     spec.holding(addingClaimVolumes(spec.json)).checkReplicatedSpec()
-    for claim in spec["volumeClaimTemplates"].items { claim["spec"].checkClaimSpec() }
-    spec["serviceName"].optional(NameRules.dnsLabel)
     spec["ordinals"].notNegative("start")
     if !["OrderedReady", "Parallel"].contains(spec["podManagementPolicy"].text) {
         spec["podManagementPolicy"].invalid("must be OrderedReady or Parallel")

@@ -117,10 +117,9 @@ private let columns: [Column<JSON>] = [
     .text("MinPods", "Lowest number of replicas.") {
         $0.path("spec", "minReplicas")?.description ?? "<unset>"
     },
-    .integer("MaxPods", "Highest number of replicas.") { $0.path("spec", "maxReplicas")?.intValue },
-    .integer("Replicas", "Current number of replicas.") {
-        $0.path("status", "currentReplicas")?.intValue
-    }, .age,
+    .value("MaxPods", "Highest number of replicas.", at: "spec", "maxReplicas"),
+    .value("Replicas", "Current number of replicas.", at: "status", "currentReplicas", absent: 0),
+    .age,
 ]
 
 private func targets(_ scaler: JSON) -> String {

@@ -141,6 +141,10 @@ private func validateStatus(_ job: Field, _ update: KindRules.Update) {
     if new.spec.completionMode != "Indexed" {
         status["succeeded"].orZero.atLeast(old.status.succeeded)
         status["completedIndexes"].present?.invalid("needs an indexed job")
+    } else {
+        for list in status.members(["completedIndexes", "failedIndexes"]) {
+            list.checkIndexes(below: new.spec.completions ?? 0)
+        }
     }
     if old.status.completionTime != nil { status.immutable(["completionTime"], old.status.json) }
     if !has("Complete", new) {

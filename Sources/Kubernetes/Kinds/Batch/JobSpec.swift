@@ -26,7 +26,10 @@ extension ValidatedField {
         if self["completionMode"].text == "Indexed" {
             checkIndexedJob()
         } else {
-            for field in members(["backoffLimitPerIndex", "maxFailedIndexes", "successPolicy"]) {
+            let indexed: [String] =
+                self["completionMode"].exists && self["completionMode"].text != "NonIndexed"
+                ? [] : ["backoffLimitPerIndex", "maxFailedIndexes"]
+            for field in members(indexed + ["successPolicy"]) {
                 field.invalid("needs completionMode: Indexed")
             }
         }
@@ -58,6 +61,7 @@ extension ValidatedField {
         rules.atMost(items: 20)
         for rule in rules.items {
             if rule.isEmpty { rule.required("needs succeededIndexes or succeededCount") }
+            rule["succeededIndexes"].atMost(bytes: 65536)
             let available: Int64 =
                 rule["succeededIndexes"].present?.checkIndexes(below: completions) ?? completions
             rule["succeededCount"].within(0...max(0, available))
@@ -65,8 +69,8 @@ extension ValidatedField {
     }
 
     /// Checks a text such as `1,3-5` and returns the number of indexes.
-    private func checkIndexes(below end: Int64) -> Int64 {
-        atMost(bytes: 65536)
+    @discardableResult func checkIndexes(below end: Int64) -> Int64 {
+
         guard !isEmpty else { return 0 }
         var previous: Int64 = -1
         var total: Int64 = 0

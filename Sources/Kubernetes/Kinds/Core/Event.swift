@@ -8,6 +8,7 @@ extension ResourceKind {
         rules.requiresQualifiedFinalizers = false
         rules.createsOnUpdate = true
         rules.name = NameRules.pathSegment
+        rules.ignoresPropagation = true
         rules.validate = validate
         rules.selectableFields = [
             "involvedObject.kind", "involvedObject.namespace", "involvedObject.name",

@@ -61,6 +61,8 @@ private func validateUpdate(_ claim: Field, _ update: KindRules.Update) {
         size.forbidden("a volume cannot shrink")
     }
     claim.holding(spec.json).immutable(["volumeMode"], old)
+    claim["metadata"]["annotations"].immutable(
+        ["volume.beta.kubernetes.io/storage-class"], update.old.path("metadata", "annotations"))
 }
 
 private let columns: [Column<CoreV1.PersistentVolumeClaim>] = [

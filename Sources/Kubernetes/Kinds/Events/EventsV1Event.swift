@@ -10,6 +10,7 @@ extension ResourceKind {
         rules.validateCreate = { event in
             event["metadata"]["name"].optional(NameRules.dnsSubdomain)
             event["eventTime"].requirePresent()
+            event["reportingController"].require(NameRules.qualifiedName)
             if !["Normal", "Warning"].contains(event["type"].text) {
                 event["type"].orEmpty.invalid("must be Normal or Warning")
             }

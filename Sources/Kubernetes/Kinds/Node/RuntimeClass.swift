@@ -16,7 +16,8 @@ extension ResourceKind {
                 .checkRequirements()
             runtime["scheduling"]["nodeSelector"].checkLabels()
             let tolerations: Field = runtime["scheduling"]["tolerations"]
-            tolerations.checkTolerations()
+            // Kubernetes repeats this step of the path.
+            tolerations["tolerations"].holding(tolerations.json).checkTolerations()
             var seen: Set<JSON> = []
             for item in tolerations.items {
                 item.holding(item.json.removing(["tolerationSeconds"])).unique(in: &seen)

@@ -13,7 +13,11 @@ extension ResourceKind {
             guard let selectors: Field = role["aggregationRule"].present?["clusterRoleSelectors"]
             else { return }
             selectors.require()
-            for selector in selectors.items { selector.checkSelector() }
+            for selector in selectors.items {
+                let before: Int = selector.errorCount
+                selector.checkSelector()
+                if selector.errorCount > before { selector.invalid("invalid label selector") }
+            }
         }
     }
 }

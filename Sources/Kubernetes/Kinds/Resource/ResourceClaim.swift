@@ -48,10 +48,11 @@ extension ValidatedField {
             if forms > 1 { request.invalid("exactly and firstAvailable exclude each other") }
             request["exactly"].present?.checkDeviceRequest()
             request["firstAvailable"].atMost(items: 8)
+            var options: Set<JSON> = []
             for option in request["firstAvailable"].items {
                 option["name"].check(NameRules.dnsLabel)
-                option["name"].holding(text: "\(request["name"].text)/\(option["name"].text)")
-                    .unique(in: &names)
+                option["name"].unique(in: &options)
+                names.insert(.string("\(request["name"].text)/\(option["name"].text)"))
                 option.checkDeviceRequest()
             }
         }

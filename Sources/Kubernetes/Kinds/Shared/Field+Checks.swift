@@ -112,7 +112,7 @@ extension ValidatedField {
     }
 
     /// Whether a count or percentage is zero.
-    var isZeroShare: Bool { (percent ?? number) == 0 }
+    var isZeroShare: Bool { (percent ?? Int64(text) ?? number) == 0 }
 
     /// A count or a percentage.
     func checkShare(mayExceedWhole: Bool = false) {

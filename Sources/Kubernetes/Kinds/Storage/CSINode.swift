@@ -17,7 +17,7 @@ extension ResourceKind {
             }
             for driver in node["spec"]["drivers"].items {
                 guard let old: JSON = stored[driver["name"].text] else { continue }
-                node["CSINodeDriver"].holding(driver.json.removing(["allocatable"])).immutable(
+                node["spec"]["drivers"].holding(driver.json.removing(["allocatable"])).immutable(
                     old.removing(["allocatable"]))
             }
         }
@@ -41,7 +41,7 @@ private func validate(_ node: Field) {
         var keys: Set<JSON> = []
         for key in driver["topologyKeys"].texts {
             driver.holding(text: key).require(NameRules.qualifiedName)
-            driver["topologyKeys"].holding(text: key).unique(in: &keys)
+            driver.holding(text: key).unique(in: &keys)
         }
     }
 }

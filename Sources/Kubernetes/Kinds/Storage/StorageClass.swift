@@ -25,6 +25,7 @@ private func validate(_ storage: Field) {
     storage["volumeBindingMode"].oneOf(["Immediate", "WaitForFirstConsumer"])
     var terms: Set<JSON> = []
     for term in storage["allowedTopologies"].items {
+        term["matchLabelExpressions"].require()
         term["matchLabelExpressions"].unique(in: &terms)
         var keys: Set<JSON> = []
         for expression in term["matchLabelExpressions"].items {

@@ -17,6 +17,10 @@ extension ResourceKind {
             }
         }
         rules.prepareCreate = { attachment, _ in attachment["status"] = ["attached": false] }
+        rules.validateCreate = { attachment in
+            attachment["spec"]["attacher"].checkDriverName()
+            attachment["spec"]["source"]["persistentVolumeName"].optional(NameRules.dnsSubdomain)
+        }
         rules.validate = { validate($0["spec"]) }
         rules.validateUpdate = { $0.immutable(["spec"], $1.old) }
         rules.validateStatus = { attachment, _ in
@@ -31,14 +35,14 @@ extension ResourceKind {
 }
 
 private func validate(_ spec: Field) {
-    spec["attacher"].checkDriverName()
+    spec["attacher"].require()
     spec["nodeName"].check(NameRules.dnsSubdomain)
     let source: Field = spec["source"]
     source.require()
     if source.count > 1 {
         source.forbidden("persistentVolumeName and inlineVolumeSpec exclude each other")
     }
-    source["persistentVolumeName"].present?.require(NameRules.dnsSubdomain)
+    source["persistentVolumeName"].present?.require()
     guard let volume: Field = source["inlineVolumeSpec"].present else { return }
     volume["csi"].requirePresent()
     volume["accessModes"].checkAccessModes()

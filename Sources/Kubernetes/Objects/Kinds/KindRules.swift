@@ -45,6 +45,8 @@ public struct KindRules: Sendable {
     public var returnsDeletedObject: Bool = false
     /// A DELETE without a propagation policy orphans the dependents.
     public var orphansByDefault: Bool = false
+    /// A DELETE ignores the propagation policy, because the kind never has dependents.
+    public var ignoresPropagation: Bool = false
     /// The seconds for which a deleted object remains, given the period that was requested.
     public var gracePeriod: @Sendable (Object, Int64?) -> Int64 = { _, _ in 0 }
     /// Whether something besides `metadata.finalizers` delays the removal.

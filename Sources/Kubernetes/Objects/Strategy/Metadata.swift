@@ -21,6 +21,7 @@ enum Metadata {
             "resourceVersion", "deletionTimestamp", "deletionGracePeriodSeconds", "selfLink",
         ] { metadata[key] = nil }
         metadata["generation"] = kind.hasGeneration ? 1 : nil
+        dropRepeatedOwners(&metadata)
         json["metadata"] = metadata
     }
 
@@ -47,7 +48,14 @@ enum Metadata {
             "generation",
         ] { metadata[key] = old.metadata[key] }
         for key in ["resourceVersion", "selfLink"] { metadata[key] = nil }
+        dropRepeatedOwners(&metadata)
         json["metadata"] = metadata
+    }
+
+    private static func dropRepeatedOwners(_ metadata: inout JSON) {
+        guard let owners = metadata["ownerReferences"]?.arrayValue, owners.count > 1 else { return }
+        var seen: Set<JSON> = []
+        metadata["ownerReferences"] = .array(owners.filter { seen.insert($0).inserted })
     }
 
     /// `kind` and `apiVersion` come first in what is stored.

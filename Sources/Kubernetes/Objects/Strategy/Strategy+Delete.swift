@@ -63,6 +63,7 @@ extension Strategy {
 
     /// Propagation is written into the finalizers; the garbage collector acts on them.
     private static func finalizers(of old: Object, options: DeleteOptions) -> [String] {
+        if old.kind.rules.ignoresPropagation { return old.finalizers }
         guard let propagation = options.propagation else {
             let isDecided =
                 old.isBeingDeleted
@@ -101,7 +102,7 @@ extension Strategy {
         object.json.set(
             .string(now.adding(seconds: grace).rfc3339), at: "metadata", "deletionTimestamp")
         object.json.set(.integer(grace), at: "metadata", "deletionGracePeriodSeconds")
-        if object.kind.hasGeneration {
+        if object.generation > 0 {
             object.json.set(
                 .integer(object.generation.saturatingAdd(1)), at: "metadata", "generation")
         }

@@ -20,8 +20,8 @@ extension Strategy {
     ) throws(APIError) -> JSON {
         var json: JSON = new
         try Metadata.prepareUpdate(kind, &json, old: old)
-        if !subresource.writesStatus { kind.rules.defaults(&json) }
-        restoreOtherParts(kind, &json, old: old.json, subresource)
+
+        defaultAndRestore(kind, &json, old: old.json, subresource)
         return json
     }
 
@@ -32,8 +32,7 @@ extension Strategy {
     ) throws(APIError) -> JSON {
         var json: JSON = new
         let update = KindRules.Update(old: old.json, subresource: subresource, now: now)
-        kind.rules.defaults(&json)
-        restoreOtherParts(kind, &json, old: old.json, subresource)
+        defaultAndRestore(kind, &json, old: old.json, subresource)
         kind.rules.prepareUpdate(&json, update)
         if kind.hasGeneration, !subresource.writesStatus {
             keepStoredSpelling(kind, &json, old: old.json)
@@ -53,16 +52,19 @@ extension Strategy {
     }
 
     /// A status update changes only status and metadata; other updates leave the status alone.
-    private static func restoreOtherParts(
+    private static func defaultAndRestore(
         _ kind: ResourceKind, _ json: inout JSON, old: JSON, _ subresource: Subresource
     ) {
         if subresource.writesStatus {
             var result: JSON = old
             result["metadata"] = json["metadata"]
-            result["status"] = json["status"]
+            var part: JSON = ["status": json["status"] ?? [:]]
+            kind.rules.defaults(&part)
+            result["status"] = part["status"]
             json = result
-        } else if kind.hasSubresource(.status) {
-            json["status"] = old["status"]
+        } else {
+            kind.rules.defaults(&json)
+            if kind.hasSubresource(.status) { json["status"] = old["status"] }
         }
     }
 

@@ -60,7 +60,7 @@ extension ValidatedField {
         var controllers: [String] = []
         for owner in items {
             for key in ["apiVersion", "kind", "name", "uid"] where owner[key].isEmpty {
-                owner[key].holding("").invalid("must not be empty")
+                self[key].holding("").invalid("must not be empty")
             }
             if owner["controller"].isTrue { controllers.append(owner["name"].text) }
         }

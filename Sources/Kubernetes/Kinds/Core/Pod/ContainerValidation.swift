@@ -128,8 +128,10 @@ extension ValidatedField {
             mounts.holding(mount.json).checkMountOptions(
                 isPrivileged: self["securityContext"]["privileged"].isTrue)
         }
+        var used: Set<String> = []
         for device in devices {
             let name: Field = device["name"]
+            if !used.insert(name.text).inserted { name.invalid("must be unique") }
             name.require()
             device["devicePath"].require(TextRules.noParentSteps)
             if !paths.insert(device["devicePath"].text).inserted {

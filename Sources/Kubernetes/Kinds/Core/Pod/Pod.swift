@@ -19,7 +19,13 @@ extension ResourceKind {
             pod["metadata"]["annotations"].checkPodAnnotations(spec)
             spec.checkPodSpec()
             for container in spec.allContainers { container["image"].check(TextRules.trimmed) }
-            for volume in spec["volumes"].items { volume["image"].present?["reference"].require() }
+            for volume in spec["volumes"].items {
+                volume["image"].present?["reference"].require()
+                for source in volume["projected"]["sources"].items
+                where spec["serviceAccountName"].isEmpty {
+                    source["serviceAccountToken"].forbid("needs a serviceAccountName")
+                }
+            }
         }
         rules.validateCreate = { pod in
             let spec: Field = pod["spec"]

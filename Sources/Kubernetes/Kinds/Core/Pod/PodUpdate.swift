@@ -171,7 +171,7 @@ enum PodUpdate {
         status.notNegative("observedGeneration")
         status["nominatedNodeName"].optional(NameRules.dnsSubdomain)
         for condition in status["conditions"].items {
-            condition["type"].check(NameRules.qualifiedName)
+            condition["Type"].holding(condition["type"].json).check(NameRules.qualifiedName)
             condition.notNegative("observedGeneration")
         }
         for list in status.members(["podIPs", "hostIPs"]) {

@@ -17,7 +17,7 @@ public enum QOSClass {
                 let request = amount(container, "requests", resource)
                 let limit = amount(container, "limits", resource)
                 if request != nil || limit != nil { isBestEffort = false }
-                if limit == nil || (request ?? limit) != limit { isGuaranteed = false }
+                if limit == nil || request != limit { isGuaranteed = false }
             }
         }
         if isBestEffort { return "BestEffort" }
