@@ -1,0 +1,108 @@
+"""Starts the two API servers that tools/kube-compare compares."""
+
+import base64
+import http.client
+import json
+import os
+import re
+import ssl
+import subprocess
+import tempfile
+import time
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+PEERS = {"kube-apiserver": "MARTLET_TEST_KUBE_FOLDER", "etcd": "MARTLET_TEST_ETCD_FOLDER"}
+# Off in the 1.34 peer and on in 1.36, the version that Martlet serves.
+FEATURES = [
+    "ContainerRestartRules", "DRAConsumableCapacity", "DRADeviceTaints", "DRAExtendedResource",
+    "DRAPartitionableDevices", "DeploymentReplicaSetTerminatingReplicas", "EnvFiles",
+    "HPAConfigurableTolerance", "HostnameOverride", "ImageVolume", "MutableCSINodeAllocatableCount",
+    "RelaxedServiceNameValidation", "StrictIPCIDRValidation",
+]
+
+
+@dataclass
+class Response:
+    code: int
+    body: Any
+
+
+class Server:
+    def __init__(self, port: int, pki: Path) -> None:
+        context = ssl.create_default_context(cafile=pki / "api-ca.crt")
+        encoded = re.findall(r"client-\w+-data: (\S+)", (pki.parent / "kubeconfig").read_text())
+        (pki / "admin.pem").write_bytes(b"\n".join(map(base64.b64decode, encoded)))
+        context.load_cert_chain(pki / "admin.pem")
+        self.connection = http.client.HTTPSConnection(
+            "127.0.0.1", port, context=context, timeout=60)
+
+    def send(self, method: str, path: str, body: Any = None, media: str = "json") -> Response:
+        """`media` is the type of the body, or without a body the type to accept."""
+        headers = {"Accept" if body is None else "Content-Type": f"application/{media}",
+                   "User-Agent": "kube-compare"}
+        self.connection.request(method, path, None if body is None else json.dumps(body), headers)
+        try:
+            response = self.connection.getresponse()
+        except http.client.RemoteDisconnected:
+            return Response(500, {"message": "the server closed the connection"})
+        text = response.read().decode()
+        return Response(response.status, json.loads(text) if text[:1] == "{" else {"message": text})
+
+
+def peer(name: str) -> Path:
+    return Path(os.environ.get(PEERS[name], "/usr/bin")) / name
+
+
+def missing_peer() -> str | None:
+    return next((f"{name} is not in ${PEERS[name]}" for name in PEERS if not peer(name).exists()),
+                None)
+
+
+def start_servers(stack: ExitStack) -> tuple[Server, Server]:
+    """Returns kube-apiserver and Martlet, which share Martlet's certificates."""
+    folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube-compare-")))
+    pki = folder / "martlet/pki"
+    log = stack.enter_context((folder / "log").open("w"))
+    processes: list[subprocess.Popen[bytes]] = []
+
+    def start(*command: str | Path) -> subprocess.Popen[bytes]:
+        processes.append(stack.enter_context(subprocess.Popen(command, stdout=log, stderr=log)))
+        return processes[-1]
+
+    def connect(port: int) -> Server:
+        deadline = time.monotonic() + 180
+        while time.monotonic() < deadline and all(one.poll() is None for one in processes):
+            with suppress(OSError):
+                server = Server(port, pki)
+                if server.send("GET", "/readyz").code == 200:
+                    server.connection.close()
+                    return server
+            time.sleep(0.2)
+        raise SystemExit(f"no API server on port {port}:\n{(folder / 'log').read_text()[-3000:]}")
+
+    release = Path(__file__).resolve().parents[2] / ".build/release"
+    stack.callback(start(
+        Path(os.environ.get("MARTLET_TEST_BINARIES", release)) / "martlet", "up",
+        f"--data-dir={folder}/martlet", "--replicas=1", "--nodes=0", "--api-port=17443",
+        "--store-port=17379", "--disable=scheduler,controllers,proxy,dns,ingress").terminate)
+    stack.callback(start(
+        peer("etcd"), f"--data-dir={folder}/etcd", "--unsafe-no-fsync", "--log-level=error",
+        "--listen-client-urls=http://127.0.0.1:16379", "--listen-peer-urls=http://127.0.0.1:16380",
+        "--advertise-client-urls=http://127.0.0.1:16379").kill)
+    martlet = connect(17443)
+    stack.callback(start(
+        peer("kube-apiserver"), "--etcd-servers=http://127.0.0.1:16379", "--secure-port=16443",
+        "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--allow-privileged",
+        "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
+        f"--client-ca-file={pki}/api-ca.crt", f"--tls-cert-file={pki}/replica-1/api.crt",
+        f"--tls-private-key-file={pki}/replica-1/api.key", "--service-account-issuer=compare",
+        f"--service-account-key-file={pki}/replica-1/api.crt", "--watch-cache=false",
+        "--enable-priority-and-fairness=false",
+        # Martlet does not taint a Node when it is created.
+        "--disable-admission-plugins=TaintNodesByCondition",
+        f"--service-account-signing-key-file={pki}/replica-1/api.key",
+        "--feature-gates=" + ",".join(f"{name}=true" for name in FEATURES)).kill)
+    return connect(16443), martlet
