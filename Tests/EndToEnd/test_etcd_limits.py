@@ -43,7 +43,8 @@ class EtcdLimitTests(unittest.TestCase):
     def test_traffic_is_proportional_to_the_pods(self):
         before = self.received_bytes()
         self.cluster.kubectl("create", "namespace", "many")
-        self.cluster.kubectl("-n", "many", "create", "deploy", "many", "--image=x", "--replicas=500")
+        self.cluster.kubectl("-n", "many", "create", "deploy", "many", "--image=x",
+                             "--replicas=500")
         wait_for("500 pods", lambda: self.cluster.get_json(
             "-n", "many", "deploy", "many")["status"].get("replicas") == 500, seconds=120)
         self.cluster.kubectl("delete", "namespace", "many", timeout=120)

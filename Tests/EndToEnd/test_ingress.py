@@ -265,6 +265,17 @@ class IngressTests(unittest.TestCase):
         for _ in range(6):
             self.assertEqual(self.ask("late", "POST", body=b"once"), (200, b"once"))
 
+    def test_a_request_moves_on_from_an_endpoint_that_never_accepts(self):
+        # With its queue full, a listener ignores connections as a deleted pod does.
+        silent = self.enterContext(socket.create_server((BACKEND_ADDRESS, 0), backlog=0))
+        self.enterContext(socket.create_connection(silent.getsockname()))
+        ports = [self.backend.port, silent.getsockname()[1]]
+        self.cluster.apply(*service("mute", ports), ingress("mute", "mute"))
+        self.wait_for_status("mute", 200)
+        readers = [self.send(b"POST / HTTP/1.1\r\nHost: mute.test\r\n\r\n")[1] for _ in range(8)]
+        self.cluster.kubectl("delete", "endpointslice", "mute-1")
+        self.assertEqual([self.head(reader)[0] for reader in readers], [200] * 8)
+
     def test_certificates_follow_their_secret(self):
         folder = pathlib.Path(self.cluster.scratch)
         for name, key in [("rsa", ["rsa:2048"]),

@@ -64,7 +64,7 @@ struct MessageTests {
     @Test(arguments: [
         "Content-Length: 1\r\nContent-Length: 1", "Content-Length: +1", "Content-Length: 1,1",
         "Content-Length: 99999999999999999999", "Content-Length : 1", "Host: b", "A: b\r\n c: d",
-        "A: b\rc", "A: \0", ": b", "A", "Transfer-Encoding: chunked\r\nContent-Length: 1",
+        "A: b\rc", "A: \u{7f}", ": b", "A", "Transfer-Encoding: chunked\r\nContent-Length: 1",
         "Transfer-Encoding: chunked\r\n\r\n-1", "Transfer-Encoding: chunked\r\n\r\n1\r\nab",
         "Transfer-Encoding: chunked\r\n\r\n1;a\nb",
         "Transfer-Encoding: chunked\r\n\r\nffffffffffffffff",

@@ -15,6 +15,7 @@ final class EndpointPool: @unchecked Sendable {
     private var multiplexed: [HTTPClientConnection] = []
     /// Exchanges that wait for the one HTTP/2 connection being dialled.
     private var waiting: [Exchange] = []
+    private var dialling: [ObjectIdentifier: any Channel] = [:]
     private var openChannels = 0
     private var penaltySeconds = 0
     private var http2IdleSeconds = 0
@@ -25,6 +26,7 @@ final class EndpointPool: @unchecked Sendable {
     }
 
     var isPenalized: Bool { penaltySeconds > 0 }
+    var isDialling: Bool { !dialling.isEmpty }
     var isUnused: Bool { openChannels == 0 && !isPenalized }
 
     func tick() {
@@ -41,7 +43,7 @@ final class EndpointPool: @unchecked Sendable {
                 try result.get().pipeline.syncOperations.addHandler(connection)
                 if exchange.isOver { connection.close() } else { exchange.connected(connection) }
             } catch {
-                exchange.upstreamFailed(.unreachable, ConnectFailure.text(error))
+                exchange.connectFailed(error)
             }
         }
     }
@@ -81,8 +83,7 @@ final class EndpointPool: @unchecked Sendable {
                 }
             }
         } catch {
-            let reason = ConnectFailure.text(error)
-            for exchange in exchanges { exchange.upstreamFailed(.unreachable, reason) }
+            for exchange in exchanges { exchange.connectFailed(error) }
         }
     }
 
@@ -90,6 +91,11 @@ final class EndpointPool: @unchecked Sendable {
     func closeHTTP2() {
         for connection in multiplexed { connection.closeWhenIdle() }
         multiplexed = []
+    }
+
+    /// The waiting requests move to other endpoints.
+    func cancelDialling() {
+        for channel in Array(dialling.values) { channel.close(promise: nil) }
     }
 
     private func dial(_ done: @escaping (Result<any Channel, any Error>) -> Void) {
@@ -105,10 +111,21 @@ final class EndpointPool: @unchecked Sendable {
         let connected = ClientBootstrap(group: worker.loop)
             .connectTimeout(.seconds(Timeouts.connect))
             .channelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ingress)
+            .channelInitializer { channel in
+                let id = ObjectIdentifier(channel)
+                self.dialling[id] = channel
+                channel.closeFuture.whenComplete { _ in self.dialling[id] = nil }
+                return channel.eventLoop.makeSucceededVoidFuture()
+            }
             .connect(to: address)
         connected.flatMap { $0.closeFuture }.whenComplete { _ in self.openChannels -= 1 }
         connected.assumeIsolated().whenComplete { result in
-            self.penaltySeconds = (try? result.get()) == nil ? Timeouts.penalty : 0
+            let channel = try? result.get()
+            if let channel { self.dialling[ObjectIdentifier(channel)] = nil }
+            self.penaltySeconds = channel == nil ? Timeouts.penalty : 0
+            if case .failure(ChannelError.ioOnClosedChannel) = result {
+                return done(.failure(HTTPError(.cancelled, "endpoint removed while connecting")))
+            }
             done(result)
         }
     }

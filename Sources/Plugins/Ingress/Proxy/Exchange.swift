@@ -47,7 +47,7 @@ final class Exchange {
     enum Failure {
         /// There was no connection, so the backend cannot have acted on the request.
         case unreachable
-        /// The backend says that it did not act on the request.
+        /// The backend did not take the request, but may take it when asked again.
         case refused
         /// A pooled connection ended without a response. The endpoint may be healthy.
         case stale
@@ -128,6 +128,12 @@ final class Exchange {
             new.flush()
             downstream?.resumeReading()
         }
+    }
+
+    func connectFailed(_ error: any Error) {
+        // A server with a full accept queue is silent too, and may be the only endpoint.
+        let isSilent = if case ChannelError.connectTimeout = error { true } else { false }
+        upstreamFailed(isSilent ? .refused : .unreachable, ConnectFailure.text(error))
     }
 
     func upstreamFailed(_ failure: Failure, _ reason: String) {

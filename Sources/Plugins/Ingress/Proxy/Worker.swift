@@ -50,6 +50,11 @@ final class Worker: @unchecked Sendable {
     func update(_ router: Router) {
         self.router = router
         cursors += repeatElement(0, count: max(0, router.backends.count - cursors.count))
+        // A deleted pod's address is silent, so connecting to it would last until the timeout.
+        for pool in pools.values.filter(\.isDialling) {
+            let isRouted = router.backends.contains { $0.endpoints.contains(pool.endpoint) }
+            if !isRouted { pool.cancelDialling() }
+        }
     }
 
     /// Round robin. An endpoint that was just unreachable is the last resort.
