@@ -94,7 +94,8 @@ class SharedPodTests(PodTools):
             self.assertIn(part, text)
 
     def test_volumes_of_a_user_who_is_not_root(self):
-        script = ("set -e; stat -Lc '%a %g' /app/word; cat /app/word /one; touch /app/cache/f;"
+        script = ("set -e; stat -Lc '%a %g' /app/word; cat /app/word /one; "
+                  "cp /bin/true /app/cache; /app/cache/true;"
                   " pwd >/dev/stdout; echo -n bye >/message")
         mounts = [mount("data", "/app/cache", subPath="a/b"), mount("secret", "/app"),
                   mount("secret", "/one", subPath="word")]
@@ -103,7 +104,7 @@ class SharedPodTests(PodTools):
             pod("files", container(script, volumeMounts=mounts, workingDir="/srv/new/place",
                                    terminationMessagePath="/message"),
                 securityContext={"runAsUser": 4100, "runAsGroup": 4100, "fsGroup": 4200},
-                volumes=[{"name": "data", "emptyDir": {}},
+                volumes=[{"name": "data", "emptyDir": {"medium": "Memory"}},
                          {"name": "secret",
                           "secret": {"secretName": "fruit", "defaultMode": 256}}]))
         self.assertEqual(self.output("files"), "440 4200\nplum\nplum\n/srv/new/place\n")

@@ -1,6 +1,7 @@
 """Pods from real images, on the private containerd and on somebody else's CRI socket."""
 
 import gzip
+import json
 import os
 import pathlib
 import re
@@ -214,9 +215,14 @@ class Containerd(SharedPodTests, unittest.TestCase):
         restarts(1)
         self.assertEqual(self.cluster.kubectl("logs", "stays", "--previous").out, "up\n")
 
+        identity = json.loads((self.node.parent / "cluster.json").read_text())["clusterID"]
+        find = ["find", "/sys/fs/cgroup", "-path", f"*/martlet-{identity}-node-1/*", "-prune"]
+        running = self.main("stays")["containerID"].removeprefix("containerd://")
+        self.assertIn(running, run(find, check=False).out)
         state = (self.node / "containerd.sock").resolve().parent
         self.assertEqual(self.cluster.stop(seconds=70), 0)
         self.assertFalse(state.exists())
+        self.assertEqual(run(find, check=False).out, "")
         self.assertEqual(run(["ip", "-o", "link", "show", "type", "bridge"]).out, "")
         self.cluster.flags = []  # The runtime is remembered.
         self.cluster.up()

@@ -10,6 +10,17 @@ from unittest import mock
 from cluster import BINARIES, MARTLET, Cluster, run
 from pods import IDLE, PodTools, SharedPodTests, container, mount, pod
 
+HEALTH_SERVER = """
+import concurrent.futures, grpc
+check = grpc.unary_unary_rpc_method_handler(
+    lambda request, _: bytes([8, 1 if request == bytes([10, 2]) + b"up" else 2]))
+server = grpc.server(concurrent.futures.ThreadPoolExecutor(), [
+    grpc.method_handlers_generic_handler("grpc.health.v1.Health", {"Check": check})])
+server.add_insecure_port("0.0.0.0:9000")
+server.start()
+server.wait_for_termination()
+"""
+
 
 @unittest.skipUnless(os.getuid() == 0, "namespaces need root")
 class ProcessRuntime(SharedPodTests, unittest.TestCase):
@@ -42,6 +53,19 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
     def test_a_pod_that_does_not_fit_is_rejected(self):
         self.create(pod("large", container(IDLE, resources={"requests": {"cpu": "9000"}})))
         self.assertEqual(self.finished("large")["reason"], "OutOfcpu")
+
+    @unittest.skipUnless("MARTLET_TEST_PYTHON" in os.environ, "needs a Python with grpcio")
+    def test_grpc_probes(self):
+        def probe(service):
+            return {"grpc": {"port": 9000, "service": service}, "periodSeconds": 1,
+                    "failureThreshold": 60}
+
+        python = os.path.abspath(os.environ["MARTLET_TEST_PYTHON"])
+        self.create(pod("grpc", container(command=[python, "-c", HEALTH_SERVER],
+                                          startupProbe=probe("up"), readinessProbe=probe("down"))))
+        # The readiness probe runs only after the startup probe has succeeded.
+        self.event("grpc", "Readiness probe failed: the service is not SERVING")
+        self.cluster.kubectl("delete", "pod", "grpc")
 
     def test_a_subpath_stays_in_its_volume(self):
         outside = pathlib.Path(self.cluster.scratch) / "outside"

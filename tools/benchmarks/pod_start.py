@@ -29,10 +29,12 @@ def call(runtime: Connection, method: str, request: bytes) -> bytes:
     return bytes(fields(response[5:]).get(1, [b""])[0])
 
 
-def bare_start(runtime: Connection, name: bytes, logs: pathlib.Path,
+def bare_start(runtime: Connection, name: bytes, directory: pathlib.Path,
                cleanup: contextlib.ExitStack) -> float:
     # The same cgroup parent and namespaces as the agent asks for; see cri.proto for the numbers.
-    parent = b"/martlet" if os.path.exists("/sys/fs/cgroup/cgroup.controllers") else b"."
+    identity = json.loads((directory / "cluster.json").read_text())["clusterID"]
+    root = "/" if os.path.exists("/sys/fs/cgroup/cgroup.controllers") else ""
+    parent, logs = f"{root}martlet-{identity}-node-1".encode(), directory.parent
     own_pids = field(2, 1)
     sandbox = (field(1, field(1, name) + field(2, name) + field(3, b"bare")) + field(2, name)
                + field(3, bytes(logs)) + field(8, field(1, parent) + field(2, field(1, own_pids))))
@@ -81,7 +83,7 @@ def main(arguments: list[str]) -> int:
         cleanup.callback(runtime.close)
         writer, watcher = (Client(directory, cluster.api_port) for _ in range(2))
         for number in range(options.pods + 1):
-            bare.append(bare_start(runtime, b"bare-%d" % number, directory.parent, cleanup))
+            bare.append(bare_start(runtime, b"bare-%d" % number, directory, cleanup))
             martlet.append(martlet_start(writer, watcher, f"pod-{number}"))
     # The first round warms up.
     del bare[0], martlet[0]

@@ -67,7 +67,7 @@ int martlet_mount_tmpfs(const char *path, uint64_t bytes_max) {
     char options[64];
     snprintf(
         options, sizeof options, "mode=0755,size=%llu", (unsigned long long)bytes_max);
-    unsigned long flags = MS_NOSUID | MS_NODEV | MS_NOEXEC;
+    unsigned long flags = MS_NOSUID | MS_NODEV;
     return mount("tmpfs", path, "tmpfs", flags, options) == 0 ? 0 : errno;
 }
 

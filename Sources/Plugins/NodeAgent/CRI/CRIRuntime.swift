@@ -42,6 +42,7 @@ public final class CRIRuntime: ContainerRuntime {
     let state: Watched<State>
     let log: @Sendable (String) -> Void
     private let network: PodNetwork
+    private let cgroup: PodsCgroup
     private let daemon: Containerd?
 
     /// Connects to the runtime and adopts what an earlier agent left in it.
@@ -76,10 +77,13 @@ public final class CRIRuntime: ContainerRuntime {
             isolation: .containers, podRange: network.range, address: PodNetwork.text(address),
             group: group, directory: Files.resolved(directory) ?? directory, hiddenPaths: [],
             pool: NIOThreadPool(numberOfThreads: 4))
+        let facts = HostFacts.read(directory: directory)
+        cgroup = PodsCgroup(name: "martlet-\(clusterID)-\(nodeName)", isPrivate: daemon != nil)
+        cgroup.create(processors: facts.processors)
         mapping = CRIMapping(
             owner: "\(clusterID)-\(nodeName)", nodeDirectory: host.directory,
-            cgroupParent: Self.cgroupParent(isPrivate: daemon != nil),
-            memoryBytes: HostFacts.read(directory: directory).memoryBytes)
+            cgroupParent: cgroup.parent,
+            memoryBytes: facts.memoryBytes)
         self.network = network
         self.state = state
         self.log = log
@@ -99,14 +103,6 @@ public final class CRIRuntime: ContainerRuntime {
                 try? await Task.sleep(for: .milliseconds(10))
             }
         }
-    }
-
-    private static func cgroupParent(isPrivate: Bool) -> String {
-        // A runtime with the systemd driver accepts only a slice.
-        if !isPrivate, Files.isDirectory("/run/systemd/system") { return "/martlet.slice" }
-        // With cgroups v1, containers stay below the runtime's cgroup and within its limits. With
-        // v2, a cgroup that has processes cannot have children.
-        return Files.exists("/sys/fs/cgroup/cgroup.controllers") ? "/martlet" : "."
     }
 
     private func prepare() async throws {
@@ -178,7 +174,10 @@ public final class CRIRuntime: ContainerRuntime {
     public func shutdown() async {
         client.close()
         await daemon?.stop()
-        if state.value.hasStoppedEverything { daemon?.removeState() }
+        if state.value.hasStoppedEverything {
+            daemon?.removeState()
+            cgroup.remove()
+        }
         try? await host.pool.shutdownGracefully()
     }
 
