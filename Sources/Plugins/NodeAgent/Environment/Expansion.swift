@@ -1,7 +1,7 @@
 /// Kubernetes' references in commands, arguments and variables: `$(NAME)` is replaced if NAME is
 /// known and stays as it stands if not; `$$` is a plain `$`.
 public enum Expansion {
-    /// More than Linux passes to a program. Expansion stops beyond it, and callers reject the result.
+    /// More than Linux passes to a program. Expansion stops here, and callers reject the result.
     static let bytesMax: Int = 2 << 20
 
     public static func expand(_ text: String, _ value: (String) -> String?) -> String {

@@ -72,7 +72,8 @@ struct ImageCommand: AsyncParsableCommand {
                 var rows: [[String]] = holders.map { $0.key + [$0.value.joined(separator: ",")] }
                 rows.sort { $0.lexicographicallyPrecedes($1) }
                 rows.insert(["NAME", "ID", "SIZE", "NODES"], at: 0)
-                let widths: [Int] = (0..<3).map { column in rows.map { $0[column].count }.max() ?? 0 }
+                let widths: [Int] = (0..<3).map { column in rows.map { $0[column].count }.max() ?? 0
+                }
                 for row in rows {
                     var line: String = ""
                     for (cell, width) in zip(row, widths) {

@@ -10,7 +10,8 @@ struct RuntimeFlags: ParsableArguments {
             """)
     var runtime: String?
 
-    @Option(help: ArgumentHelp("With --runtime cri: the socket, as unix:///PATH.", valueName: "url"))
+    @Option(
+        help: ArgumentHelp("With --runtime cri: the socket, as unix:///PATH.", valueName: "url"))
     var containerRuntimeEndpoint: String?
 
     @Option(

@@ -61,7 +61,9 @@ package struct RuntimeSettings: Sendable, Hashable {
             let path: String = directory.nodePath(node)
             if (try? Files.list(path))?.contains("containerd.sock") == true { return true }
             let pods: [String] = (try? Files.list(path + "/pods")) ?? []
-            if pods.contains(where: { Files.exists("\(path)/pods/\($0)/shim.sock") }) { return true }
+            if pods.contains(where: { Files.exists("\(path)/pods/\($0)/shim.sock") }) {
+                return true
+            }
         }
         return false
     }
@@ -91,7 +93,8 @@ package struct RuntimeSettings: Sendable, Hashable {
         guard try Self.read(directory) != self else { return }
         let json: JSON = [
             "format": .integer(Self.formatVersion), "runtime": .string(kind.rawValue),
-            "socket": .string(socketPath), "mirrors": .array(mirrors.map { .string($0.description) }),
+            "socket": .string(socketPath),
+            "mirrors": .array(mirrors.map { .string($0.description) }),
         ]
         try Files.write(directory.path + "/runtime.json", json.bytes() + [0x0a], mode: 0o600)
     }
