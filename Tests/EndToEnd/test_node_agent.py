@@ -98,7 +98,7 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
 
 
 class WithoutRoot(PodTools, unittest.TestCase):
-    def test_pods_get_a_token_and_their_own_loopback_addresses(self):
+    def test_pods_with_the_account_mount_run_on_their_own_loopback_addresses(self):
         self.cluster = Cluster(replicas=1, nodes=2)
         self.addCleanup(self.cluster.close)
         prefix = []
@@ -109,11 +109,11 @@ class WithoutRoot(PodTools, unittest.TestCase):
             shutil.copy(BINARIES / program, self.cluster.scratch)
         with mock.patch("cluster.MARTLET", self.cluster.scratch + "/martlet"):
             self.cluster.up(prefix=prefix)
-        main = container("test -s $MARTLET_VOLUMES/t/token && echo $POD_IP",
+        main = container("test -s $MARTLET_VOLUMES/t/ca.crt && echo $POD_IP",
                          volumeMounts=[mount("t", "/var/run/secrets/kubernetes.io/serviceaccount")])
-        token = {"name": "t",
-                 "projected": {"sources": [{"serviceAccountToken": {"path": "token"}}]}}
-        self.create(*[pod(f"on-{n}", main, nodeName=f"node-{n}", volumes=[token]) for n in (1, 2)])
+        files = {"name": "t",
+                 "projected": {"sources": [{"configMap": {"name": "kube-root-ca.crt"}}]}}
+        self.create(*[pod(f"on-{n}", main, nodeName=f"node-{n}", volumes=[files]) for n in (1, 2)])
         first, second = self.output("on-1"), self.output("on-2")
         self.assertRegex(first, r"^127\.")
         self.assertNotEqual(first, second)
