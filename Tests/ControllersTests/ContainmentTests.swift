@@ -1,3 +1,4 @@
+import Admission
 import Basics
 import Controllers
 import Documents
@@ -10,7 +11,7 @@ import TestSupport
 import Testing
 
 /// Marks each ConfigMap as done, and traps on one that names the current step.
-private struct Fragile: Reconciler {
+private struct Fragile: Reconciler, ValidatingAdmission {
     let component = "fragile"
     var work: @Sendable () -> Void = {}
 
@@ -32,6 +33,13 @@ private struct Fragile: Reconciler {
         return plan
     }
 
+    func handles(_ request: AdmissionRequest) -> Bool { request.old?.label("trap") == "admit" }
+
+    func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async {
+        try? await Task.sleep(for: .milliseconds(1))
+        preconditionFailure("after a suspension")
+    }
+
     static func store(trapping step: String) async throws -> MemoryStore {
         let store = MemoryStore()
         let client = StoreClient(store: store)
@@ -46,6 +54,7 @@ private struct Fragile: Reconciler {
         var configuration = PluginHost.Configuration(
             plugin: "test", kinds: [.namespace, .configMap])
         configuration.environment.crashDirectory = directory
+        configuration.environment.admission.validators.append(self)
         configuration.leaseSeconds = 1
         await PluginHost(
             store: store, configuration: configuration, seed: 1, reconcilers: { [self] }
@@ -54,7 +63,7 @@ private struct Fragile: Reconciler {
 }
 
 @Suite(.timeLimit(.minutes(10))) struct ContainmentTests {
-    @Test(arguments: ["observe", "reconcile"])
+    @Test(arguments: ["observe", "reconcile", "admit"])
     func anObjectThatCrashedTwiceIsSkippedUntilItChanges(step: String) async throws {
         let directory = TemporaryDirectory()
         defer { directory.remove() }

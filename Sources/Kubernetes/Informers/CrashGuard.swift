@@ -77,10 +77,17 @@ public final class CrashGuard: Sendable {
     }
 
     func attribute<Value>(to component: String, _ subject: String, _ body: () -> Value) -> Value {
-        guard file >= 0 else { return body() }
-        unsafe martlet_guard_enter(file, component, subject)
-        defer { martlet_guard_leave() }
+        enter(component, subject)
+        defer { leave() }
         return body()
+    }
+
+    func enter(_ component: String, _ subject: String) {
+        if file >= 0 { unsafe martlet_guard_enter(file, component, subject) }
+    }
+
+    func leave() {
+        if file >= 0 { martlet_guard_leave() }
     }
 
     /// Moves the local records to the store and reads those of all servers, so that crashes

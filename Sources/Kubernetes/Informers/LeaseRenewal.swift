@@ -4,8 +4,7 @@ import Keyspace
 import ObjectCache
 import Store
 
-/// Keeps a lease alive until released. It uses a dispatch queue because busy reconcilers can
-/// occupy every thread that runs tasks.
+/// Keeps a lease alive until released. It has its own queue, so busy tasks cannot delay it.
 ///
 /// While the store is unreachable the lease may expire unnoticed. The fence in each commit keeps
 /// a deposed leader from writing.

@@ -1,4 +1,4 @@
-import Admission
+public import Admission
 public import Basics
 public import Documents
 public import Keyspace
@@ -13,7 +13,7 @@ public struct Plan: Sendable {
     public private(set) var mutations: [CommitRequest.Mutation] = []
     public private(set) var events: [EventRecord] = []
     /// What `mutations` stand for. These go through the write pipeline before they are committed.
-    private(set) var writes: [ObjectWrite] = []
+    public private(set) var writes: [ObjectWrite] = []
     /// Bytes of the values that are put.
     public private(set) var byteCount = 0
     /// Reconcile again after this long, whatever happens until then.

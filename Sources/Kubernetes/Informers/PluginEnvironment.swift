@@ -1,9 +1,12 @@
+public import Admission
 public import ObjectCache
 
 /// What the plugins of one process share.
 public struct PluginEnvironment: Sendable {
     /// Must have the scope `registry`. Without it, each plugin has its own.
     public var cache: ObjectCache?
+    /// Applied to the plugins' writes.
+    public var admission: AdmissionChain = .standard
     /// Where crashes are recorded; nil for nowhere.
     public var crashDirectory: String?
     /// Called with true when a plugin starts leading, and with false when it stops.

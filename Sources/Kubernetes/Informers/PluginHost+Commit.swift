@@ -73,7 +73,7 @@ extension PluginHost {
             batch.byteCount < configuration.batchBytesMax,
             batch.mutationCount < Limits.commitMutationsMax / 2, let key = queue.take()
         {
-            let plan: Plan = await admittedPlan(key, &context)
+            let plan: Plan = await guardedPlan(key, &context)
             if let delay = plan.requeueAfterMilliseconds {
                 queue.add(key, at: monotonic.advanced(milliseconds: delay))
             }
@@ -102,7 +102,7 @@ extension PluginHost {
     ///
     /// If a create is rejected, the key is reconciled again with the same random names, and
     /// `context.make` throws the rejection. The status then describes what is really committed.
-    private func admittedPlan(_ key: WorkKey, _ context: inout ReconcileContext) async -> Plan {
+    func admittedPlan(_ key: WorkKey, _ context: inout ReconcileContext) async -> Plan {
         let random: SeededRandom = context.random
         let plan: Plan = reconcile(key, &context)
         if plan.isEmpty { return plan }

@@ -24,16 +24,21 @@ extension PluginHost {
         }
     }
 
-    func reconcile(_ key: WorkKey, _ context: inout ReconcileContext) -> Plan {
+    /// A crash during admission counts against the reconciled object too.
+    func guardedPlan(_ key: WorkKey, _ context: inout ReconcileContext) async -> Plan {
         let reference: ObjectReference = key.reference
         let component: String = reconcilers[key.reconciler].component
         let subject: String = CrashLog.subject(
             key: reference.kind.key(namespace: reference.namespace, name: reference.name),
             revision: context.view[reference]?.revision ?? 0)
         if crashGuard.skippers(of: subject).contains(component) { return Plan() }
-        return crashGuard.attribute(to: component, subject) {
-            reconcilers[key.reconciler].reconcile(reference, &context)
+        return await executor.attribute(to: component, subject) {
+            await admittedPlan(key, &context)
         }
+    }
+
+    func reconcile(_ key: WorkKey, _ context: inout ReconcileContext) -> Plan {
+        reconcilers[key.reconciler].reconcile(key.reference, &context)
     }
 }
 

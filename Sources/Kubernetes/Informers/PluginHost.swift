@@ -40,6 +40,7 @@ public final class PluginHost {
     let cache: ObjectCache
     let pipeline: WritePipeline
     let crashGuard: CrashGuard
+    let executor: GuardedExecutor
     let leadership: Leadership
     private let makeReconcilers: @Sendable () -> [any Reconciler]
     var reconcilers: [any Reconciler] = []
@@ -61,10 +62,11 @@ public final class PluginHost {
         cache =
             configuration.environment.cache
             ?? ObjectCache(store: store, namesOnly: configuration.namesOnly, log: configuration.log)
-        pipeline = WritePipeline(cache: cache)
+        pipeline = WritePipeline(cache: cache, plugins: configuration.environment.admission)
         crashGuard = CrashGuard(
             directory: configuration.environment.crashDirectory, name: configuration.plugin,
             log: configuration.log)
+        executor = GuardedExecutor(crashGuard)
         makeReconcilers = reconcilers
         random = SeededRandom(seed: seed)
         view = ClusterView(kinds: configuration.kinds, namesOnly: configuration.namesOnly)
@@ -76,6 +78,10 @@ public final class PluginHost {
 
     /// Runs until the task is cancelled; store failures are survived with growing pauses.
     public func run() async {
+        await withTaskExecutorPreference(executor) { await campaign() }
+    }
+
+    private func campaign() async {
         var failures = 0
         while !Task.isCancelled {
             do {
