@@ -298,6 +298,7 @@ let package = Package(
         tests("FieldManagement", objects + ["Kinds", "FieldManagement"]),
         tests("ObjectCache", plugin + ["TestSupport"]),
         tests("Admission", plugin + ["Access", "Controllers", "NodeGate", "PKI", "TestSupport"]),
+        tests("ExtremeValues", plugin + ["TestSupport", "Controllers", "Scheduler", "NodeAgent"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("Kinds", objects + ["Kinds"]),
         tests("PKI", ["PKI", "Basics"]),
