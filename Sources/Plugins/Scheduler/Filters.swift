@@ -49,7 +49,7 @@ enum Filters {
     ) -> Refusal? {
         var reasons: [String] = []
         var isFinal = false
-        func check(_ name: String, _ request: Int64, _ used: Int64, _ capacity: Int64) {
+        func check(_ name: String, _ request: Int128, _ used: Int128, _ capacity: Int128) {
             guard request > 0, request > capacity - used else { return }
             reasons.append("Insufficient \(name)")
             if request > capacity { isFinal = true }

@@ -18,8 +18,8 @@ struct PodNeeds: Sendable {
     }
 
     /// What a container without requests counts for in scores, so that such pods spread too.
-    static let assumedMilliCPU: Int64 = 100
-    static let assumedMemoryBytes: Int64 = 200 << 20
+    static let assumedMilliCPU: Int128 = 100
+    static let assumedMemoryBytes: Int128 = 200 << 20
 
     let requests: Resources
     /// Requests for scores: with the assumed ones.

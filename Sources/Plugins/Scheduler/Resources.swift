@@ -2,16 +2,17 @@ import Documents
 import Objects
 
 /// Amounts of compute resources: a pod's requests, or what a node has.
+/// Each quantity fits 64 bits, so sums in 128 bits are exact and can be subtracted again.
 struct Resources: Sendable, Hashable {
-    var milliCPU: Int64 = 0
-    var memoryBytes: Int64 = 0
-    var ephemeralBytes: Int64 = 0
+    var milliCPU: Int128 = 0
+    var memoryBytes: Int128 = 0
+    var ephemeralBytes: Int128 = 0
     /// Extended resources by name, in order of the names, without zeros.
     var extended: [Amount] = []
 
     struct Amount: Sendable, Hashable {
         var name: String
-        var value: Int64
+        var value: Int128
     }
 
     init() {}
@@ -21,11 +22,11 @@ struct Resources: Sendable, Hashable {
         for member in quantities?.objectValue ?? JSONObject() {
             guard let quantity = Quantity(member.value) else { continue }
             switch member.key {
-            case "cpu": milliCPU = quantity.milliValue
-            case "memory": memoryBytes = quantity.value
-            case "ephemeral-storage": ephemeralBytes = quantity.value
+            case "cpu": milliCPU = Int128(quantity.milliValue)
+            case "memory": memoryBytes = Int128(quantity.value)
+            case "ephemeral-storage": ephemeralBytes = Int128(quantity.value)
             case "pods": break
-            default: add(Amount(name: member.key, value: quantity.value))
+            default: add(Amount(name: member.key, value: Int128(quantity.value)))
             }
         }
     }
@@ -44,7 +45,7 @@ struct Resources: Sendable, Hashable {
         }
     }
 
-    func amount(_ name: String) -> Int64 {
+    func amount(_ name: String) -> Int128 {
         extended.first { $0.name == name }?.value ?? 0
     }
 

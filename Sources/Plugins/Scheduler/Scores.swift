@@ -38,9 +38,9 @@ enum Scores {
             preference: preference)
     }
 
-    private static func free(_ used: Int64, of capacity: Int64) -> Int64 {
+    private static func free(_ used: Int128, of capacity: Int128) -> Int64 {
         guard capacity > 0, used < capacity else { return 0 }
-        return Int64((Double(capacity - used) * 100 / Double(capacity)).rounded(.down))
+        return Int64((Double(capacity - max(0, used)) * 100 / Double(capacity)).rounded(.down))
     }
 
     /// The best candidate; among equals the one with fewest pods, then the first.
