@@ -8,6 +8,7 @@ struct PluginsCommand: AsyncParsableCommand {
 
     @Option var dataDir: String
     @Option var replica: Int
+    @Option var socketFolder: String
     @Flag var onEtcd: Bool = false
     @OptionGroup var kubernetes: KubernetesFlags
 
@@ -19,7 +20,7 @@ struct PluginsCommand: AsyncParsableCommand {
             try await PluginsProcess(
                 directory: DataDirectory(dataDir), replica: replica, isOnEtcd: onEtcd,
                 kubernetes: kubernetes.options
-            ).run(link)
+            ).run(link, socketFolder: socketFolder)
         }
     }
 }

@@ -60,20 +60,19 @@ struct PluginSupervisor: Sendable {
     }
 
     private func serveChild() async throws {
-        let folder: PluginFolder = try PluginFolder(directory, replica: replica)
-        defer { folder.close() }
+        let socket: PluginSocket = try PluginSocket(fallback: directory.path)
+        defer { socket.remove() }
         var router: GRPCRouter = GRPCRouter()
         EtcdAPI.register(on: &router, store: store)
         let server: HTTPServer = try await HTTPServer.start(
-            host: "", port: 0, unixPath: folder.socketPath, group: group, handler: router)
-        let failure: String? = await runChild(folder)
-        Files.removeTree(folder.socketPath)
+            host: "", port: 0, unixPath: socket.listenPath, group: group, handler: router)
+        let failure: String? = await runChild(socket)
         await server.stop()
         if let failure { throw CommandError(failure) }
     }
 
     /// Returns why the child failed, or nil after an orderly exit.
-    private func runChild(_ folder: PluginFolder) async -> String? {
+    private func runChild(_ socket: PluginSocket) async -> String? {
         var ends: [Int32] = [-1, -1]
         let type: Int32 = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard unsafe socketpair(AF_UNIX, type, 0, &ends) == 0 else {
@@ -83,15 +82,17 @@ struct PluginSupervisor: Sendable {
         defer { for end in ends { close(end) } }
         var arguments: [String] = [CommandLine.arguments.first ?? "martlet", "plugins"]
         arguments += ["--data-dir", directory.path, "--replica", String(replica)]
-        arguments += kubernetes.arguments
+        arguments += ["--socket-folder", socket.folder] + kubernetes.arguments
         if isOnEtcd { arguments.append("--on-etcd") }
         // This is the server's own program even after an upgrade has replaced the file.
         let pid: pid_t = unsafe withCStrings(arguments) { words in
             unsafe martlet_spawn("/proc/self/exe", words, environ, childLink, STDERR_FILENO)
         }
         guard pid > 0 else { return "cannot start: \(systemMessage(errno))" }
-        try? Host.Files.replace(folder.pidPath, with: Bytes("\(pid)\n".utf8))
-        defer { Files.removeTree(folder.pidPath) }
+        let pidPath: String = directory.pluginsPath(replica) + "/pid"
+        try? Files.makeDirectory(directory.pluginsPath(replica), mode: 0o700)
+        try? Host.Files.replace(pidPath, with: Bytes("\(pid)\n".utf8))
+        defer { Files.removeTree(pidPath) }
         let status: Int32 = await withTaskCancellationHandler {
             await Self.waitForExit(of: pid)
         } onCancel: {

@@ -33,7 +33,7 @@ package struct PluginsProcess: Sendable {
     }
 
     /// Runs until the server ends or other processes lead every plugin.
-    package func run(_ link: SupervisorLink) async throws(CommandError) {
+    package func run(_ link: SupervisorLink, socketFolder: String) async throws(CommandError) {
         let stop: StopLatch = StopLatch()
         StopSignals.whenRaised { stop.raise() }
         link.whenSupervisorEnds {
@@ -45,17 +45,16 @@ package struct PluginsProcess: Sendable {
         try? Host.Files.write(Bytes("martlet".utf8), to: "/proc/self/comm")
         // When memory runs out, the kernel should end this process rather than the store.
         try? Host.Files.write(Bytes("500".utf8), to: "/proc/self/oom_score_adj")
-        let folder: PluginFolder = try PluginFolder(directory, replica: replica)
-        defer { folder.close() }
+        let socketPath: String = try PluginSocket.claim(in: socketFolder)
         let channel: GRPCChannel = GRPCChannel(
-            endpoints: [GRPCChannel.Endpoint(unixPath: folder.socketPath)], tls: nil,
+            endpoints: [GRPCChannel.Endpoint(unixPath: socketPath)], tls: nil,
             group: MultiThreadedEventLoopGroup(numberOfThreads: 1))
         let store: RemoteStore = RemoteStore(
             channel: channel, timeoutMilliseconds: 60_000, commitsWhole: !isOnEtcd)
         let leading: Locked<Int> = Locked(0)
         var environment: PluginEnvironment = PluginEnvironment()
         environment.cache = ObjectCache(store: store, namesOnly: [.event], log: { log.line($0) })
-        environment.crashDirectory = folder.path
+        environment.crashDirectory = directory.pluginsPath(replica)
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
         let standby: Task<Void, any Error> = Task {
             var idleSeconds: Int = 0
