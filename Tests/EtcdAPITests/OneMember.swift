@@ -33,6 +33,9 @@ struct OneMember: StoreAdmin {
         _ request: MemberRequest, _ done: @escaping @Sendable (Result<UInt64, StoreError>) -> Void
     ) {
         if case .add = request { return done(.success(0xa2)) }
+        // Accepted but never applied, as on a replica that lags.
+        if case .promote(0x77) = request { return done(.success(0x77)) }
+        if case .update(0x77, _, _) = request { return done(.success(0x77)) }
         done(.failure(.memberNotFound))
     }
 

@@ -146,7 +146,8 @@ struct Model {
     mutating func add(_ kind: Event.Kind, _ new: KeyValue, _ old: KeyValue?, end: Int64) {
         let earlier = changes.reversed().prefix { $0.revision == new.modRevision }
             .first { $0.event.keyValue.key == new.key }
-        let previous = if let earlier { earlier.event.previous } else { old }
+        var previous = if let earlier { earlier.event.previous } else { old }
+        if kind == .put, new.createRevision == new.modRevision { previous = nil }
         changes.append(
             Change(
                 revision: new.modRevision, commitEnd: end,

@@ -233,13 +233,17 @@ public final class KeyspaceStore: Store {
         let usage = keyspace.fileUsage()
         status.fileBytes = usage.bytes
         status.fileBytesInUse = usage.bytesInUse
-        status.members = [
-            Member(
-                id: 0xa1, name: "replica-1", peerURLs: ["https://127.0.0.1:2380"],
-                clientURLs: ["https://127.0.0.1:2379"], isLearner: false)
-        ]
+        status.members = members.withLock { $0 }
         done(.success(status))
     }
+
+    private let members = Locked([
+        Member(
+            id: 0xa1, name: "replica-1", peerURLs: ["https://127.0.0.1:2380"],
+            clientURLs: ["https://127.0.0.1:2379"], isLearner: false)
+    ])
+
+    public func setMembers(_ new: [Member]) { members.withLock { $0 = new } }
 
     public func changeAlarm(_ change: AlarmChange, _ done: @escaping Completion<Void>) {
         condition.withLock { condition in

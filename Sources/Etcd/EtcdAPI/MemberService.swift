@@ -80,17 +80,29 @@ struct MemberService: Sendable {
             reply(result) { status in
                 var members = status.members.map { MemberMessage($0) }
                 var added: MemberMessage?
+                // This replica may not have applied the change yet, so the answer applies it.
+                let isPlain: Bool = members.first?.peerURLs.first?.hasPrefix("http://") == true
+                let scheme: String = isPlain ? "http" : "https"
                 switch request {
                 case .add(let member, _):
                     var message = MemberMessage()
                     message.id = id
                     let known = status.members.first { $0.id == id }
-                    message.peerURLs = known?.peerURLs ?? [member.peerURL]
+                    message.peerURLs =
+                        known?.peerURLs ?? ["\(scheme)://\(member.peerHost):\(member.peerPort)"]
                     message.isLearner = known?.isLearner ?? true
                     members.removeAll { $0.id == id }
                     members.append(message)
                     added = message
                 case .remove(let id): members.removeAll { $0.id == id }
+                case .promote(let id):
+                    for index in members.indices where members[index].id == id {
+                        members[index].isLearner = false
+                    }
+                case .update(let id, let host, let port):
+                    for index in members.indices where members[index].id == id {
+                        members[index].peerURLs = ["\(scheme)://\(host):\(port)"]
+                    }
                 default: break
                 }
                 return MemberChangeResponse(

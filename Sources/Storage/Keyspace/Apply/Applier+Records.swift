@@ -27,7 +27,9 @@ extension Applier {
         if lease != 0, existing?.lease != lease { try attach(key, to: lease) }
         var keyValue = entry.keyValue(key)
         keyValue.value = value
-        return Event(kind: .put, keyValue: keyValue, previous: previous)
+        // A creation has no previous value, even if its transaction deleted the key first.
+        let isCreation: Bool = keyValue.createRevision == keyValue.modRevision
+        return Event(kind: .put, keyValue: keyValue, previous: isCreation ? nil : previous)
     }
 
     /// Deletes a key, and answers its event. Where history begins with the deletion, nothing is

@@ -14,6 +14,8 @@ public struct Lessor: Sendable {
         var telling = Telling()
         /// `expired` told of it.
         var isEnding = false
+        /// When this leader took the lease over; nil once it is renewed.
+        var inherited: MonotonicTime?
     }
 
     /// What the followers know of a lease's time, and hence whoever leads next.
@@ -79,7 +81,7 @@ public struct Lessor: Sendable {
                 expiry: now.advanced(
                     seconds: Mutant.isOn(.leaseForgetsTime) ? 0 : lease.remainingTTLSeconds
                 )
-                .advanced(milliseconds: extendMilliseconds), now: now)
+                .advanced(milliseconds: extendMilliseconds), now: now, isInherited: true)
         }
     }
 
@@ -109,9 +111,10 @@ public struct Lessor: Sendable {
         // A renewal that comes before the end does counts, also where a long round let it wait.
         guard let lease = leases[id], !lease.isEnding else { return .none }
         if Mutant.isOn(.keepAliveForgotten) { return .done(ttlSeconds: lease.ttlSeconds) }
+        // The extension from `promote` must stay: the previous leader may still answer renewals.
         set(
             id, ttlSeconds: lease.ttlSeconds, lease.telling,
-            expiry: now.advanced(seconds: lease.ttlSeconds), now: now)
+            expiry: max(lease.expiry, now.advanced(seconds: lease.ttlSeconds)), now: now)
         tidy()
         guard lease.telling.isLess || lease.telling.underWay > 0 else {
             return .done(ttlSeconds: lease.ttlSeconds)
@@ -201,8 +204,18 @@ public struct Lessor: Sendable {
             ? min(checkpointSecondsMax, remaining / 2) : nil
     }
 
-    private static func nextCheckpoint(_ ttl: Int64, _ remaining: Int64) -> Int64? {
-        let interval = max(checkpointSecondsMin, min(checkpointSecondsMax, ttl / 8))
+    /// A new leader checkpoints an inherited lease early and then at doubling intervals.
+    /// Otherwise terms shorter than the usual interval would restart the lease forever.
+    private static func pauseMax(_ lease: Lease, _ now: MonotonicTime) -> Int64 {
+        guard let inherited: MonotonicTime = lease.inherited else { return checkpointSecondsMax }
+        let seconds: Int64 = Int64(now.milliseconds(since: inherited) / 1000)
+        return min(checkpointSecondsMax, max(checkpointSecondsMin, seconds))
+    }
+
+    private static func nextCheckpoint(_ ttl: Int64, _ remaining: Int64, _ pauseMax: Int64)
+        -> Int64?
+    {
+        let interval = max(checkpointSecondsMin, min(pauseMax, ttl / 8))
         return remaining > interval ? interval : nil
     }
 
@@ -219,7 +232,8 @@ public struct Lessor: Sendable {
             guard let lease = leases[alarm.id], lease.checkpoint == alarm.time else { continue }
             let remaining = tell(alarm.id, now, &due)
             leases[alarm.id]?.checkpoint = nil
-            if let seconds = Self.nextCheckpoint(lease.ttlSeconds, remaining) {
+            let pauseMax: Int64 = Self.pauseMax(lease, now)
+            if let seconds = Self.nextCheckpoint(lease.ttlSeconds, remaining, pauseMax) {
                 let next = now.advanced(seconds: seconds)
                 leases[alarm.id]?.checkpoint = next
                 checkpointAlarms.insert(Alarm(time: next, id: alarm.id))
@@ -236,7 +250,7 @@ public struct Lessor: Sendable {
         guard let lease = leases[id], let remaining = remainingSeconds(id: id, now: now),
             remaining > 0
         else { return 0 }
-        due.append(LeaseRemaining(id: id, remainingSeconds: remaining))
+        due.append(LeaseRemaining(id: id, remainingSeconds: min(remaining, lease.ttlSeconds)))
         leases[id]?.telling = Telling(
             isLess: remaining < lease.ttlSeconds, underWay: lease.telling.underWay + 1,
             isAwaited: lease.telling.isAwaited)
@@ -245,14 +259,14 @@ public struct Lessor: Sendable {
 
     private mutating func set(
         _ id: Int64, ttlSeconds: Int64, _ telling: Telling, expiry: MonotonicTime,
-        now: MonotonicTime
+        now: MonotonicTime, isInherited: Bool = false
     ) {
         var lease = Lease(
             ttlSeconds: ttlSeconds, expiry: expiry, alarm: expiry, checkpoint: nil,
-            telling: telling)
+            telling: telling, inherited: isInherited ? now : nil)
         let remaining = Int64(expiry.milliseconds(since: now) / 1000)
         if let seconds = Self.firstCheckpoint(remaining) {
-            let checkpoint = now.advanced(seconds: seconds)
+            let checkpoint = now.advanced(seconds: min(seconds, Self.pauseMax(lease, now)))
             lease.checkpoint = checkpoint
             checkpointAlarms.insert(Alarm(time: checkpoint, id: id))
         }

@@ -131,6 +131,7 @@ extension StateView {
             }
         }
         guard record.header.isDelete else {
+            if record.header.createRevision == record.position.revision { previous = nil }
             return Event(kind: .put, keyValue: record.keyValue, previous: previous)
         }
         let keyValue = KeyValue(

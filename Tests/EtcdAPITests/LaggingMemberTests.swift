@@ -1,0 +1,27 @@
+import Basics
+import HTTP
+import Store
+import TestSupport
+import Testing
+
+@Test(arguments: ["http", "https"])
+func `A lagging replica's answer shows the member change`(scheme: String) async throws {
+    try await withServedStore { store, port in
+        let (old, new) = ("\(scheme)://127.0.0.1:1", bytes("\(scheme)://127.0.0.1:2"))
+        store.setMembers([
+            Member(id: 0x77, name: "one", peerURLs: [old], clientURLs: [], isLearner: true)
+        ])
+        try await withChannel(port) { channel in
+            let service = "/etcdserverpb.Cluster/"
+            let url: Bytes = [UInt8(new.count)] + new
+            let added = try await channel.call(service + "MemberAdd", [0x0a] + url).get()
+            #expect(added.firstRange(of: url) != nil)
+            let updated = try await channel.call(service + "MemberUpdate", [8, 0x77, 0x12] + url)
+                .get()
+            let isLearner: Bytes = [0x28, 1]
+            #expect(Bytes(updated.suffix(url.count + 2)) == url + isLearner)
+            let promoted = try await channel.call(service + "MemberPromote", [8, 0x77]).get()
+            #expect(Bytes(promoted.suffix(old.count)) == bytes(old))
+        }
+    }
+}
