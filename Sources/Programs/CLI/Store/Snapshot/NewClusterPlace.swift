@@ -23,11 +23,22 @@ struct NewClusterPlace {
         let scratch = target.path + ".scratch"
         for path in [staging.path, scratch] { Files.removeTree(path) }
         defer { for path in [staging.path, scratch] { Files.removeTree(path) } }
+        // The lock keeps a half-removed folder from being moved into place.
+        let lock: Locked<Bool> = Locked(false)
+        StopSignals.whenRaised {
+            lock.withLock { _ -> Void in
+                for path in [staging.path, scratch] {
+                    // The restore may still be adding files.
+                    for _ in 0..<100 where Files.exists(path) { Files.removeTree(path) }
+                }
+                _exit(130)
+            }
+        }
         try Files.makeDirectory(scratch, mode: 0o700)
         let (path, prepared) = try prepare(scratch)
         try ClusterSeed.lay(snapshot: path, into: staging, replicas: replicas)
         unsafe rmdir(target.path)
-        guard unsafe rename(staging.path, target.path) == 0 else {
+        guard lock.withLock({ _ in unsafe rename(staging.path, target.path) }) == 0 else {
             throw Files.failure("cannot move into place", target.path)
         }
         return prepared
