@@ -37,8 +37,11 @@ public enum Files {
     /// Makes the directory and those above it.
     public static func makeDirectories(_ path: String, mode: mode_t = 0o700) throws(FileError) {
         if isDirectory(path) { return }
-        if let slash = path.lastIndex(of: "/"), slash != path.startIndex {
-            try makeDirectories(String(path[..<slash]), mode: mode)
+        guard path.utf8.count < PATH_MAX else {
+            throw FileError(operation: "mkdir", path: String(path.prefix(200)), code: ENAMETOOLONG)
+        }
+        if let slash = path.utf8.lastIndex(of: UInt8(ascii: "/")), slash != path.startIndex {
+            try makeDirectories(String(decoding: path.utf8[..<slash], as: UTF8.self), mode: mode)
         }
         guard unsafe mkdir(path, mode) == 0 || errno == EEXIST else {
             throw FileError(operation: "mkdir", path: path, code: errno)
@@ -145,6 +148,8 @@ public enum Files {
         var status = stat()
         guard unsafe lstat(path, &status) == 0 else { return }
         if status.st_mode & S_IFMT == S_IFDIR {
+            // EBUSY marks a mount point, whose contents belong to another file system.
+            if unsafe rmdir(path) == 0 || errno == EBUSY { return }
             for name in list(path) { remove(path + "/" + name) }
             unsafe rmdir(path)
         } else {

@@ -82,8 +82,8 @@ struct ContainerAssembly {
             if !part.isEmpty {
                 source = try subPath(part, in: source, pin: "\(pins)/\(mounts.count)")
             }
-            if image != nil, !target.hasPrefix("/") { target = "/" + target }
-            guard target.hasPrefix("/"), !target.split(separator: "/").contains("..") else {
+            if image != nil, !target.startsAtRoot { target = "/" + target }
+            guard target.startsAtRoot, !target.pathParts.contains("..") else {
                 throw RuntimeError(
                     "CreateContainerError", "mountPath \"\(target)\" must be absolute, without '..'"
                 )

@@ -1,4 +1,5 @@
 public import Documents
+import Host
 
 /// What runs containers, shaped after CRI v1.
 ///
@@ -121,7 +122,7 @@ public struct Mount: Sendable, Hashable {
     /// The `mountPropagation` of the volume mount.
     public var propagation: String?
 
-    var components: [Substring] { containerPath.split(separator: "/") }
+    var components: [Substring] { containerPath.pathParts }
 
     public init(hostPath: String, containerPath: String, isReadOnly: Bool) {
         self.hostPath = hostPath

@@ -135,7 +135,7 @@ struct VolumeDirectory: Sendable {
     }
 
     private func check(_ path: String, type: String) throws {
-        guard path.hasPrefix("/"), !path.split(separator: "/").contains("..") else {
+        guard path.startsAtRoot, !path.pathParts.contains("..") else {
             throw RuntimeError("FailedMount", "hostPath \(path) must be absolute, without '..'")
         }
         let exists = Files.exists(path)

@@ -1,5 +1,6 @@
 public import Basics
 public import Documents
+import Host
 import Kinds
 import Objects
 
@@ -131,8 +132,8 @@ public enum VolumeFiles {
 
     /// A path inside the volume: relative and without `..`.
     public static func checked(_ path: String) throws(RuntimeError) -> String {
-        let parts = path.split(separator: "/", omittingEmptySubsequences: false)
-        guard !path.isEmpty, !path.hasPrefix("/"), !parts.contains("..") else {
+        let parts = path.pathParts
+        guard !path.isEmpty, !path.startsAtRoot, !parts.contains("..") else {
             throw failure("path \"\(path)\" must be relative and not contain '..'")
         }
         return path

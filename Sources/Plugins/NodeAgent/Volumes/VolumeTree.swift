@@ -70,12 +70,12 @@ enum VolumeTree {
             "subPath \"\(part)\" leaves its volume or cannot be created")
         guard let root = Files.resolved(volume), var entry = Entry(root) else { throw failure }
         var path: String = root
-        for name in try VolumeFiles.checked(part).split(separator: "/") {
+        for name in try VolumeFiles.checked(part).pathParts {
             path = Files.resolved("\(path)/\(name)") ?? "\(path)/\(name)"
         }
         guard VolumeDirectory.isBelow(path, root) else { throw failure }
         let mode: mode_t = entry.status.st_mode & 0o7777
-        for name in path.split(separator: "/").dropFirst(root.split(separator: "/").count) {
+        for name in path.pathParts.dropFirst(root.pathParts.count) {
             let isNew: Bool = unsafe mkdirat(entry.descriptor, String(name), mode) == 0
             guard let next = Entry(String(name), in: entry) else { throw failure }
             if isNew { next.withPath { Files.setMode($0, mode) } }

@@ -1,0 +1,29 @@
+import Host
+import Testing
+
+@Suite struct FilesTests {
+    @Test func `A slash before a combining mark separates components`() {
+        #expect("a/../\u{301}x".pathParts == ["a", "..", "\u{301}x"])
+        #expect("/\u{301}x".startsAtRoot)
+    }
+
+    @Test func `An overlong path is rejected before anything is made`() {
+        let error = #expect(throws: FileError.self) {
+            try Files.makeDirectories("/dev/null" + String(repeating: "/a", count: 100_000))
+        }
+        #expect(error?.description.hasSuffix("File name too long") == true)
+    }
+
+    @Test(.enabled(if: (try? Subprocess.runBlocking("id", ["-u"]))?.outputText == "0\n"))
+    func `Removal stops at a mount point`() throws {
+        let root = String(try Subprocess.runBlocking("mktemp", ["-d"]).outputText.dropLast())
+        defer { Files.remove(root) }
+        let (data, point) = (root + "/data", root + "/pod/mounted")
+        for path in [data + "/keep", point, root + "/pod/other"] { try Files.makeDirectories(path) }
+        try #require(try Subprocess.runBlocking("mount", ["--bind", data, point]).status == 0)
+        defer { _ = try? Subprocess.runBlocking("umount", [point]) }
+        Files.remove(root + "/pod")
+        #expect(Files.list(data) == ["keep"])
+        #expect(Files.list(root + "/pod") == ["mounted"])
+    }
+}
