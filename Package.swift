@@ -167,9 +167,6 @@ let package = Package(
         floor("Kubernetes/FieldManagement", objects),
         floor("Kubernetes/ObjectCache", objects + ["Kinds"]),
         floor("Kubernetes/Admission", objects + ["Kinds", "FieldManagement", "ObjectCache"]),
-        floor(
-            "Kubernetes/Access",
-            objects + ["Kinds", "ObjectCache", "Admission", "PKI", crypto, cryptoExtras]),
         floor("Kubernetes/NodeGate", objects + ["Kinds", "ObjectCache", "Admission"]),
         floor(
             "Kubernetes/Informers",
@@ -178,7 +175,7 @@ let package = Package(
         floor(
             "Plugins/APIServer",
             objects + [
-                "Kinds", "ObjectCache", "Admission", "Access", "FieldManagement", "HTTP", nioCore,
+                "Kinds", "ObjectCache", "Admission", "FieldManagement", "HTTP", nioCore,
             ]),
         floor("Plugins/Controllers", plugin + ["PKI"]),
         floor("Plugins/Scheduler", plugin + network),
@@ -297,7 +294,7 @@ let package = Package(
         tests("Documents", ["Documents", "Basics"]),
         tests("FieldManagement", objects + ["Kinds", "FieldManagement"]),
         tests("ObjectCache", plugin + ["TestSupport"]),
-        tests("Admission", plugin + ["Access", "Controllers", "NodeGate", "PKI", "TestSupport"]),
+        tests("Admission", plugin + ["Controllers", "NodeGate", "PKI", "TestSupport"]),
         tests("ExtremeValues", plugin + ["TestSupport", "Controllers", "Scheduler", "NodeAgent"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("Kinds", objects + ["Kinds"]),

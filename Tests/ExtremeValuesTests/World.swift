@@ -27,6 +27,9 @@ struct World {
     var random: SeededRandom
 
     init(store: any Store, seed: UInt64) {
+        if let range = IPNetwork("10.244.0.0/16") {
+            reconcilers.append(PodRangeController(PodRanges(range)))
+        }
         pipeline = WritePipeline(cache: ObjectCache(store: store))
         random = SeededRandom(seed: seed)
     }

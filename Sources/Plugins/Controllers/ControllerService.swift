@@ -59,7 +59,7 @@ public struct ControllerService: Sendable {
         all += [
             DeploymentController(), ReplicaSetController(), GarbageCollector(),
             NodeLifecycleController(), TaintEvictionController(), PodCollector(),
-            EndpointsController(), EndpointsMirror(),
+            EndpointsController(), EndpointsMirror(), ResourceQuotaController(),
         ]
         return all
     }

@@ -3,7 +3,6 @@ package struct KubernetesOptions: Sendable {
     /// A part of the cluster that `--disable` turns off.
     package enum Component: String, Sendable, CaseIterable {
         case scheduler, controllers, proxy, dns, ingress
-        case localStorage = "local-storage"
     }
 
     package var disabled: Set<Component> = []

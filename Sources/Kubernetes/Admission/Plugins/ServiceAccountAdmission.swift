@@ -4,11 +4,8 @@ import Kinds
 import Objects
 import Views
 
-/// Gives a new pod its ServiceAccount, the account's pull secrets, and a token volume.
+/// Gives a new pod its ServiceAccount and the account's pull secrets.
 struct ServiceAccountAdmission: MutatingAdmission {
-    private static let mountPath = "/var/run/secrets/kubernetes.io/serviceaccount"
-    private static let volumePrefix = "kube-api-access-"
-
     func handles(_ request: AdmissionRequest) -> Bool { request.creates(.pod) }
 
     func mutate(

@@ -26,6 +26,7 @@ extension ResourceKind {
         rules.validateStatus = { $0["status"].checkCounters(old: $1.old["status"]) }
         rules.warnAboutPodSpec(at: "spec", "template", "spec")
         rules.table = TablePrinter(columns)
+        rules.warnStoredOnly("DaemonSets")
     }
 }
 

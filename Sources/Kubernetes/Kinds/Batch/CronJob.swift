@@ -24,6 +24,7 @@ extension ResourceKind {
         rules.validate = { validate($0["spec"]) }
         rules.warnAboutPodSpec(at: "spec", "jobTemplate", "spec", "template", "spec")
         rules.table = TablePrinter(columns)
+        rules.warnStoredOnly("CronJobs")
     }
 }
 

@@ -17,6 +17,7 @@ extension ResourceKind {
         rules.validateStatus = validateStatus
         rules.selectableFields = ["spec.signerName"]
         rules.table = TablePrinter(columns)
+        rules.warnStoredOnly("certificate signing")
     }
 }
 

@@ -31,6 +31,7 @@ extension ResourceKind {
             }
         }
         rules.table = TablePrinter(columns)
+        rules.warnStoredOnly("volume binding")
     }
 }
 

@@ -37,5 +37,6 @@ extension ResourceKind {
                 ["matchLabels": controller.path("spec", "selector") ?? [:]], at: "spec", "selector")
             return TablePrinter.replicaSet.cells(set, now: now)
         }
+        rules.warnStoredOnly("ReplicationControllers")
     }
 }

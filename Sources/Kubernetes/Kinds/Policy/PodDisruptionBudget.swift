@@ -33,6 +33,7 @@ extension ResourceKind {
             budget["status"]["conditions"].checkConditions()
         }
         rules.table = TablePrinter(columns)
+        rules.warnStoredOnly("the status of disruption budgets")
     }
 }
 

@@ -19,5 +19,6 @@ extension ResourceKind {
                 if selector.errorCount > before { selector.invalid("invalid label selector") }
             }
         }
+        rules.warnStoredOnly("RBAC")
     }
 }

@@ -9,5 +9,6 @@ extension ResourceKind {
         rules.createsOnUpdate = true
         rules.name = NameRules.pathSegment
         rules.useBindingRules(isNamespaced: false)
+        rules.warnStoredOnly("RBAC")
     }
 }

@@ -10,6 +10,7 @@ extension ResourceKind {
         rules.createsOnUpdate = true
         rules.name = NameRules.pathSegment
         rules.useBindingRules(isNamespaced: true)
+        rules.warnStoredOnly("RBAC")
     }
 }
 

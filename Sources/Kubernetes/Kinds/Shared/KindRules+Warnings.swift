@@ -4,8 +4,9 @@ import Objects
 extension KindRules {
     /// Warns on create that nothing in Martlet acts on objects of this kind.
     mutating func warnStoredOnly(_ feature: String) {
-        warnings = { _, old in
-            old == nil ? ["the object is stored, but Martlet does not implement \(feature)"] : []
+        let text: String = "the object is stored, but Martlet does not implement \(feature)"
+        warnings = { [others = warnings] new, old in
+            others(new, old) + (old == nil ? [text] : [])
         }
     }
 

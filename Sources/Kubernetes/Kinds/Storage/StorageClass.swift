@@ -15,6 +15,7 @@ extension ResourceKind {
             storage.immutable(["volumeBindingMode"], update.old)
         }
         rules.table = TablePrinter(columns)
+        rules.warnStoredOnly("volume provisioning")
     }
 }
 

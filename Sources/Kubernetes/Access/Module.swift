@@ -1,1 +1,0 @@
-// SwiftPM needs one source file in each target.

@@ -1,0 +1,38 @@
+import Admission
+public import Basics
+import Documents
+public import Informers
+import Kinds
+import Objects
+
+/// Recounts `status.used` of ResourceQuotas. Admission adds usage; this releases it.
+///
+/// Every charge writes the quota, so the guard on the quota's revision keeps a recount from
+/// overwriting a charge that the view does not show yet.
+public struct ResourceQuotaController: Reconciler {
+    public let component = "resourcequota-controller"
+
+    public init() {}
+
+    public func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        if change.kind == .resourceQuota { dirty.mark(change.reference) }
+        guard change.kind.isNamespaced, change.kind != .event else { return }
+        for object in view.all(.resourceQuota, in: change.reference.namespace) {
+            let quota = Quota(object)
+            if quota.usage(of: change.old) != quota.usage(of: change.new) { dirty.mark(object) }
+        }
+    }
+
+    public func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+        var plan = Plan()
+        guard let object = context.view[key] else { return plan }
+        var quota = Quota(object)
+        for kind in quota.kinds where context.view.holds(kind) {
+            quota.recount(kind, context.view.all(kind, in: key.namespace))
+        }
+        plan.update(object, to: quota.json)
+        return plan
+    }
+}
