@@ -204,7 +204,8 @@ let package = Package(
             ]),
         floor(
             "Programs/CLI",
-            objects + network + ["Cluster", "Backup", "EtcdAPI", "Replica", "NodeAgent", arguments]),
+            objects + network
+                + ["Cluster", "Backup", "EtcdAPI", "Replica", "NodeAgent", arguments]),
         .executableTarget(
             name: "martlet", dependencies: ["CLI", "CJemalloc"], path: "Sources/Programs/martlet",
             swiftSettings: house,

@@ -77,8 +77,8 @@ struct PluginTests {
             try await f.create(
                 .limitRange, "l",
                 """
-                spec: {limits: [{type: Container, min: {cpu: 100m}, max: {cpu: 2}, default: {cpu: 1},
-                  defaultRequest: {cpu: 500m}, maxLimitRequestRatio: {cpu: 4}}]}
+                spec: {limits: [{type: Container, min: {cpu: 100m}, max: {cpu: 2},
+                  default: {cpu: 1}, defaultRequest: {cpu: 500m}, maxLimitRequestRatio: {cpu: 4}}]}
                 """)
             let pod = try await f.pod("p")
             let expected = try yaml("{limits: {cpu: '1'}, requests: {cpu: 500m}}")

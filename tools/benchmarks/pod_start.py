@@ -16,7 +16,7 @@ from cluster import Cluster
 from images import BUSYBOX
 from wire import Connection, field, fields
 
-from benchmarks.service_load import Client
+from service_load import Client
 
 PODS = "/api/v1/namespaces/default/pods"
 

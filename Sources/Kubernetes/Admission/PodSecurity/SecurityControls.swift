@@ -88,7 +88,7 @@ struct SecurityControls {
             }
             if minor >= 23 { forbidContext("runAsUser=0") { $0.runAsUser == 0 } }
         }
-        // Upstream exempts Windows pods from the rest. Martlet's nodes would run them as Linux pods.
+        // Upstream exempts Windows pods from the rest. Martlet's nodes run them as Linux pods.
         if minor >= 8 {
             forbid("allowPrivilegeEscalation != false") {
                 $0.securityContext.allowPrivilegeEscalation != false
