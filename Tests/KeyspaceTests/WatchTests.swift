@@ -41,7 +41,7 @@ import Testing
         #expect(inside.text == "+b@4 +a@5 |5 -a@6 |6")
     }
 
-    /// The previous value is the one before the transaction, for each of its changes.
+    /// The previous value is the one before the transaction; a creation has none.
     @Test(arguments: [1 << 20, 1])
     func aTransactionChangesAKeyTwice(recentEventBytesMax: Int) throws {
         let fixture = try Fixture { $0.recentEventBytesMax = recentEventBytesMax }
@@ -54,11 +54,11 @@ import Testing
         try fixture.put("a", "3")
         _ = try fixture.transaction(TransactionRequest(success: [deleteAll, .put("a", "4")]))
         live.pull()
-        #expect(live.text == "+a@2 |2 +a(1)@3 -a(1)@3 +a@4 -a(3)@5 +a(3)@5 |5")
+        #expect(live.text == "+a@2 |2 +a(1)@3 -a(1)@3 +a@4 -a(3)@5 +a@5 |5")
         request.startRevision = 2
         let late = Listener(fixture.keyspace.watch(request))
         late.pull()
-        #expect(late.text == "+a@2 +a(1)@3 -a(1)@3 +a@4 -a(3)@5 +a(3)@5 |5")
+        #expect(late.text == "+a@2 +a(1)@3 -a(1)@3 +a@4 -a(3)@5 +a@5 |5")
     }
 
     /// Those that are alike are answered with one array, and leave the list of waiting watchers
