@@ -76,6 +76,15 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
                         initContainers=[link], volumes=[{"name": "v", "emptyDir": {}}]))
         self.event("link", "leaves its volume")
         self.assertEqual(list(outside.iterdir()), [])
+        self.until("link", lambda: self.main("link")["state"]["waiting"]["reason"]
+                   == "CreateContainerConfigError")
+
+    def test_a_later_init_container_waits_as_initializing(self):
+        self.create(pod("steps", container("true"), initContainers=[
+            container("exec sleep 600", "first"), container("true", "second")]))
+        statuses = self.until("steps", lambda: self.status("steps").get("initContainerStatuses"))
+        self.assertEqual(statuses[1]["state"]["waiting"]["reason"], "PodInitializing")
+        self.cluster.kubectl("delete", "pod", "steps")
 
     def test_a_pod_that_crashed_the_agent_twice_is_skipped_until_it_changes(self):
         agent = self.cluster.pid("node-1")

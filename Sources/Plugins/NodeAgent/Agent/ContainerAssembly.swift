@@ -80,7 +80,11 @@ struct ContainerAssembly {
                 part = Expansion.expand(expression) { environment[$0] }
             }
             if !part.isEmpty {
-                source = try subPath(part, in: source, pin: "\(pins)/\(mounts.count)")
+                do throws(RuntimeError) {
+                    source = try subPath(part, in: source, pin: "\(pins)/\(mounts.count)")
+                } catch {
+                    throw RuntimeError("CreateContainerConfigError", error.message)
+                }
             }
             if image != nil, !target.startsAtRoot { target = "/" + target }
             guard target.startsAtRoot, !target.pathParts.contains("..") else {

@@ -66,9 +66,10 @@ extension PodLifecycle {
         case .running where record.isAwaitingHook: return waiting("ContainerCreating", "")
         case .running(_, let startedAt): return ["running": ["startedAt": .string(startedAt)]]
         case .terminated(let termination): return terminated(termination)
-        case .starting: return waiting("ContainerCreating", "")
+        case .starting: return waiting(isInitializing ? "PodInitializing" : "ContainerCreating", "")
         case .waiting(let reason, let message):
-            let isBlocked = !record.description.isInit && isInitializing
+            let isBlocked =
+                isInitializing && (!record.description.isInit || reason == "ContainerCreating")
             return waiting(isBlocked ? "PodInitializing" : reason, message)
         }
     }
