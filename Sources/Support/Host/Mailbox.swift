@@ -10,12 +10,15 @@ public final class Mailbox<Message: Sendable>: Sendable {
 
     private let state = Locked(State())
 
-    public init() {}
+    private let capacity: Int
+
+    /// A mailbox that holds `capacity` unread messages drops further ones.
+    public init(capacity: Int = .max) { self.capacity = capacity }
 
     public func post(_ message: Message) {
         let waiter = state.withLock { state in
             guard let waiter = state.waiter else {
-                state.messages.append(message)
+                if state.messages.count < capacity { state.messages.append(message) }
                 return nil as CheckedContinuation<[Message], Never>?
             }
             state.waiter = nil

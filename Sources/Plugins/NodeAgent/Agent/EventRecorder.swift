@@ -29,7 +29,7 @@ final class EventRecorder: Sendable {
 
     private let store: any Store
     private let nodeName: String
-    private let mailbox = Mailbox<Pending>()
+    private let mailbox = Mailbox<Pending>(capacity: 4096)
     private let state = Locked(State())
 
     init(store: any Store, nodeName: String) {
