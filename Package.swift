@@ -159,6 +159,9 @@ let package = Package(
         floor("Support/PKI", ["Basics", x509, asn1, crypto]),
         .target(name: "CHost", path: "Sources/Support/CHost"),
         floor("Support/Host", ["CHost", "Basics"]),
+        .target(
+            name: "CRE2", path: "Sources/Support/CRE2", linkerSettings: [.linkedLibrary("re2")]),
+        floor("Support/RE2", ["CRE2"]),
         // Kubernetes libraries
         floor("Kubernetes/Views", ["Basics", "Documents"]),
         floor(
@@ -264,6 +267,7 @@ let package = Package(
             path: "Tests/TestSupport", swiftSettings: house),
         // Tests: one target each; Tests/EndToEnd drives the built binaries from outside.
         tests("Basics", ["Basics"]),
+        tests("RE2", ["RE2"]),
         tests("Host", ["Host"]),
         tests("Raft", ["Raft", "Basics"]),
         tests("LMDB", ["LMDB", "Basics"]),

@@ -6,7 +6,7 @@ from pathlib import Path
 
 # From the bottom up. C modules contain no Swift, so they are below all of these.
 LAYERS = [
-    "Basics",
+    "Basics RE2",
     "Raft LMDB Documents Bolt Host",
     "WriteAheadLog Keyspace",
     "ReplicaCore Backup",

@@ -1,6 +1,6 @@
 """Writes the packed schema that SchemaParser.swift reads."""
 
-from schema.table import META, Field, Table
+from schema.table import EXTENSION_KINDS, META, Field, Table
 
 SCALARS = {"string": "s", "int32": "i", "int64": "l", "bool": "b", "double": "d", "bytes": "y"}
 FLAGS = {"inline": "n", "required": "r", "list": "L", "keys": "K", "patch": "P", "mergeKey": "M",
@@ -12,7 +12,7 @@ OPTIONS = [META + name for name in (
 
 def source(table: Table) -> str:
     kinds = [name for name in table.kinds
-             if name.startswith("api.") and not name.startswith("api.admission")]
+             if name.startswith(("api.", *EXTENSION_KINDS)) and not name.startswith("api.admission.")]
     lines: list[str] = []
     current = ""
     for name in table.reachable([*kinds, *OPTIONS, "api.core.v1.PodLogOptions"]):

@@ -5,6 +5,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 META = "apimachinery.pkg.apis.meta.v1."
+EXTENSION_KINDS = ["apiextensions_apiserver.pkg.apis.apiextensions.v1.CustomResourceDefinition",
+                   "kube_aggregator.pkg.apis.apiregistration.v1.APIService"]
 
 
 @dataclass

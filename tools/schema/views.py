@@ -1,12 +1,15 @@
 """Writes the typed views of the Views module."""
 
-from schema.table import META, Field, Table
+from schema.table import EXTENSION_KINDS, META, Field, Table
 
 # The kinds that plugins read.
 ROOTS = {
     "core": "ConfigMap Endpoints Event LimitRange Namespace Node PersistentVolume"
             " PersistentVolumeClaim Pod ReplicationController ResourceQuota Secret Service"
             " ServiceAccount",
+    "admissionregistration": "MutatingAdmissionPolicy MutatingAdmissionPolicyBinding"
+                             " MutatingWebhookConfiguration ValidatingAdmissionPolicy"
+                             " ValidatingAdmissionPolicyBinding ValidatingWebhookConfiguration",
     "apps": "ControllerRevision DaemonSet Deployment ReplicaSet StatefulSet",
     "authentication": "TokenRequest TokenReview",
     "authorization": "SubjectAccessReview",
@@ -14,18 +17,23 @@ ROOTS = {
     "certificates": "CertificateSigningRequest",
     "coordination": "Lease",
     "discovery": "EndpointSlice",
-    "networking": "Ingress IngressClass",
+    "flowcontrol": "FlowSchema PriorityLevelConfiguration",
+    "networking": "Ingress IngressClass NetworkPolicy",
     "node": "RuntimeClass",
     "policy": "PodDisruptionBudget",
     "rbac": "ClusterRole ClusterRoleBinding Role RoleBinding",
     "scheduling": "PriorityClass",
     "storage": "StorageClass",
 }
+OTHER_ROOTS = ["api.autoscaling.v2.HorizontalPodAutoscaler", *EXTENSION_KINDS]
+GROUP_NAMES = {"rbac": "RBAC", "admissionregistration": "AdmissionRegistration",
+               "apiextensions": "APIExtensions", "apiregistration": "APIRegistration",
+               "flowcontrol": "FlowControl"}
 # Messages with these prefixes are exposed as plain JSON, which keeps the module quick to build.
 UNTYPED = ("AWS", "Azure", "Ceph", "Cinder", "FC", "Flex", "Flocker", "GCE", "GitRepo", "Gluster",
            "ISCSI", "Photon", "Portworx", "Quobyte", "RBD", "ScaleIO", "StorageOS", "Vsphere",
            "NodeConfig", "ExtraValue", "FieldsV1", "Quantity", "IntOrString", "RawExtension",
-           "Time", "MicroTime")
+           "Time", "MicroTime", "JSONSchemaProps")
 SCALARS = {"string": "String", "bytes": "String", "int32": "Int64", "int64": "Int64",
            "bool": "Bool"}
 KEYWORDS = {"default", "operator", "protocol", "continue"}
@@ -35,7 +43,7 @@ def sources(table: Table) -> dict[str, str]:
     """Swift source by namespace, such as CoreV1."""
     roots = [f"api.{group}.v1.{kind}" for group, kinds in ROOTS.items() for kind in kinds.split()]
     skipped = frozenset(name for name in table.messages if name.split(".")[-1].startswith(UNTYPED))
-    names = table.reachable(roots, skipped)
+    names = table.reachable(roots + OTHER_ROOTS, skipped)
     bodies: dict[str, list[str]] = {}
     for name in names:
         namespace, short = swift_name(name).split(".")
@@ -56,7 +64,7 @@ def sources(table: Table) -> dict[str, str]:
 
 def swift_name(message: str) -> str:
     group, version, short = message.split(".")[-3:]
-    return f"{'RBAC' if group == 'rbac' else group.title()}{version.upper()}.{short}"
+    return f"{GROUP_NAMES.get(group, group.title())}{version.upper()}.{short}"
 
 
 def flattened(table: Table, message: str) -> list[Field]:

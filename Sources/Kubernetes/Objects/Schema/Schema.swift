@@ -17,18 +17,22 @@ public enum Schema {
     /// The message of a kind that comes in requests: one of the kinds served, or an option or
     /// subresource object such as DeleteOptions, Scale and Binding.
     public static func message(apiVersion: String, kind: String) -> SchemaMessage? {
-        let parts = apiVersion.split(separator: "/")
-        let version = String(parts.last ?? "")
-        let group = parts.count > 1 ? String(parts[0].prefix { $0 != "." }) : "core"
-        return message("api.\(group).\(version).\(kind)")
-            ?? message("apimachinery.pkg.apis.meta.v1.\(kind)")
+        message(prefix(of: apiVersion) + kind) ?? message("apimachinery.pkg.apis.meta.v1.\(kind)")
     }
 
     static func has(apiVersion: String) -> Bool {
+        let package = prefix(of: apiVersion)
+        return messages.contains { $0.name.hasPrefix(package) }
+    }
+
+    private static func prefix(of apiVersion: String) -> String {
         let parts = apiVersion.split(separator: "/")
         let group = parts.count > 1 ? String(parts[0].prefix { $0 != "." }) : "core"
-        let package = "api.\(group).\(parts.last ?? "")."
-        return messages.contains { $0.name.hasPrefix(package) }
+        let roots: [String: String] = [
+            "apiextensions": "apiextensions_apiserver.pkg.apis",
+            "apiregistration": "kube_aggregator.pkg.apis",
+        ]
+        return "\(roots[group] ?? "api").\(group).\(parts.last ?? "")."
     }
 
     public static func message(of kind: ResourceKind) -> SchemaMessage {

@@ -3,6 +3,159 @@
 
 /// Fields of API messages, packed; see `SchemaParser`.
 let schemaData: StaticString = #"""
+#api.admissionregistration.v1
+=ApplyConfiguration
+expression 1 s
+=AuditAnnotation
+key 1 s r a
+valueExpression 2 s r a
+=ExpressionWarning
+fieldRef 2 s r a
+warning 3 s r a
+=JSONPatch
+expression 1 s
+=MatchCondition
+name 1 s r a
+expression 2 s r a
+=MatchResources
+namespaceSelector 1 apimachinery.pkg.apis.meta.v1.LabelSelector p A
+objectSelector 2 apimachinery.pkg.apis.meta.v1.LabelSelector p A
+resourceRules 3 *.NamedRuleWithOperations Latomic A
+excludeResourceRules 4 *.NamedRuleWithOperations Latomic A
+matchPolicy 7 s p
+!MutatingAdmissionPolicy
+metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
+spec 2 .MutatingAdmissionPolicySpec
+!MutatingAdmissionPolicyBinding
+metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
+spec 2 .MutatingAdmissionPolicyBindingSpec
+!MutatingAdmissionPolicyBindingList
+metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
+items 2 *.MutatingAdmissionPolicyBinding r a
+=MutatingAdmissionPolicyBindingSpec
+policyName 1 s
+paramRef 2 .ParamRef p A
+matchResources 3 .MatchResources p A
+!MutatingAdmissionPolicyList
+metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
+items 2 *.MutatingAdmissionPolicy r a
+=MutatingAdmissionPolicySpec
+paramKind 1 .ParamKind p A
+matchConstraints 2 .MatchResources p A
+variables 3 *.Variable Latomic A
+mutations 4 *.Mutation Latomic
+failurePolicy 5 s p
+matchConditions 6 *.MatchCondition Lmap Kname Pmerge Mname
+reinvocationPolicy 7 s
+=MutatingWebhook
+name 1 s r a
+clientConfig 2 .WebhookClientConfig r a
+rules 3 *.RuleWithOperations Latomic
+failurePolicy 4 s p
+matchPolicy 9 s p
+namespaceSelector 5 apimachinery.pkg.apis.meta.v1.LabelSelector p A
+objectSelector 11 apimachinery.pkg.apis.meta.v1.LabelSelector p A
+sideEffects 6 s r p a
+timeoutSeconds 7 i p
+admissionReviewVersions 8 *s r Latomic a
+reinvocationPolicy 10 s p
+matchConditions 12 *.MatchCondition Lmap Kname Pmerge Mname
+!MutatingWebhookConfiguration
+metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
+webhooks 2 *.MutatingWebhook
+!MutatingWebhookConfigurationList
+metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
+items 2 *.MutatingWebhookConfiguration r a
+=Mutation
+patchType 2 s r a
+applyConfiguration 3 .ApplyConfiguration p
+jsonPatch 4 .JSONPatch p
+=NamedRuleWithOperations
+resourceNames 1 *s Latomic
+ruleWithOperations 2 .RuleWithOperations n
+=ParamKind
+apiVersion 1 s
+kind 2 s
+=ParamRef
+name 1 s
+namespace 2 s
+selector 3 apimachinery.pkg.apis.meta.v1.LabelSelector p A
+parameterNotFoundAction 4 s p
+=Rule
+apiGroups 1 *s
+apiVersions 2 *s
+resources 3 *s
+scope 4 s p
+=RuleWithOperations
+operations 1 *s Latomic
+rule 2 .Rule n
+=ServiceReference
+namespace 1 s r a
+name 2 s r a
+path 3 s p
+port 4 i p
+=TypeChecking
+expressionWarnings 1 *.ExpressionWarning Latomic
+!ValidatingAdmissionPolicy
+metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
+spec 2 .ValidatingAdmissionPolicySpec
+status 3 .ValidatingAdmissionPolicyStatus
+!ValidatingAdmissionPolicyBinding
+metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
+spec 2 .ValidatingAdmissionPolicyBindingSpec r
+!ValidatingAdmissionPolicyBindingList
+metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
+items 2 *.ValidatingAdmissionPolicyBinding r a
+=ValidatingAdmissionPolicyBindingSpec
+policyName 1 s r
+paramRef 2 .ParamRef p A
+matchResources 3 .MatchResources p A
+validationActions 4 *s r Lset
+!ValidatingAdmissionPolicyList
+metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
+items 2 *.ValidatingAdmissionPolicy r a
+=ValidatingAdmissionPolicySpec
+paramKind 1 .ParamKind p A
+matchConstraints 2 .MatchResources p A
+validations 3 *.Validation Latomic
+failurePolicy 4 s p
+auditAnnotations 5 *.AuditAnnotation Latomic
+matchConditions 6 *.MatchCondition Lmap Kname Pmerge Mname
+variables 7 *.Variable Lmap Kname Pmerge Mname A
+=ValidatingAdmissionPolicyStatus
+observedGeneration 1 l
+typeChecking 2 .TypeChecking p
+conditions 3 *apimachinery.pkg.apis.meta.v1.Condition Lmap Ktype
+=ValidatingWebhook
+name 1 s r a
+clientConfig 2 .WebhookClientConfig r a
+rules 3 *.RuleWithOperations Latomic
+failurePolicy 4 s p
+matchPolicy 9 s p
+namespaceSelector 5 apimachinery.pkg.apis.meta.v1.LabelSelector p A
+objectSelector 10 apimachinery.pkg.apis.meta.v1.LabelSelector p A
+sideEffects 6 s r p a
+timeoutSeconds 7 i p
+admissionReviewVersions 8 *s r Latomic a
+matchConditions 11 *.MatchCondition Lmap Kname Pmerge Mname
+!ValidatingWebhookConfiguration
+metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
+webhooks 2 *.ValidatingWebhook
+!ValidatingWebhookConfigurationList
+metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
+items 2 *.ValidatingWebhookConfiguration r a
+=Validation
+expression 1 s a
+message 2 s
+reason 3 s p
+messageExpression 4 s
+=Variable
+name 1 s a
+expression 2 s a
+=WebhookClientConfig
+url 3 s p
+service 1 .ServiceReference p
+caBundle 2 y
 #api.apps.v1
 !ControllerRevision
 metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
@@ -2362,6 +2515,150 @@ message 2 s
 errorCode 3 i p
 =VolumeNodeResources
 count 1 i p
+#apiextensions_apiserver.pkg.apis.apiextensions.v1
+=CustomResourceColumnDefinition
+name 1 s r a
+type 2 s r a
+format 3 s
+description 4 s
+priority 5 i
+jsonPath 6 s r a
+=CustomResourceConversion
+strategy 1 s r a
+webhook 2 .WebhookConversion p
+!CustomResourceDefinition
+metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
+spec 2 .CustomResourceDefinitionSpec r a
+status 3 .CustomResourceDefinitionStatus
+=CustomResourceDefinitionCondition
+type 1 s r a
+status 2 s r a
+lastTransitionTime 3 apimachinery.pkg.apis.meta.v1.Time
+reason 4 s
+message 5 s
+observedGeneration 6 l
+!CustomResourceDefinitionList
+metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
+items 2 *.CustomResourceDefinition r a
+=CustomResourceDefinitionNames
+plural 1 s r a
+singular 2 s
+shortNames 3 *s Latomic
+kind 4 s r a
+listKind 5 s
+categories 6 *s Latomic
+=CustomResourceDefinitionSpec
+group 1 s r a
+names 3 .CustomResourceDefinitionNames r a
+scope 4 s r a
+versions 7 *.CustomResourceDefinitionVersion r Latomic a
+conversion 9 .CustomResourceConversion p
+preserveUnknownFields 10 b
+=CustomResourceDefinitionStatus
+conditions 1 *.CustomResourceDefinitionCondition Lmap Ktype a
+acceptedNames 2 .CustomResourceDefinitionNames a
+storedVersions 3 *s Latomic a
+observedGeneration 4 l
+=CustomResourceDefinitionVersion
+name 1 s r a
+served 2 b r Dfalse a
+storage 3 b r Dfalse a
+deprecated 7 b
+deprecationWarning 8 s p
+schema 4 .CustomResourceValidation p
+subresources 5 .CustomResourceSubresources p
+additionalPrinterColumns 6 *.CustomResourceColumnDefinition Latomic
+selectableFields 9 *.SelectableField Latomic
+=CustomResourceSubresourceScale
+specReplicasPath 1 s r a
+statusReplicasPath 2 s r a
+labelSelectorPath 3 s p
+=CustomResourceSubresourceStatus
+=CustomResourceSubresources
+status 1 .CustomResourceSubresourceStatus p
+scale 2 .CustomResourceSubresourceScale p
+=CustomResourceValidation
+openAPIV3Schema 1 .JSONSchemaProps p
+=ExternalDocumentation
+description 1 s
+url 2 s
+=JSON
+raw 1 y a
+=JSONSchemaProps
+id 1 s
+$schema 2 s
+$ref 3 s p
+description 4 s
+type 5 s
+format 6 s
+title 7 s
+default 8 .JSON p
+maximum 9 d p
+exclusiveMaximum 10 b
+minimum 11 d p
+exclusiveMinimum 12 b
+maxLength 13 l p
+minLength 14 l p
+pattern 15 s
+maxItems 16 l p
+minItems 17 l p
+uniqueItems 18 b
+multipleOf 19 d p
+enum 20 *.JSON Latomic
+maxProperties 21 l p
+minProperties 22 l p
+required 23 *s Latomic
+items 24 .JSONSchemaPropsOrArray p
+allOf 25 *.JSONSchemaProps Latomic
+oneOf 26 *.JSONSchemaProps Latomic
+anyOf 27 *.JSONSchemaProps Latomic
+not 28 .JSONSchemaProps p
+properties 29 %.JSONSchemaProps
+additionalProperties 30 .JSONSchemaPropsOrBool p
+patternProperties 31 %.JSONSchemaProps
+dependencies 32 %.JSONSchemaPropsOrStringArray
+additionalItems 33 .JSONSchemaPropsOrBool p
+definitions 34 %.JSONSchemaProps
+externalDocs 35 .ExternalDocumentation p
+example 36 .JSON p
+nullable 37 b
+x-kubernetes-preserve-unknown-fields 38 b p
+x-kubernetes-embedded-resource 39 b
+x-kubernetes-int-or-string 40 b
+x-kubernetes-list-map-keys 41 *s
+x-kubernetes-list-type 42 s p
+x-kubernetes-map-type 43 s p
+x-kubernetes-validations 44 *.ValidationRule
+=JSONSchemaPropsOrArray
+schema 1 .JSONSchemaProps
+jSONSchemas 2 *.JSONSchemaProps
+=JSONSchemaPropsOrBool
+allows 1 b
+schema 2 .JSONSchemaProps
+=JSONSchemaPropsOrStringArray
+schema 1 .JSONSchemaProps
+property 2 *s
+=SelectableField
+jsonPath 1 s r a
+=ServiceReference
+namespace 1 s r a
+name 2 s r a
+path 3 s p
+port 4 i p
+=ValidationRule
+rule 1 s r a
+message 2 s
+messageExpression 3 s
+reason 4 s p
+fieldPath 5 s
+optionalOldSelf 6 b p
+=WebhookClientConfig
+url 3 s p
+service 1 .ServiceReference p
+caBundle 2 y
+=WebhookConversion
+clientConfig 2 .WebhookClientConfig p
+conversionReviewVersions 3 *s r Latomic a
 #apimachinery.pkg.api.resource
 =Quantity
 string 1 s
@@ -2500,4 +2797,32 @@ raw 1 y a
 type 1 l
 intVal 2 i
 strVal 3 s
+#kube_aggregator.pkg.apis.apiregistration.v1
+!APIService
+metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
+spec 2 .APIServiceSpec
+status 3 .APIServiceStatus
+=APIServiceCondition
+type 1 s r a
+status 2 s r a
+lastTransitionTime 3 apimachinery.pkg.apis.meta.v1.Time
+reason 4 s
+message 5 s
+!APIServiceList
+metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
+items 2 *.APIService r a
+=APIServiceSpec
+service 1 .ServiceReference p
+group 2 s
+version 3 s
+insecureSkipTLSVerify 4 b
+caBundle 5 y Latomic
+groupPriorityMinimum 7 i r D0 a
+versionPriority 8 i r D0 a
+=APIServiceStatus
+conditions 1 *.APIServiceCondition Lmap Ktype Pmerge Mtype
+=ServiceReference
+namespace 1 s
+name 2 s
+port 3 i p
 """#

@@ -28,6 +28,18 @@ public enum NetworkingV1 {
             set { json.setList("paths", newValue) }
         }
     }
+    public struct IPBlock: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var cidr: String {
+            get { json.value("cidr") }
+            set { json.setRequired("cidr", newValue) }
+        }
+        public var except: [String] {
+            get { json.list("except") }
+            set { json.setList("except", newValue) }
+        }
+    }
     public struct Ingress: DocumentView {
         public var json: JSON
         public init(_ json: JSON) { self.json = json }
@@ -214,6 +226,94 @@ public enum NetworkingV1 {
         public var secretName: String {
             get { json.value("secretName") }
             set { json.setValue("secretName", newValue) }
+        }
+    }
+    public struct NetworkPolicy: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var metadata: MetaV1.ObjectMeta {
+            get { json.value("metadata") }
+            set { json.setValue("metadata", newValue) }
+        }
+        public var spec: NetworkingV1.NetworkPolicySpec {
+            get { json.value("spec") }
+            set { json.setValue("spec", newValue) }
+        }
+    }
+    public struct NetworkPolicyEgressRule: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var ports: [NetworkingV1.NetworkPolicyPort] {
+            get { json.list("ports") }
+            set { json.setList("ports", newValue) }
+        }
+        public var to: [NetworkingV1.NetworkPolicyPeer] {
+            get { json.list("to") }
+            set { json.setList("to", newValue) }
+        }
+    }
+    public struct NetworkPolicyIngressRule: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var ports: [NetworkingV1.NetworkPolicyPort] {
+            get { json.list("ports") }
+            set { json.setList("ports", newValue) }
+        }
+        public var from: [NetworkingV1.NetworkPolicyPeer] {
+            get { json.list("from") }
+            set { json.setList("from", newValue) }
+        }
+    }
+    public struct NetworkPolicyPeer: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var podSelector: MetaV1.LabelSelector {
+            get { json.value("podSelector") }
+            set { json.setValue("podSelector", newValue) }
+        }
+        public var namespaceSelector: MetaV1.LabelSelector {
+            get { json.value("namespaceSelector") }
+            set { json.setValue("namespaceSelector", newValue) }
+        }
+        public var ipBlock: NetworkingV1.IPBlock {
+            get { json.value("ipBlock") }
+            set { json.setValue("ipBlock", newValue) }
+        }
+    }
+    public struct NetworkPolicyPort: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var `protocol`: String? {
+            get { json.optional("protocol") }
+            set { json.setOptional("protocol", newValue) }
+        }
+        public var port: JSON? {
+            get { json.optional("port") }
+            set { json.setOptional("port", newValue) }
+        }
+        public var endPort: Int64? {
+            get { json.optional("endPort") }
+            set { json.setOptional("endPort", newValue) }
+        }
+    }
+    public struct NetworkPolicySpec: DocumentView {
+        public var json: JSON
+        public init(_ json: JSON) { self.json = json }
+        public var podSelector: MetaV1.LabelSelector {
+            get { json.value("podSelector") }
+            set { json.setValue("podSelector", newValue) }
+        }
+        public var ingress: [NetworkingV1.NetworkPolicyIngressRule] {
+            get { json.list("ingress") }
+            set { json.setList("ingress", newValue) }
+        }
+        public var egress: [NetworkingV1.NetworkPolicyEgressRule] {
+            get { json.list("egress") }
+            set { json.setList("egress", newValue) }
+        }
+        public var policyTypes: [String] {
+            get { json.list("policyTypes") }
+            set { json.setList("policyTypes", newValue) }
         }
     }
     public struct ServiceBackendPort: DocumentView {
