@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -39,6 +40,9 @@ enum Dialler {
             opened = bootstrap.connect(unixDomainSocketPath: unixPath)
         } else {
             opened = bootstrap.channelOption(.tcpOption(.tcp_nodelay), value: 1)
+                // An idle tunnel has no other way to notice that its server has dropped it.
+                .channelOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE)), value: 15)
+                .channelOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: 5)
                 .connect(host: host, port: port)
         }
         opened.whenFailure {

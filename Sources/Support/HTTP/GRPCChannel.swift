@@ -34,7 +34,7 @@ public final class GRPCChannel: @unchecked Sendable {
     private static let failuresMax = 3
 
     public let eventLoop: any EventLoop
-    private let endpoints: [Endpoint]
+    private var endpoints: [Endpoint]
     private let tls: TLSClientOptions?
     private let limits: HTTPLimits
     /// Metadata `token` of every call: who calls, to etcd's services.
@@ -62,6 +62,11 @@ public final class GRPCChannel: @unchecked Sendable {
         self.endpoints = endpoints
         self.tls = tls
         self.limits = limits
+    }
+
+    /// Replaces the servers for later connections. An empty list is ignored.
+    public func setEndpoints(_ endpoints: [Endpoint]) {
+        if !endpoints.isEmpty { onLoop { self.endpoints = endpoints } }
     }
 
     /// One message each way; any thread. `done` is called once, on the event loop.

@@ -42,7 +42,8 @@ extension TLSClientOptions {
             configuration.minimumTLSVersion = .tlsv12
             configuration.applicationProtocols = applicationProtocols
             configuration.trustRoots = .certificates(
-                try NIOSSLCertificate.fromPEMBytes(Array(authorityPEM.utf8)))
+                verifiesServer ? try NIOSSLCertificate.fromPEMBytes(Array(authorityPEM.utf8)) : [])
+            if !verifiesServer { configuration.certificateVerification = .none }
             if let pair = certificate?.pair {
                 configuration.certificateChain = try pair.chain()
                 configuration.privateKey = try pair.key()

@@ -25,6 +25,8 @@ public struct TLSClientOptions: Sendable {
     public var certificate: TLSCertificate?
     /// The name that the server's certificate must have; the host dialled if nil.
     public var serverName: String?
+    /// False accepts any server and ignores `authorityPEM`.
+    public var verifiesServer: Bool = true
 
     public init(
         authorityPEM: String, certificate: TLSCertificate? = nil, serverName: String? = nil
