@@ -37,6 +37,10 @@ struct PodSecurity: ValidatingAdmission {
         if let faults = SecurityStandard(.warn, labels).report(pod) {
             session.warnings.append("would violate " + faults)
         }
+        if let faults = SecurityStandard(.audit, labels).report(pod) {
+            AuditAnnotations.add(
+                SecurityStandard.labelPrefix + "audit-violations", "would violate " + faults)
+        }
     }
 
     private func images(_ pod: CoreV1.Pod) -> [String] {

@@ -17,7 +17,6 @@ extension ResourceKind {
         rules.validateStatus = validateStatus
         rules.selectableFields = ["spec.signerName"]
         rules.table = TablePrinter(columns)
-        rules.warnStoredOnly("certificate signing")
     }
 }
 

@@ -19,6 +19,5 @@ extension ResourceKind {
                 if selector.errorCount > before { selector.invalid("invalid label selector") }
             }
         }
-        rules.warnStoredOnly("RBAC")
     }
 }

@@ -9,6 +9,5 @@ extension ResourceKind {
         rules.createsOnUpdate = true
         rules.name = NameRules.pathSegment
         rules.useBindingRules(isNamespaced: false)
-        rules.warnStoredOnly("RBAC")
     }
 }

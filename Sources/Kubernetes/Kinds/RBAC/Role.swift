@@ -8,7 +8,6 @@ extension ResourceKind {
         rules.createsOnUpdate = true
         rules.name = NameRules.pathSegment
         rules.validate = { $0["rules"].checkPolicyRules(isNamespaced: true) }
-        rules.warnStoredOnly("RBAC")
     }
 }
 

@@ -10,7 +10,6 @@ extension ResourceKind {
         rules.createsOnUpdate = true
         rules.name = NameRules.pathSegment
         rules.useBindingRules(isNamespaced: true)
-        rules.warnStoredOnly("RBAC")
     }
 }
 
