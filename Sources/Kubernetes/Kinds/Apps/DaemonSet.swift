@@ -26,7 +26,6 @@ extension ResourceKind {
         rules.validateStatus = { $0["status"].checkCounters(old: $1.old["status"]) }
         rules.warnAboutPodSpec(at: "spec", "template", "spec")
         rules.table = TablePrinter(columns)
-        rules.warnStoredOnly("DaemonSets")
     }
 }
 

@@ -36,7 +36,6 @@ extension ResourceKind {
                 "\($0.status.readyReplicas)/\($0.spec.replicas ?? 0)"
             }, .age, .containers, .images,
         ])
-        rules.warnStoredOnly("StatefulSets")
     }
 }
 

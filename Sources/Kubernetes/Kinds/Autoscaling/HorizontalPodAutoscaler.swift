@@ -14,7 +14,6 @@ extension ResourceKind {
         rules.validateStatus = { scaler, _ in
             scaler["status"].notNegative("currentReplicas", "desiredReplicas")
         }
-        rules.warnStoredOnly("autoscaling")
         rules.table = TablePrinter(columns)
     }
 }

@@ -24,7 +24,6 @@ extension ResourceKind {
         rules.validate = { validate($0["spec"]) }
         rules.warnAboutPodSpec(at: "spec", "jobTemplate", "spec", "template", "spec")
         rules.table = TablePrinter(columns)
-        rules.warnStoredOnly("CronJobs")
     }
 }
 

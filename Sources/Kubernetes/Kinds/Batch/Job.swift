@@ -25,7 +25,6 @@ extension ResourceKind {
             Column(TableColumn("Duration", "How long the job has run."), cell: duration), .age,
             .containers, .images, .selector,
         ])
-        rules.warnStoredOnly("Jobs")
     }
 }
 

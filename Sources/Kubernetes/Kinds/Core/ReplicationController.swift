@@ -37,6 +37,5 @@ extension ResourceKind {
                 ["matchLabels": controller.path("spec", "selector") ?? [:]], at: "spec", "selector")
             return TablePrinter.replicaSet.cells(set, now: now)
         }
-        rules.warnStoredOnly("ReplicationControllers")
     }
 }

@@ -33,7 +33,6 @@ extension ResourceKind {
             budget["status"]["conditions"].checkConditions()
         }
         rules.table = TablePrinter(columns)
-        rules.warnStoredOnly("the status of disruption budgets")
     }
 }
 
