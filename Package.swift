@@ -170,6 +170,9 @@ let package = Package(
         floor("Kubernetes/FieldManagement", objects),
         floor("Kubernetes/ObjectCache", objects + ["Kinds"]),
         floor("Kubernetes/Admission", objects + ["Kinds", "FieldManagement", "ObjectCache"]),
+        floor(
+            "Kubernetes/Access",
+            objects + ["Host", "Kinds", "ObjectCache", "Admission", "PKI", crypto]),
         floor("Kubernetes/NodeGate", objects + ["Kinds", "ObjectCache", "Admission"]),
         floor(
             "Kubernetes/Informers",
@@ -178,9 +181,9 @@ let package = Package(
         floor(
             "Plugins/APIServer",
             objects + [
-                "Kinds", "ObjectCache", "Admission", "FieldManagement", "HTTP", nioCore,
+                "Kinds", "ObjectCache", "Access", "Admission", "FieldManagement", "HTTP", nioCore,
             ]),
-        floor("Plugins/Controllers", plugin + ["PKI"]),
+        floor("Plugins/Controllers", plugin + ["Access", "PKI"]),
         floor("Plugins/Scheduler", plugin + network),
         .target(name: "CNode", path: "Sources/Support/CNode"),
         .target(
@@ -201,7 +204,7 @@ let package = Package(
                 "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "HTTP",
                 "ReplicaCore", "Replica", "EtcdMessages", "Store", "EtcdAPI", "PKI", "Documents",
                 "Objects",
-                "APIServer", "Informers", "Backup",
+                "Access", "APIServer", "Informers", "Backup",
                 "Controllers", "Scheduler", "NodeAgent", "NodeGate", "ServiceProxy", "ClusterDNS",
                 "Ingress", nioCore, nioPosix, nioSSL,
             ]),

@@ -18,7 +18,7 @@ LAYERS = [
     "Kinds FieldManagement",
     "ObjectCache",
     "Admission",
-    "NodeGate Informers",
+    "Access NodeGate Informers",
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress",
     "Cluster",

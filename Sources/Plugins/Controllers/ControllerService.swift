@@ -1,6 +1,8 @@
+public import Access
 public import Informers
 import Kinds
 import Objects
+public import PKI
 public import Store
 
 /// All controllers of the cluster: one view, one leader among the processes, one task.
@@ -8,6 +10,10 @@ public struct ControllerService: Sendable {
     public struct Configuration: Sendable {
         /// Published in every namespace as `kube-root-ca.crt`; nil for not at all.
         public var rootCertificatePEM: String?
+        /// Signs CertificateSigningRequests.
+        public var authority: CertificateAuthority?
+        /// Signs the tokens in ServiceAccount token Secrets.
+        public var tokenKey: TokenKey?
         public var environment = PluginEnvironment()
         /// Nil leaves Nodes without a `podCIDR`.
         public var podRanges: PodRanges?
@@ -37,8 +43,22 @@ public struct ControllerService: Sendable {
         let certificate = configuration.rootCertificatePEM
         await PluginHost(
             store: store, configuration: host, seed: .random(in: .min ... .max),
-            reconcilers: { Self.reconcilers(rootCertificatePEM: certificate) + networkReconcilers }
+            reconcilers: {
+                Self.reconcilers(rootCertificatePEM: certificate) + networkReconcilers
+                    + identityReconcilers
+            }
         ).run()
+    }
+
+    private var identityReconcilers: [any Reconciler] {
+        var all: [any Reconciler] = [ClusterRoleAggregator()]
+        if let authority = configuration.authority {
+            all.append(CertificateController(authority: authority))
+        }
+        if let key = configuration.tokenKey, let pem = configuration.rootCertificatePEM {
+            all.append(TokenSecretController(tokenKey: key, authorityPEM: pem))
+        }
+        return all
     }
 
     private var networkReconcilers: [any Reconciler] {

@@ -6,6 +6,7 @@ package struct KubernetesOptions: Sendable {
     }
 
     package var disabled: Set<Component> = []
+    package var access: AccessOptions = AccessOptions()
     /// Nil for the default; 0 keeps all history.
     package var historyRetentionSeconds: UInt64?
     /// The flags that give a child process these options.

@@ -42,8 +42,8 @@ public struct CertificateRequest: Sendable {
 /// worth nothing on the ports of another.
 public struct CertificateAuthority: Sendable {
     public let pair: CertificatePair
-    private let certificate: Certificate
-    private let key: Certificate.PrivateKey
+    let certificate: Certificate
+    let key: Certificate.PrivateKey
 
     private static let authorityDays: Int64 = 3650
     private static let leafDays: Int64 = 365
@@ -133,7 +133,7 @@ public struct CertificateAuthority: Sendable {
         return .dnsName(name)
     }
 
-    private static func date(_ time: WallTime, plusSeconds seconds: Int64) -> Date {
+    static func date(_ time: WallTime, plusSeconds seconds: Int64) -> Date {
         Date(timeIntervalSince1970: Double(time.seconds + seconds))
     }
 }

@@ -1,7 +1,7 @@
 import Admission
 public import HTTP
 
-/// Who asks, as the client certificate says.
+/// The user of a request.
 public struct Identity: Sendable, Hashable {
     public static let mastersGroup = "system:masters"
     public static let nodesGroup = "system:nodes"
@@ -9,6 +9,15 @@ public struct Identity: Sendable, Hashable {
 
     public var user: String
     public var groups: [String]
+    private var uid: String = ""
+    private var extra: [String: [String]] = [:]
+
+    init(info: UserInfo) {
+        user = info.name
+        groups = info.groups
+        uid = info.uid
+        extra = info.extra
+    }
 
     public init(_ peer: PeerIdentity?) {
         guard let peer, !peer.commonName.isEmpty else {
@@ -20,7 +29,12 @@ public struct Identity: Sendable, Hashable {
         groups = peer.organizations + ["system:authenticated"]
     }
 
-    var info: UserInfo { UserInfo(name: user, groups: groups) }
+    var info: UserInfo {
+        var info = UserInfo(name: user, groups: groups)
+        info.uid = uid
+        info.extra = extra
+        return info
+    }
 
     public var isMaster: Bool { groups.contains(Self.mastersGroup) }
 

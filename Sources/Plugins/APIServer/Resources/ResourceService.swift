@@ -1,3 +1,4 @@
+import Access
 import Admission
 import Basics
 import Documents
@@ -14,6 +15,7 @@ struct ResourceService: Sendable {
     let cache: ObjectCache
     let allocator: ServiceAllocator
     let pipeline: WritePipeline
+    let access: AccessControl
     let metrics: Metrics
     let tunnels: AgentTunnels
 
@@ -76,6 +78,7 @@ struct ResourceService: Sendable {
         try checkNamespaceInPath(context)
         if context.kind == .binding { return try await bind(context) }
         if context.kind == .componentStatus { return try await componentStatuses(context) }
+        if AccessControl.reviewKinds.contains(context.kind) { return try await review(context) }
         guard context.kind.isStored else { throw .methodNotAllowed() }
         switch info.verb {
         case "get": return try await get(context)
@@ -118,6 +121,7 @@ struct ResourceService: Sendable {
         }
         switch (subresource, info.verb) {
         case (.scale, _): return try await scale(context)
+        case (.token, _): return try await issueToken(context)
         case (.binding, _): return try await bind(context)
         case (.eviction, _): return try await evict(context)
         case (.log, _): return try await log(context, writer)

@@ -1,4 +1,5 @@
-import Admission
+public import Access
+public import Admission
 import Basics
 public import HTTP
 import Kinds
@@ -20,6 +21,10 @@ public final class APIServer: Sendable {
         public var port = 6443
         /// Answers the store's gRPC calls of a node's agent, behind that node's gate.
         public var agentHandler: AgentHandler?
+        /// Signs ServiceAccount tokens. All servers of a cluster need the same one.
+        public var tokenKey: TokenKey = TokenKey()
+        public var authenticators: [AccessControl.Authenticator] = []
+        public var auditLog: AuditLog?
         /// One line for the server's log.
         public var log: @Sendable (String) -> Void = { _ in }
 
@@ -35,6 +40,7 @@ public final class APIServer: Sendable {
     public let tunnels = AgentTunnels()
     /// Serves watches and selective lists. Other parts of the process share it.
     public let cache: ObjectCache
+    public let access: AccessControl
     let options: Options
     let service: ResourceService
     private let health: HealthChecks
@@ -50,9 +56,13 @@ public final class APIServer: Sendable {
         }
         var plugins = AdmissionChain.standard
         plugins.allocators.append(allocator)
+        access = AccessControl(
+            cache: cache, tokenKey: options.tokenKey, authenticators: options.authenticators)
+        access.register(in: &plugins)
         service = ResourceService(
             store: store, cache: cache, allocator: allocator,
-            pipeline: WritePipeline(cache: cache, plugins: plugins),
+            pipeline: WritePipeline(cache: cache, plugins: plugins, authorizer: access.authorizer),
+            access: access,
             metrics: metrics,
             tunnels: tunnels)
         health = HealthChecks(store: store)
@@ -72,30 +82,43 @@ public final class APIServer: Sendable {
             }, agentHandler: options.agentHandler)
     }
 
-    private func respond(_ request: HTTPRequest, _ writer: HTTPResponseWriter) async {
+    /// Serves one request. A given `user` takes the place of the request's credentials.
+    public func respond(
+        _ request: HTTPRequest, _ writer: HTTPResponseWriter, as user: UserInfo? = nil
+    ) async {
+        guard options.auditLog != nil else { return await serve(request, writer, as: user) }
+        await AuditAnnotations.current.withValue(AuditAnnotations()) {
+            await serve(request, writer, as: user)
+        }
+    }
+
+    private func serve(_ request: HTTPRequest, _ writer: HTTPResponseWriter, as given: UserInfo?)
+        async
+    {
+        var request: HTTPRequest = request
         let started = MonotonicTime.now()
         let query = QueryParameters(request.head.query)
         let info = RequestInfo(
             method: request.head.method, path: request.head.path, query: query)
         let kind = Kinds.find(group: info.group, version: info.version, plural: info.resource)
         metrics.requestStarted()
-        var code = 200
+        let audit: RequestAudit? = RequestAudit(options.auditLog, request, info)
+        var response: APIResponse?
+        var failure: APIError?
         do {
-            if let response = try await route(request, info, query, kind, writer) {
-                code = response.status
-                response.negotiated(request, query, kind).send(to: writer)
-            }
+            let user: UserInfo = try await admit(
+                &request.head, as: given, info.action(query, kind), audit)
+            response = try await route(request, info, query, kind, Identity(info: user), writer)
         } catch {
-            code = error.code
-            if writer.hasStarted {
-                writer.abort()
-            } else {
-                APIResponse(error).negotiated(request, query, kind).send(to: writer)
-            }
-            if code >= 500 {
-                options.log("\(request.head.method) \(request.head.path): \(code) \(error.message)")
+            failure = error
+            if writer.hasStarted { writer.abort() } else { response = APIResponse(error) }
+            if error.code >= 500 {
+                options.log("\(request.head.method) \(request.head.path): \(error.code) \(error)")
             }
         }
+        audit?.end(&response, failure)
+        response?.negotiated(request, query, kind).send(to: writer)
+        let code: Int = failure?.code ?? response?.status ?? 200
         metrics.requestEnded(
             info, isKnown: kind != nil, code: code,
             milliseconds: MonotonicTime.now().milliseconds(since: started))
@@ -103,10 +126,8 @@ public final class APIServer: Sendable {
 
     private func route(
         _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters,
-        _ kind: ResourceKind?, _ writer: HTTPResponseWriter
+        _ kind: ResourceKind?, _ identity: Identity, _ writer: HTTPResponseWriter
     ) async throws(APIError) -> APIResponse? {
-        let identity = Identity(request.head.peer)
-        try Authorizer.check(info, identity)
         if request.isTooLarge { throw .tooLarge() }
         guard info.target == .resource else {
             return try await path(request, info, query)
@@ -134,6 +155,11 @@ public final class APIServer: Sendable {
     ) async throws(APIError) -> APIResponse {
         guard info.verb == "get" || info.verb == "head" else {
             throw documents.has(info.path) ? .methodNotAllowed() : .unknownPath
+        }
+        if let document = access.tokens.discovery(path: info.path) {
+            var response = APIResponse(json: document.json)
+            response.contentType = document.contentType
+            return response
         }
         switch info.path.split(separator: "/").first {
         case "healthz"?, "livez"?, "readyz"?: return await health.respond(info, query)

@@ -7,6 +7,7 @@ struct KubernetesFlags: ParsableArguments {
             "Components to turn off, comma-separated: \(componentNames).", valueName: "names"))
     var disable: [String] = []
 
+    @OptionGroup var access: AccessFlags
     @OptionGroup var retention: RetentionFlags
     @OptionGroup var network: NetworkFlags
 
@@ -27,6 +28,7 @@ struct KubernetesFlags: ParsableArguments {
     var options: KubernetesOptions {
         var options: KubernetesOptions = KubernetesOptions()
         options.disabled = Set(disabledNames.compactMap(KubernetesOptions.Component.init))
+        options.access = access.options
         options.historyRetentionSeconds = retention.seconds
         options.arguments = arguments
         options.network = network.options
@@ -37,6 +39,7 @@ struct KubernetesFlags: ParsableArguments {
     var arguments: [String] {
         var arguments: [String] = []
         arguments += disabledNames.map { "--disable=\($0)" }
+        arguments += access.arguments
         arguments += retention.arguments
         arguments += network.arguments
         return arguments

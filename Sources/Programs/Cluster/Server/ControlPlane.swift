@@ -1,4 +1,5 @@
 import APIServer
+import Access
 import Admission
 import Basics
 import EtcdAPI
@@ -13,10 +14,18 @@ import Store
 struct ControlPlane {
     let directory: DataDirectory
     let replica: ClusterLayout.Replica
-    let store: any Store
+    var store: any Store
     let log: ProcessLog
     let kubernetes: KubernetesOptions
     var limits = HTTPLimits()
+
+    /// The same, over a store that encrypts Secrets if this cluster does.
+    func withEncryption() async throws(CommandError) -> ControlPlane {
+        var plane: ControlPlane = self
+        plane.store = try await AccessKeys(directory: directory).objectStore(
+            store, kubernetes.access, log)
+        return plane
+    }
 
     /// Opens the API port; returns when the objects are there that every cluster has, or at a stop.
     func serve(_ group: any EventLoopGroup, until stop: StopLatch) async throws -> HTTPServer {
@@ -26,6 +35,8 @@ struct ControlPlane {
         options.serviceRange = network.serviceRange.description
         options.network = network.systemNetwork(try directory.readLayout(), kubernetes)
         options.log = { log.line($0) }
+        options.tokenKey = try AccessKeys(directory: directory).tokenKey()
+        options.auditLog = try kubernetes.access.openAuditLog(log)
         let cache = ObjectCache(store: store, log: options.log)
         let pipeline = WritePipeline(cache: cache)
         options.agentHandler = { peer, _ in
@@ -49,6 +60,8 @@ struct ControlPlane {
         while !stop.isRaised {
             do {
                 try await server.bootstrap()
+                try await BootstrapPolicy.install(
+                    cache, withControllerRoles: !kubernetes.isEnabled(.controllers))
                 break
             } catch {
                 if told != error.message {

@@ -34,9 +34,10 @@ package struct ExternalServerProcess {
         let wait = ExternalStoreWait(external, endpoints, tls, group)
         var port: HTTPServer?
         if await waitForStore(store, wait, stop) {
-            let plane = ControlPlane(
+            let plane = try await ControlPlane(
                 directory: directory, replica: replica, store: store, log: log,
-                kubernetes: kubernetes)
+                kubernetes: kubernetes
+            ).withEncryption()
             port = try await plane.serve(group, until: stop)
             link?.send(.ready)
             let compaction = CompactionService(

@@ -1,3 +1,4 @@
+import Access
 import Basics
 import Controllers
 import Glibc
@@ -73,6 +74,12 @@ package struct PluginsProcess: Sendable {
         controllers.environment = environment
         controllers.log = { log.line($0) }
         controllers.rootCertificatePEM = try? Files.readText(directory.pkiPath + "/api-ca.crt")
+        do {
+            controllers.tokenKey = try AccessKeys(directory: directory).tokenKey()
+            controllers.authority = try AccessKeys(directory: directory).authority()
+        } catch {
+            log.line("cannot sign certificates or tokens: \(error)")
+        }
         controllers.podRanges = (try? NetworkSettings.read(directory)).map {
             PodRanges($0.clusterRange)
         }

@@ -40,9 +40,10 @@ package struct ServerProcess {
             let plane =
                 layout.isStoreOnly
                 ? nil
-                : ControlPlane(
+                : try await ControlPlane(
                     directory: directory, replica: replica, store: store, log: log,
-                    kubernetes: options.kubernetes, limits: limits)
+                    kubernetes: options.kubernetes, limits: limits
+                ).withEncryption()
             apiPort = try await plane?.serve(group, until: stop)
             try noteBootstrap()
             link?.send(.ready)

@@ -1,0 +1,130 @@
+public import Admission
+import Basics
+public import Documents
+import Kinds
+public import ObjectCache
+public import Objects
+import Views
+
+/// The authentication and authorization of one API server, and the review APIs that expose them.
+public struct AccessControl: Sendable {
+    /// Recognizes bearer tokens other than those of ServiceAccounts; nil for an unknown token.
+    public typealias Authenticator = @Sendable (_ token: String) async -> UserInfo?
+
+    public static let reviewKinds: Set<ResourceKind> = [
+        .tokenReview, .selfSubjectReview, .subjectAccessReview, .selfSubjectAccessReview,
+        .localSubjectAccessReview, .selfSubjectRulesReview,
+    ]
+
+    public let authorizer: ClusterAuthorizer
+    public let tokens: TokenService
+    private let authenticators: [Authenticator]
+
+    public init(cache: ObjectCache, tokenKey: TokenKey, authenticators: [Authenticator] = []) {
+        self.authenticators = authenticators
+        authorizer = ClusterAuthorizer(cache: cache)
+        tokens = TokenService(key: tokenKey, cache: cache)
+    }
+
+    /// The user of a bearer token. Throws 401 with the cause.
+    public func authenticate(token: String) async throws(APIError) -> UserInfo {
+        try await authenticate(token, audiences: [TokenClaims.issuer]).user
+    }
+
+    private func authenticate(
+        _ token: String, audiences: [String]
+    ) async throws(APIError) -> (user: UserInfo, audiences: [String]) {
+        do {
+            return try await tokens.authenticate(token, audiences: audiences, now: .now())
+        } catch {
+            for authenticator in authenticators where audiences.contains(TokenClaims.issuer) {
+                if let user = await authenticator(token) { return (user, [TokenClaims.issuer]) }
+            }
+            throw error
+        }
+    }
+
+    /// Adds the admission plugins that depend on the writer's permissions.
+    public func register(in chain: inout AdmissionChain) {
+        let certificates = CertificateAdmission(authorizer: authorizer)
+        chain.mutators.append(certificates)
+        chain.validators.append(certificates)
+        chain.validators.append(EscalationCheck(authorizer: authorizer))
+    }
+
+    /// Answers a create of one of `reviewKinds` with the same object and its status.
+    public func review(
+        _ kind: ResourceKind, _ body: JSON, namespace: String, by user: UserInfo
+    ) async throws(APIError) -> JSON {
+        var json: JSON = body
+        if kind.isNamespaced {
+            var review = AuthorizationV1.SubjectAccessReview(json)
+            guard ["", namespace].contains(review.metadata.namespace),
+                review.spec.resourceAttributes.namespace == namespace
+            else {
+                throw .badRequest("the review must be about a resource in namespace \(namespace)")
+            }
+            review.metadata.namespace = namespace
+            json = review.json
+        }
+        let errors: [FieldError] = Strategy.validate(kind, json)
+        guard errors.isEmpty else { throw .invalid(kind, "", errors) }
+        switch kind {
+        case .selfSubjectReview: json["status"] = ["userInfo": user.json]
+        case .tokenReview: json["status"] = try await tokenStatus(json)
+        case .selfSubjectRulesReview: json["status"] = try await rulesStatus(json, user)
+        default:
+            let spec = AuthorizationV1.SubjectAccessReview(json).spec
+            let named = UserInfo(name: spec.user, groups: spec.groups)
+            json["status"] = try await accessStatus(
+                spec, kind == .selfSubjectAccessReview ? user : named)
+        }
+        return json
+    }
+
+    private func tokenStatus(_ json: JSON) async throws(APIError) -> JSON {
+        let spec: AuthenticationV1.TokenReviewSpec = AuthenticationV1.TokenReview(json).spec
+        var status = AuthenticationV1.TokenReviewStatus()
+        do {
+            let audiences: [String] = spec.audiences.isEmpty ? [TokenClaims.issuer] : spec.audiences
+            let result = try await authenticate(spec.token, audiences: audiences)
+            status.authenticated = true
+            status.user = AuthenticationV1.UserInfo(result.user.json)
+            status.audiences = result.audiences
+        } catch {
+            guard error.code == 401 else { throw error }
+            status.user = AuthenticationV1.UserInfo()
+            status.error = error.message
+        }
+        return status.json
+    }
+
+    private func accessStatus(
+        _ spec: AuthorizationV1.SubjectAccessReviewSpec, _ user: UserInfo
+    ) async throws(APIError) -> JSON {
+        var request = AccessRequest(
+            verb: spec.nonResourceAttributes.verb, path: spec.nonResourceAttributes.path)
+        if let given = spec.resourceAttributes.ifPresent {
+            request = AccessRequest(
+                verb: given.verb, group: given.group, resource: given.resource,
+                subresource: given.subresource, namespace: given.namespace, name: given.name)
+        }
+        guard let reason = try await authorizer.reason(allowing: user, request) else {
+            return ["allowed": false]
+        }
+        return ["allowed": true, "reason": .string(reason)]
+    }
+
+    private func rulesStatus(_ json: JSON, _ user: UserInfo) async throws(APIError) -> JSON {
+        guard let namespace = json.path("spec", "namespace")?.stringValue, !namespace.isEmpty else {
+            throw .badRequest("spec.namespace is required")
+        }
+        let policy: RBACPolicy = try await authorizer.policy(.current)
+        let resources = policy.rules(of: user, in: namespace).filter { $0.paths.isEmpty }
+        let paths = policy.rules(of: user, in: "").filter { !$0.paths.isEmpty }
+        return [
+            "resourceRules": .array(resources.map(\.json)),
+            "nonResourceRules": .array(paths.map(\.json)), "incomplete": false,
+        ]
+    }
+}

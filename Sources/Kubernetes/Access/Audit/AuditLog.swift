@@ -1,0 +1,89 @@
+import Basics
+import Documents
+import Glibc
+import Host
+
+/// A file of audit events, one JSON object a line, rotated by size.
+///
+/// Events are written on the request's task, so there is no queue that could overflow.
+public final class AuditLog: Sendable {
+    private struct File {
+        var descriptor: Int32 = -1
+        var hasFailed = false
+    }
+
+    let policy: AuditPolicy
+    private let path: String
+    private let bytesMax: Int
+    private let backups: Int
+    private let log: @Sendable (String) -> Void
+    private let file = Locked(File())
+
+    /// Rotated files are named `path.1` (the newest) to `path.BACKUPS`.
+    public init(
+        path: String, policy: AuditPolicy, bytesMax: Int, backups: Int,
+        log: @escaping @Sendable (String) -> Void
+    ) throws {
+        self.path = path
+        self.policy = policy
+        self.bytesMax = bytesMax
+        self.backups = max(backups, 1)
+        self.log = log
+        try file.withLock { try reopen(&$0) }
+    }
+
+    deinit { file.withLock { _ = close($0.descriptor) } }
+
+    /// A failure is reported once in the server's log, and does not fail the request.
+    func append(_ event: JSON) {
+        let line: Bytes = event.bytes() + [0x0a]
+        file.withLock { file in
+            do {
+                try write(line, to: &file)
+                file.hasFailed = false
+            } catch {
+                if !file.hasFailed { log("audit events are being lost: \(error)") }
+                file.hasFailed = true
+            }
+        }
+    }
+
+    private func write(_ line: Bytes, to file: inout File) throws {
+        defer { flock(file.descriptor, LOCK_UN) }
+        var size: Int = try lock(&file)
+        if size > 0, size + line.count > bytesMax {
+            let kept: Int = (1..<backups).first { !Files.exists("\(path).\($0)") } ?? backups
+            for number in (0..<kept).reversed() {
+                try Files.rename(
+                    number == 0 ? path : "\(path).\(number)", to: "\(path).\(number + 1)")
+            }
+            size = try lock(&file)
+        }
+        let written: Int = unsafe Glibc.write(file.descriptor, line, line.count)
+        guard written != line.count else { return }
+        let error = FileError(operation: "write", path: path, code: written < 0 ? errno : ENOSPC)
+        _ = ftruncate(file.descriptor, size)
+        throw error
+    }
+
+    /// Locks the file and returns its size. Another server or logrotate may have renamed it.
+    private func lock(_ file: inout File) throws -> Int {
+        for _ in 0..<8 {
+            var (held, named) = (stat(), stat())
+            flock(file.descriptor, LOCK_EX)
+            if unsafe fstat(file.descriptor, &held) == 0, unsafe stat(path, &named) == 0,
+                held.st_ino == named.st_ino
+            {
+                return held.st_size
+            }
+            try reopen(&file)
+        }
+        throw FileError(operation: "lock", path: path, code: ESTALE)
+    }
+
+    private func reopen(_ file: inout File) throws {
+        if file.descriptor >= 0 { close(file.descriptor) }
+        file.descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+        if file.descriptor < 0 { throw FileError(operation: "open", path: path, code: errno) }
+    }
+}

@@ -1,0 +1,73 @@
+public import Admission
+import Basics
+import Keyspace
+public import ObjectCache
+public import Objects
+
+/// Authorizes by RBAC, from the object cache.
+///
+/// An allowed request reads only memory. Before a refusal the cache catches up with the store,
+/// so that a permission works as soon as its binding is created.
+public final class ClusterAuthorizer: Authorizer {
+    private struct Compiled: Sendable {
+        let version: UInt64
+        let policy: RBACPolicy
+    }
+
+    private let cache: ObjectCache
+    private let compiled = Locked<Compiled?>(nil)
+
+    public init(cache: ObjectCache) { self.cache = cache }
+
+    public func allows(_ user: UserInfo, _ request: AccessRequest) async throws(APIError) -> Bool {
+        try await reason(allowing: user, request) != nil
+    }
+
+    /// Why the request is allowed; nil if it is not.
+    public func reason(allowing user: UserInfo, _ request: AccessRequest) async throws(APIError)
+        -> String?
+    {
+        if user.isMaster { return "member of system:masters" }
+        if Self.isPublic(request) { return "public path" }
+        if request.subresource == "token", request.resource == "serviceaccounts",
+            request.group.isEmpty, request.verb == "create", user.nodeName != nil
+        {
+            // `TokenService` limits a node to the accounts of its own pods.
+            return "a node requests tokens for its pods"
+        }
+        if let reason = try await policy(.cached).reason(allowing: user, request) { return reason }
+        // Anonymous requests must not be able to load the store.
+        if user == .anonymous { return nil }
+        return try await policy(.current).reason(allowing: user, request)
+    }
+
+    func policy(_ freshness: ObjectCache.Freshness) async throws(APIError) -> RBACPolicy {
+        do throws(StoreError) {
+            if freshness != .cached { try await cache.synchronize(RBACPolicy.kinds, freshness) }
+            let version: UInt64? = cache.version(of: RBACPolicy.kinds)
+            if let known = compiled.withLock({ $0 }), known.version == version {
+                return known.policy
+            }
+            var objects: [Object] = []
+            for kind in RBACPolicy.kinds {
+                objects += try await cache.list(ObjectSelector(kind)).objects.compactMap {
+                    $0.object
+                }
+            }
+            let policy = RBACPolicy(objects)
+            if let version { compiled.withLock { $0 = Compiled(version: version, policy: policy) } }
+            return policy
+        } catch {
+            throw APIError(error)
+        }
+    }
+
+    /// Health checks must answer while the store does not.
+    private static func isPublic(_ request: AccessRequest) -> Bool {
+        guard let path = request.path, request.verb == "get" || request.verb == "head" else {
+            return false
+        }
+        let probes: [String] = ["/healthz/", "/livez/", "/readyz/"]
+        return path == "/version" || probes.contains { (path + "/").hasPrefix($0) }
+    }
+}

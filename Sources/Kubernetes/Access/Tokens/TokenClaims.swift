@@ -1,0 +1,89 @@
+import Admission
+public import Basics
+import Documents
+import Kinds
+public import Objects
+
+/// What a ServiceAccount token states, in the claims that Kubernetes uses.
+public struct TokenClaims: Sendable {
+    /// Also the default audience.
+    public static let issuer = "https://kubernetes.default.svc.cluster.local"
+    /// In order of precedence: the token of a pod also names its node, but is not bound to it.
+    static let bindableKinds: [ResourceKind] = [.pod, .secret, .node]
+
+    struct Reference: Sendable {
+        let kind: ResourceKind
+        let name: String
+        let uid: String
+    }
+
+    public var audiences: [String] = [issuer]
+    /// In seconds since 1970; nil for a token that does not expire.
+    public var expiry: Int64?
+    let issuedAt: Int64
+    let namespace: String
+    private let id: String
+    /// The account, then the bound object, then a pod's node.
+    private(set) var references: [Reference] = []
+
+    public init(account: Object, id: String, now: WallTime) {
+        issuedAt = now.seconds
+        namespace = account.namespace
+        self.id = id
+        refer(to: account)
+    }
+
+    init?(_ json: JSON) {
+        guard json["iss"]?.stringValue == Self.issuer, let own = json["kubernetes.io"] else {
+            return nil
+        }
+        audiences = json["aud"]?.elements.compactMap(\.stringValue) ?? []
+        expiry = json["exp"]?.intValue
+        issuedAt = json["nbf"]?.intValue ?? 0
+        id = json["jti"]?.stringValue ?? ""
+        namespace = own["namespace"]?.stringValue ?? ""
+        for kind in [ResourceKind.serviceAccount] + Self.bindableKinds {
+            guard let name = own.path(kind.singular, "name")?.stringValue else { continue }
+            let uid: String = own.path(kind.singular, "uid")?.stringValue ?? ""
+            references.append(Reference(kind: kind, name: name, uid: uid))
+        }
+        guard references.first?.kind == .serviceAccount else { return nil }
+    }
+
+    /// The first call binds the token to the object.
+    public mutating func refer(to object: Object) {
+        references.append(Reference(kind: object.kind, name: object.name, uid: object.uid))
+    }
+
+    /// The objects without which the token is invalid.
+    var dependencies: ArraySlice<Reference> { references.prefix(2) }
+
+    var user: UserInfo {
+        var user = UserInfo.serviceAccount(namespace: namespace, name: references[0].name)
+        user.uid = references[0].uid
+        let prefix = "authentication.kubernetes.io/"
+        user.extra[prefix + "credential-id"] = ["JTI=" + id]
+        for reference in references where reference.kind == .pod || reference.kind == .node {
+            user.extra["\(prefix)\(reference.kind.singular)-name"] = [reference.name]
+            user.extra["\(prefix)\(reference.kind.singular)-uid"] = [reference.uid]
+        }
+        return user
+    }
+
+    var json: JSON {
+        var own: JSON = ["namespace": .string(namespace)]
+        for reference in references {
+            own[reference.kind.singular] = [
+                "name": .string(reference.name), "uid": .string(reference.uid),
+            ]
+        }
+        var json: JSON = ["iss": .string(Self.issuer), "sub": .string(user.name)]
+        json["aud"] = .array(audiences.map(JSON.string))
+        json["exp"] = expiry.map(JSON.integer)
+        json["iat"] = .integer(issuedAt)
+        json["nbf"] = .integer(issuedAt)
+        json["jti"] = .string(id)
+        json["kubernetes.io"] = own
+        return json
+    }
+}

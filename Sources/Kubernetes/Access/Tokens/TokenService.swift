@@ -1,0 +1,93 @@
+public import Admission
+public import Basics
+import Keyspace
+public import ObjectCache
+public import Objects
+
+/// Issues and verifies ServiceAccount tokens.
+///
+/// A token's signature is verified once. Its time, audience and objects are checked on every use.
+public final class TokenService: Sendable {
+    static let tokenBytesMax = 8192
+    private static let cachedTokensMax = 4096
+    /// For clocks that differ between servers, and for objects that wait for finalizers.
+    private static let leewaySeconds: Int64 = 60
+
+    private final class Verified: Sendable {
+        let claims: TokenClaims
+        let user: UserInfo
+        let kinds: [ResourceKind]
+        /// The cache version at which the token's objects existed and were not being deleted.
+        let liveVersion = Locked<UInt64>(0)
+
+        init(_ claims: TokenClaims) {
+            self.claims = claims
+            user = claims.user
+            kinds = claims.dependencies.map(\.kind)
+        }
+    }
+
+    let key: TokenKey
+    let cache: ObjectCache
+    private let verified = Locked<[String: Verified]>([:])
+
+    public init(key: TokenKey, cache: ObjectCache) {
+        self.key = key
+        self.cache = cache
+    }
+
+    /// Returns the token's user and those of `audiences` that it is for. Throws 401 with the cause.
+    public func authenticate(
+        _ token: String, audiences: [String] = [TokenClaims.issuer], now: WallTime
+    ) async throws(APIError) -> (user: UserInfo, audiences: [String]) {
+        guard let entry = verify(token) else { throw invalid("was not signed by this cluster") }
+        guard now.seconds < entry.claims.expiry ?? .max else { throw invalid("has expired") }
+        guard now.seconds + Self.leewaySeconds >= entry.claims.issuedAt else {
+            throw invalid("is not valid yet")
+        }
+        let matching: [String] = audiences.filter { entry.claims.audiences.contains($0) }
+        guard !matching.isEmpty else { throw invalid("is for another audience") }
+        let version: UInt64? = cache.version(of: entry.kinds)
+        if version != entry.liveVersion.withLock({ $0 }) {
+            var isStable = true
+            for reference in entry.claims.dependencies {
+                let object: Object? = try await find(reference, in: entry.claims.namespace)
+                let end: WallTime? = object?.deletionTimestamp?.adding(seconds: Self.leewaySeconds)
+                guard object != nil, now <= end ?? now else {
+                    throw invalid("belongs to a deleted \(reference.kind.kind)")
+                }
+                if end != nil { isStable = false }
+            }
+            if isStable, let version { entry.liveVersion.withLock { $0 = version } }
+        }
+        return (entry.user, matching)
+    }
+
+    private func verify(_ token: String) -> Verified? {
+        guard token.utf8.count <= Self.tokenBytesMax else { return nil }
+        if let known = verified.withLock({ $0[token] }) { return known }
+        guard let claims = key.verify(token) else { return nil }
+        let entry = Verified(claims)
+        verified.withLock { entries in
+            if entries.count >= Self.cachedTokensMax { entries.removeAll() }
+            entries[token] = entry
+        }
+        return entry
+    }
+
+    private func find(
+        _ reference: TokenClaims.Reference, in namespace: String
+    ) async throws(APIError) -> Object? {
+        for freshness in [ObjectCache.Freshness.cached, .current] {
+            let session = AdmissionSession(cache: cache, freshness: freshness)
+            let found = try await session.object(
+                reference.kind, namespace: namespace, name: reference.name)
+            if found?.uid == reference.uid { return found }
+        }
+        return nil
+    }
+
+    private func invalid(_ cause: String) -> APIError {
+        APIError(code: 401, reason: "Unauthorized", message: "Unauthorized: the token " + cause)
+    }
+}

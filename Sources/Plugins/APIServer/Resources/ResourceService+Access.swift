@@ -1,0 +1,25 @@
+import Access
+import Admission
+import Basics
+import Documents
+import Objects
+
+/// Reviews and token requests, which are answered and not stored.
+extension ResourceService {
+    func review(_ context: RequestContext) async throws(APIError) -> APIResponse {
+        let (body, warnings) = try context.decodeBody()
+        let answer: JSON = try await access.review(
+            context.kind, body, namespace: context.namespace, by: context.identity.info)
+        return APIResponse(status: 201, json: answer).warning(warnings)
+    }
+
+    func issueToken(_ context: RequestContext) async throws(APIError) -> APIResponse {
+        let (body, warnings) = try context.decodeBody(
+            apiVersion: "authentication.k8s.io/v1", kind: "TokenRequest")
+        var answer: JSON = try await access.tokens.request(
+            body, namespace: context.namespace, name: context.info.name, by: context.identity.info,
+            now: .now())
+        if try context.isDryRun() { answer.set("", at: "status", "token") }
+        return APIResponse(status: 201, json: answer).warning(warnings)
+    }
+}

@@ -1,0 +1,75 @@
+import Access
+public import Admission
+import Documents
+public import HTTP
+import Kinds
+public import Objects
+
+/// What happens to a request before it is routed.
+extension APIServer {
+    /// A WebSocket opens these with GET, which must not make them available to readers.
+    private static let interactive: Set<String> = ["attach", "exec", "portforward"]
+
+    /// The user of the client certificate, or else of the bearer token, or else anonymous.
+    public func authenticate(_ head: HTTPRequestHead) async throws(APIError) -> UserInfo {
+        guard head.peer?.commonName.isEmpty != false, let token = head.headers.bearerToken else {
+            return Identity(head.peer).info
+        }
+        return try await access.authenticate(token: token)
+    }
+
+    /// Authenticates, impersonates and authorizes, and removes the credentials from the request.
+    func admit(
+        _ head: inout HTTPRequestHead, as given: UserInfo?, _ action: AccessRequest,
+        _ audit: RequestAudit?
+    ) async throws(APIError) -> UserInfo {
+        var user: UserInfo = given ?? UserInfo(name: "", groups: [])
+        do {
+            if given == nil { user = try await authenticate(head) }
+        } catch {
+            audit?.begin(user, action)
+            throw error
+        }
+        audit?.begin(user, action)
+        if let target = head.headers.impersonatedUser {
+            user = try await access.impersonate(target, by: user)
+            audit?.record?.setImpersonated(user)
+        }
+        head.headers.removeCredentials()
+        var checked: AccessRequest = action
+        var reason: String? = try await access.authorizer.reason(allowing: user, checked)
+        let isInteractive: Bool =
+            action.resource == "pods" && Self.interactive.contains(action.subresource)
+        if reason != nil, isInteractive {
+            checked.verb = "create"
+            reason = try await access.authorizer.reason(allowing: user, checked)
+        }
+        AuditAnnotations.add("authorization.k8s.io/decision", reason == nil ? "forbid" : "allow")
+        AuditAnnotations.add("authorization.k8s.io/reason", reason ?? "")
+        guard reason != nil else { throw checked.refusal(user) }
+        if isInteractive || action.verb == "watch" || ["log", "proxy"].contains(action.subresource)
+        {
+            audit?.record?.write(.started)
+        }
+        return user
+    }
+}
+
+extension RequestInfo {
+    /// The permission that the request needs.
+    func action(_ query: QueryParameters, _ kind: ResourceKind?) -> AccessRequest {
+        guard target == .resource else { return AccessRequest(verb: verb, path: path) }
+        var action = AccessRequest(
+            verb: verb, group: group, resource: resource, subresource: subresource,
+            namespace: namespace, name: name)
+        if let first = subresource.split(separator: "/").first {
+            action.subresource = String(first)
+        }
+        // A RoleBinding grants nothing on cluster-scoped objects, whatever the path says.
+        if let kind, !kind.isNamespaced, kind != .namespace { action.namespace = "" }
+        if verb == "list" || verb == "watch", name.isEmpty, let text = query["fieldSelector"] {
+            action.name = (try? FieldSelector(parsing: text))?.requiredName ?? ""
+        }
+        return action
+    }
+}

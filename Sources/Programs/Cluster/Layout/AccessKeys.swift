@@ -1,0 +1,75 @@
+import Access
+import Glibc
+import Keyspace
+import PKI
+import Store
+
+/// The keys for tokens, Secrets and certificate requests. All servers of a cluster share them.
+struct AccessKeys {
+    let directory: DataDirectory
+
+    /// Creates the key at its first use.
+    func tokenKey() throws(CommandError) -> TokenKey {
+        let path: String = directory.pkiPath + "/service-account.key"
+        if !Files.exists(path) { try create(path, TokenKey().pem) }
+        let text: String = try Files.readText(path)
+        guard let key = try? TokenKey(pem: text) else {
+            throw CommandError(
+                "\(path) is not a P-256 private key in PEM: restore it, or remove it to get a new "
+                    + "key, which invalidates all ServiceAccount tokens")
+        }
+        return key
+    }
+
+    func authority() throws -> CertificateAuthority {
+        let base: String = directory.pkiPath + "/api-ca"
+        return try CertificateAuthority(
+            pair: try CertificateFiles.pair(certificate: base + ".crt", key: base + ".key"))
+    }
+
+    /// The store as Kubernetes components use it. It encrypts Secrets once the key file exists.
+    func objectStore(
+        _ store: any Store, _ options: AccessOptions, _ log: ProcessLog
+    ) async throws(CommandError) -> any Store {
+        let path: String = directory.pkiPath + "/secrets.keys"
+        // Asked first, because another server may be creating the file and encrypting now.
+        let wasUsed: Bool = await EncryptingStore.wasUsed(on: store)
+        if !Files.exists(path) {
+            guard !wasUsed else {
+                throw CommandError("Secrets are encrypted, but \(path) is missing: restore it")
+            }
+            guard options.encryptsSecrets else { return store }
+            try create(path, SecretKeys.generate())
+        }
+        let text: String = try Files.readText(path)
+        let keys: SecretKeys
+        do { keys = try SecretKeys(file: text) } catch { throw CommandError("\(path): \(error)") }
+        let encrypting = EncryptingStore(store, keys: keys)
+        Task { await Self.encryptExisting(encrypting, log) }
+        return encrypting
+    }
+
+    private static func encryptExisting(_ store: EncryptingStore, _ log: ProcessLog) async {
+        while true {
+            do {
+                let (rewritten, unreadable) = try await store.encryptExisting()
+                return log.line(
+                    "Secret encryption: \(rewritten) rewritten, \(unreadable) without a key")
+            } catch {
+                log.line("Secret encryption will try again: \(error.message)")
+                try? await Task.sleep(for: .seconds(30))
+            }
+        }
+    }
+
+    /// Never replaces a file, so servers that start together agree on one key.
+    private func create(_ path: String, _ text: String) throws(CommandError) {
+        let temporary: String = "\(path).\(getpid())"
+        try Files.write(temporary, text: text + "\n", mode: 0o600)
+        defer { Files.removeTree(temporary) }
+        if unsafe link(temporary, path) != 0, errno != EEXIST {
+            throw Files.failure("cannot write", path)
+        }
+        try Files.syncFolder(of: path)
+    }
+}

@@ -1,0 +1,35 @@
+import Access
+import Basics
+import Documents
+import Objects
+
+/// Settings of the audit log and of Secret encryption.
+package struct AccessOptions: Sendable {
+    package var auditLogPath: String?
+    package var auditPolicyPath: String?
+    package var auditLogMegabytesMax: Int = 100
+    package var auditLogBackups: Int = 10
+    package var encryptsSecrets: Bool = false
+
+    package init() {}
+
+    func openAuditLog(_ log: ProcessLog) throws(CommandError) -> AuditLog? {
+        guard let auditLogPath else { return nil }
+        var policy: AuditPolicy = AuditPolicy()
+        if let auditPolicyPath {
+            let bytes: Bytes = try Files.read(auditPolicyPath)
+            do {
+                policy = try AuditPolicy(try YAML.parse(bytes))
+            } catch {
+                throw CommandError("--audit-policy-file \(auditPolicyPath): \(error)")
+            }
+        }
+        do {
+            return try AuditLog(
+                path: auditLogPath, policy: policy, bytesMax: auditLogMegabytesMax << 20,
+                backups: auditLogBackups, log: { log.line($0) })
+        } catch {
+            throw CommandError("--audit-log-path: \(error)")
+        }
+    }
+}
