@@ -302,7 +302,7 @@ let package = Package(
         tests("Documents", ["Documents", "Basics"]),
         tests("FieldManagement", objects + ["Kinds", "FieldManagement"]),
         tests("ObjectCache", plugin + ["TestSupport"]),
-        tests("Admission", plugin + ["Controllers", "NodeGate", "PKI", "TestSupport"]),
+        tests("Admission", plugin + ["Access", "Controllers", "NodeGate", "PKI", "TestSupport"]),
         tests("ExtremeValues", plugin + ["TestSupport", "Controllers", "Scheduler", "NodeAgent"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("Kinds", objects + ["Kinds"]),

@@ -132,9 +132,6 @@ class SharedPodTests(PodTools):
         wait_for("the pod's files are removed", lambda: not logs.exists())
 
     def test_a_projected_token_is_bound_to_its_pod(self):
-        probe = self.cluster.kubectl("create", "token", "default", check=False)
-        if "does not allow this method" in probe.err:
-            self.skipTest("the API server does not serve TokenRequest")
         source = {"serviceAccountToken": {"path": "token", "audience": "vault"}}
         self.create(pod("token", container("cat /t/token", volumeMounts=[mount("t", "/t")]),
                         volumes=[{"name": "t", "projected": {"sources": [source]}}]))

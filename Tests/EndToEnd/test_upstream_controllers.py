@@ -5,6 +5,7 @@ import pathlib
 import subprocess
 import unittest
 
+from api_client import kubeconfig_of
 from cluster import Cluster, wait_for
 
 FOLDER = pathlib.Path(os.environ.get("MARTLET_TEST_KUBE_FOLDER", ""))
@@ -18,7 +19,7 @@ class UpstreamControllers(unittest.TestCase):
         log.parent.mkdir(exist_ok=True)
         with log.open("w") as output:
             process = subprocess.Popen(
-                [FOLDER / program, "--kubeconfig", cluster.directory + "/kubeconfig",
+                [FOLDER / program, "--kubeconfig", kubeconfig_of(cluster, "system:" + program),
                  "--secure-port=0", *flags], stdout=output, stderr=output)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
@@ -35,7 +36,7 @@ class UpstreamControllers(unittest.TestCase):
         cluster.up()
         logs = [
             self.start(cluster, "kube-scheduler"),
-            self.start(cluster, "kube-controller-manager",
+            self.start(cluster, "kube-controller-manager", "--use-service-account-credentials",
                        "--root-ca-file", cluster.directory + "/pki/api-ca.crt",
                        "--flex-volume-plugin-dir", cluster.scratch + "/flex")]
         cluster.kubectl(
@@ -58,3 +59,5 @@ class UpstreamControllers(unittest.TestCase):
                  seconds=120, every=0.5)
         for log in logs:
             self.assertNotIn("unable to decode", log.read_text())
+            self.assertEqual([line for line in log.read_text().splitlines()
+                              if "forbidden: User" in line], [])
