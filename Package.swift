@@ -190,8 +190,8 @@ let package = Package(
             name: "CRI", dependencies: ["Basics", "HTTP", nioCore, protobuf],
             path: "Sources/Plugins/CRI", exclude: ["cri.proto"], swiftSettings: house),
         floor("Plugins/NodeAgent", plugin + network + ["CMartlet", "CNode", "CRI", crypto]),
-        floor("Plugins/ServiceProxy", plugin + network),
-        floor("Plugins/Ingress", plugin + network + ["PKI"]),
+        floor("Plugins/ServiceProxy", plugin + network + [crypto]),
+        floor("Plugins/Ingress", plugin + network + ["PKI", "RE2", "CCrypt", crypto]),
         floor("Plugins/ClusterDNS", plugin + ["CLDNS", nioCore, nioPosix]),
         // C only: otherwise every pod's shim would load the Swift runtime.
         .executableTarget(

@@ -74,12 +74,12 @@ struct RoutingTests {
         let rules: JSON = [rule("a", "/", "gone"), rule("b", "/", "s"), rule("c", "/", "tls")]
         var broken = ingress(
             "i", ["rules": rules, "defaultBackend": backend("s", port: ["number": 81])])
-        broken.setAnnotation("nginx.ingress.kubernetes.io/auth-type", "basic")
+        broken.setAnnotation("nginx.ingress.kubernetes.io/limit-rps", "5")
         let plan = makePlan([broken, service("s"), service("tls", appProtocol: "https")])
         let expected = [
-            "annotation nginx.ingress.kubernetes.io/auth-type has no effect",
+            "annotation nginx.ingress.kubernetes.io/limit-rps has no effect",
             "Service \"gone\" not found", "Service \"s\" has no ready endpoints for port 80",
-            "Service \"tls\" expects TLS on port 80; backends get plain HTTP",
+            "Service \"tls\" has no ready endpoints for port 80",
             "Service \"s\" has no TCP port 81",
         ]
         #expect(plan.warnings.map(\.message) == expected)

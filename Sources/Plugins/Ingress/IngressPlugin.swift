@@ -78,7 +78,7 @@ public struct IngressPlugin: Sendable {
     /// Serves until the task is cancelled, then lets open requests end. The last known routes
     /// stay in use while the store is unreachable.
     public func run() async {
-        let secrets = SecretTracker(store: store, selector: proxy.certificates)
+        let secrets = SecretTracker(store: store, proxy: proxy)
         let status = StatusWriter(
             store: store, hosts: listeners.isEmpty ? [] : options.statusAddresses,
             ports: [port, tlsPort].compactMap { $0 }, log: log)
@@ -102,9 +102,9 @@ public struct IngressPlugin: Sendable {
             var current: RoutePlan?
             await ViewFollower(cache: cache, kinds: RoutePlan.kinds).run { view, changes in
                 if let current, !changes.contains(where: current.isAffected) { return }
-                let plan = RoutePlan(view)
+                let plan = RoutePlan(view, tlsPort: tlsPort)
                 await proxy.update(plan.router)
-                await secrets.follow(plan.certificates)
+                await secrets.follow(plan)
                 await status.plan(view, served: plan.ingresses)
                 routeWarnings.withLock { $0 = plan.warnings }
                 wake.yield()
@@ -114,7 +114,7 @@ public struct IngressPlugin: Sendable {
         }
         for listener in listeners { try? await listener.close().get() }
         await proxy.drain()
-        await secrets.follow([])
+        await secrets.follow(nil)
     }
 
     /// After a restart, clients wait for routes and certificates instead of getting wrong ones.

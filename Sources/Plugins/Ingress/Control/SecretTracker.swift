@@ -7,12 +7,13 @@ import PKI
 import Store
 import Views
 
-/// Follows the TLS Secrets that Ingresses name, each by its key, and keeps the selector current.
+/// Follows the Secrets that Ingresses name, each by its key, for certificates and passwords.
 actor SecretTracker {
     private struct Entry {
         let task: Task<Void, Never>
         var isLoaded = false
         var certificate: ServerCertificate?
+        var passwords: PasswordFile?
         var problem: (reason: String, text: String)?
     }
 
@@ -22,22 +23,26 @@ actor SecretTracker {
     private let store: any Store
     private let selector: CertificateSelector
     private var uses: [RoutePlan.CertificateUse] = []
+    private let passwords: PasswordFiles
+    private var logins: [(ingress: Object, login: RoutePolicy.Login)] = []
     private var entries: [ObjectReference: Entry] = [:]
     private var watches = 0
     private var published = HostTable<ServerCertificate>()
     private(set) var warnings: [EventRecord] = []
 
-    init(store: any Store, selector: CertificateSelector) {
+    init(store: any Store, proxy: Proxy) {
         self.store = store
-        self.selector = selector
+        selector = proxy.certificates
+        passwords = proxy.passwords
     }
 
     /// Whether the first read of every Secret has ended.
     var isLoaded: Bool { entries.values.allSatisfy(\.isLoaded) }
 
-    func follow(_ uses: [RoutePlan.CertificateUse]) {
-        self.uses = uses
-        let wanted = Set(uses.map(\.secret))
+    func follow(_ plan: RoutePlan?) {
+        uses = plan?.certificates ?? []
+        logins = plan?.logins ?? []
+        let wanted = Set(uses.map(\.secret) + logins.map(\.login.secret))
         for secret in entries.keys where !wanted.contains(secret) {
             entries.removeValue(forKey: secret)?.task.cancel()
         }
@@ -92,6 +97,7 @@ actor SecretTracker {
         entry.isLoaded = true
         if let stored {
             let object = try Object.decode(stored)
+            entry.passwords = PasswordFile(CoreV1.Secret(object.json))
             do {
                 let certificate = try ServerCertificate(CoreV1.Secret(object.json))
                 let invalidity = CertificatePair.invalidity(certificate.chainPEM, at: .now())
@@ -102,6 +108,7 @@ actor SecretTracker {
             }
         } else {
             entry.certificate = nil
+            entry.passwords = nil
             entry.problem = ("SecretNotFound", "not found")
         }
         entries[secret] = entry
@@ -128,5 +135,15 @@ actor SecretTracker {
         }
         published = table
         selector.update(table)
+        passwords.withLock { [files = entries.compactMapValues(\.passwords)] in $0 = files }
+        for (ingress, login) in logins where entries[login.secret]?.isLoaded == true {
+            let file = entries[login.secret]?.passwords
+            guard let problem = file == nil ? "not found" : file?.problem(for: login) else {
+                continue
+            }
+            let reason = file == nil ? "SecretNotFound" : "InvalidSecret"
+            let message = "password Secret \"\(login.secret.name)\" \(problem)"
+            warnings.append(EventRecord(.warning, reason, message, about: ingress))
+        }
     }
 }

@@ -5,8 +5,12 @@ import NIOCore
 package struct Refusal: Error, Equatable {
     package let status: Int
     package let message: String
+    var headers: [String: String]
 
-    init(_ status: Int, _ message: String) {
+    static let tooLarge: Refusal = Refusal(413, "the request body is too large")
+
+    init(_ status: Int, _ message: String, headers: [String: String] = [:]) {
+        self.headers = headers
         self.status = status
         self.message = message
     }
@@ -111,20 +115,25 @@ struct FieldSection {
 
     private func removeHopFields(from text: inout ByteBuffer, after start: Int) {
         let names = Set(hopNames.map { $0.string.lowercased() })
-        let copied = text
-        text.moveWriterIndex(to: start)
+        text.removeFields(after: start, where: names.contains)
+    }
+}
+
+extension ByteBuffer {
+    /// `isRemoved` gets each field's name in lower case.
+    mutating func removeFields(after start: Int = 0, where isRemoved: (String) -> Bool) {
+        let copied = self
+        moveWriterIndex(to: start)
         copied.withWindow { window in
             var rest = window.part(from: start)
             while !rest.isEmpty {
                 let line = rest.takeLine()
                 let name = line.part(to: line.find(.colon)).string.lowercased()
-                if !names.contains(name) { text.writeLine(line) }
+                if !isRemoved(name) { writeLine(line) }
             }
         }
     }
-}
 
-extension ByteBuffer {
     mutating func writeLine(_ line: ByteWindow) {
         write(line)
         writeStaticString("\r\n")

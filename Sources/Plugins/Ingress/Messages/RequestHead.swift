@@ -3,12 +3,16 @@ import HTTP
 package import NIOCore
 
 /// The client's connection, as backends are told of it.
-package struct Origin: Sendable {
+package final class Origin: Sendable {
     /// Stands in for the Host of an HTTP/1.0 request without one.
     fileprivate let authority: ByteBuffer
     fileprivate let fields: ByteBuffer
+    let address: IPAddress?
+    let isTLS: Bool
 
     package init(client: String, local: String, port: Int, isTLS: Bool) {
+        address = IPAddress(client)
+        self.isTLS = isTLS
         let host = local.utf8.contains(.colon) ? "[\(local)]" : local
         authority = ByteBuffer(string: "\(host):\(port)")
         fields = ByteBuffer(
@@ -132,6 +136,19 @@ package struct RequestHead {
         else { throw Refusal(400, "invalid Host") }
         if name.last == UInt8(ascii: ".") { name = name.part(to: name.count - 1) }
         return name.allSatisfy { $0 == $0.lowered } ? name.string : name.string.lowercased()
+    }
+
+    mutating func removeAuthorization() { text.removeFields { $0 == "authorization" } }
+
+    mutating func setTarget(_ target: String) {
+        text = text.withWindow { window in
+            var rest: ByteWindow = window
+            var result: ByteBuffer = ByteBuffer(
+                string: "\(rest.take(until: .space).string) \(target) ")
+            _ = rest.take(until: .space)
+            result.write(rest)
+            return result
+        }
     }
 
     var http2Request: HTTPClientRequest {

@@ -5,7 +5,7 @@ import NIOHTTP1
 /// A checked response head without the fields that belong to one connection.
 struct ResponseHead {
     /// The HTTP/1.1 status line and fields, without the empty line.
-    let text: ByteBuffer
+    private(set) var text: ByteBuffer
     let status: Int
     let framing: Framing
     let keepsAlive: Bool
@@ -53,6 +53,14 @@ struct ResponseHead {
         // Some servers send a body for HEAD. It must not be read as the next client's response.
         keepsAlive = !answersHead && !fields.saysClose && (!isHTTP10 || fields.saysKeepAlive)
         isComplete = framing == .length(0)
+    }
+
+    /// The added CORS fields replace the backend's, because browsers reject duplicates.
+    func adding(_ headers: HTTP.HTTPHeaders) -> ResponseHead {
+        var head: ResponseHead = self
+        head.text.removeFields { $0.hasPrefix("access-control-") && headers[$0] != nil }
+        head.text.writeFields(headers)
+        return head
     }
 
     var http2Headers: HTTP.HTTPHeaders {

@@ -2,11 +2,21 @@ import Basics
 import HTTP
 import NIOCore
 import NIOPosix
+import NIOSSL
 
 /// The connections of one event loop to one endpoint.
 final class EndpointPool: @unchecked Sendable {
     // Sendable because it is used on the worker's event loop only.
     private static let idleMax = 512
+    /// By ALPN name. Like ingress-nginx, the proxy does not verify a backend's certificate.
+    private static let tlsContexts: [String: Result<NIOSSLContext, any Error>] =
+        ["http/1.1", "h2"].reduce(into: [:]) { contexts, name in
+            var configuration = TLSConfiguration.makeClientConfiguration()
+            configuration.certificateVerification = .none
+            configuration.trustRoots = .certificates([])
+            configuration.applicationProtocols = [name]
+            contexts[name] = Result { try NIOSSLContext(configuration: configuration) }
+        }
 
     let endpoint: Endpoint
     let worker: Worker
@@ -37,7 +47,7 @@ final class EndpointPool: @unchecked Sendable {
 
     func connectHTTP1(_ exchange: Exchange, mayReuse: Bool) {
         if mayReuse, let connection = idle.popLast() { return exchange.connected(connection) }
-        dial { result in
+        dial(for: exchange) { result in
             do {
                 let connection = HTTP1Upstream(pool: self)
                 try result.get().pipeline.syncOperations.addHandler(connection)
@@ -65,7 +75,7 @@ final class EndpointPool: @unchecked Sendable {
             return exchange.connected(HTTP2Upstream(connection, isReused: true))
         }
         waiting.append(exchange)
-        if waiting.count == 1 { dial(dialledHTTP2) }
+        if waiting.count == 1 { dial(for: exchange, dialledHTTP2) }
     }
 
     private func dialledHTTP2(_ result: Result<any Channel, any Error>) {
@@ -98,7 +108,9 @@ final class EndpointPool: @unchecked Sendable {
         for channel in Array(dialling.values) { channel.close(promise: nil) }
     }
 
-    private func dial(_ done: @escaping (Result<any Channel, any Error>) -> Void) {
+    private func dial(
+        for exchange: Exchange, _ done: @escaping (Result<any Channel, any Error>) -> Void
+    ) {
         let address: SocketAddress
         do {
             address = try SocketAddress(
@@ -109,13 +121,20 @@ final class EndpointPool: @unchecked Sendable {
         }
         openChannels += 1
         let connected = ClientBootstrap(group: worker.loop)
-            .connectTimeout(.seconds(Timeouts.connect))
+            .connectTimeout(
+                .seconds(exchange.policy?.connectSeconds.map(Int64.init) ?? Timeouts.connect)
+            )
             .channelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ingress)
             .channelInitializer { channel in
                 let id = ObjectIdentifier(channel)
                 self.dialling[id] = channel
                 channel.closeFuture.whenComplete { _ in self.dialling[id] = nil }
-                return channel.eventLoop.makeSucceededVoidFuture()
+                return channel.eventLoop.makeCompletedFuture {
+                    guard let name = self.endpoint.tlsProtocol, let tls = Self.tlsContexts[name]
+                    else { return }
+                    try channel.pipeline.syncOperations.addHandler(
+                        NIOSSLClientHandler(context: tls.get(), serverHostname: nil))
+                }
             }
             .connect(to: address)
         connected.flatMap { $0.closeFuture }.whenComplete { _ in self.openChannels -= 1 }

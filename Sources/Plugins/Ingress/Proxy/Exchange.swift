@@ -27,10 +27,12 @@ protocol Upstream: Peer {
 
 extension Downstream {
     func send(_ refusal: Refusal, answersHead: Bool) {
+        let answersHead = answersHead || refusal.status == 204
         let body = ByteBuffer(string: "\(refusal.status) \(refusal.message)\n")
-        let headers: HTTPHeaders = [
+        var headers: HTTPHeaders = [
             "content-type": "text/plain; charset=utf-8", "content-length": "\(body.readableBytes)",
         ]
+        for (name, value) in refusal.headers { headers.add(name, value) }
         let head = try? ResponseHead(
             status: refusal.status, headers: headers, isComplete: answersHead,
             answersHead: answersHead)
@@ -61,13 +63,20 @@ final class Exchange {
     /// Limits how many endpoints one request that crashes its backend can reach.
     private static let deliveriesMax = 3
 
-    let request: RequestHead
-    private let worker: Worker
+    let original: RequestHead
+    /// As the backend gets it.
+    var request: RequestHead
+    /// For the response.
+    var addedHeaders: HTTPHeaders?
+    let origin: Origin
+    let worker: Worker
+    private(set) var policy: RoutePolicy?
+    private var bodyBytes = 0
     /// Nil once the exchange is over.
     private var downstream: (any Downstream)?
     private var upstream: (any Upstream)?
     private var endpoint: Endpoint?
-    private var failed: [Endpoint] = []
+    private(set) var failed: [Endpoint] = []
     /// The body so far, while `canReplay`.
     private var body: ByteBuffer?
     private var canReplay = true
@@ -79,7 +88,12 @@ final class Exchange {
     private var deliveries = 0
     private var idleSeconds = 0
 
-    init(_ request: RequestHead, from downstream: any Downstream, on worker: Worker) {
+    init(
+        _ request: RequestHead, from downstream: any Downstream, at origin: Origin,
+        on worker: Worker
+    ) {
+        original = request
+        self.origin = origin
         self.request = request
         self.downstream = downstream
         self.worker = worker
@@ -95,12 +109,29 @@ final class Exchange {
         guard let index = worker.router.route(host: request.host, path: request.path) else {
             return refuse(Refusal(404, "no Ingress rule matches this host and path"))
         }
-        guard let pool = worker.nextPool(ofBackend: index, excluding: failed) else {
-            return noEndpointLeft()
+        policy = worker.router.backends[index].policy
+        (request, addedHeaders) = (original, nil)
+        if policy != nil || worker.router.backends[index].canary != nil {
+            do { try attempt(annotated: index) } catch { refuse(error) }
+        } else if let pool = nextPool(ofBackend: index, preferring: nil) {
+            connect(pool, ofBackend: index)
         }
+    }
+
+    /// If there is none, the exchange is refused or tried again later.
+    func nextPool(ofBackend index: Int, preferring wanted: Endpoint?) -> EndpointPool? {
+        if let wanted, !failed.contains(wanted) { return worker.pool(for: wanted) }
+        let pool = worker.nextPool(ofBackend: index, excluding: failed)
+        if pool == nil { noEndpointLeft() }
+        return pool
+    }
+
+    func connect(_ pool: EndpointPool, ofBackend index: Int) {
         attempts += 1
         endpoint = pool.endpoint
-        usesHTTP2 = worker.router.backends[index].speaksHTTP2 && !request.isWebSocket
+        usesHTTP2 =
+            worker.router.backends[index].speaksHTTP2
+            && (!request.isWebSocket || pool.endpoint.tlsProtocol != nil)
         if usesHTTP2 {
             pool.connectHTTP2(self)
         } else {
@@ -159,6 +190,10 @@ final class Exchange {
     func requestBody(_ bytes: ByteBuffer) {
         guard !isOver else { return }
         idleSeconds = 0
+        bodyBytes += bytes.readableBytes
+        if let policy, bodyBytes > policy.bodyBytesMax, !request.isWebSocket {
+            return refuse(.tooLarge)
+        }
         let total = (body?.readableBytes ?? 0) + bytes.readableBytes
         if upstream != nil, total > Self.replayBytesMax { forgetBody() }
         if canReplay { body.setOrWriteImmutableBuffer(bytes) }
@@ -186,7 +221,7 @@ final class Exchange {
         idleSeconds = 0
         hasResponse = true
         forgetBody()
-        downstream?.sendHead(head)
+        downstream?.sendHead(addedHeaders.map(head.adding) ?? head)
     }
 
     func responseBody(_ bytes: ByteBuffer) {
@@ -214,6 +249,8 @@ final class Exchange {
     func refuse(_ refusal: Refusal) {
         guard let client = downstream else { return }
         cancel()
+        var refusal = refusal
+        for field in addedHeaders ?? [:] { refusal.headers[field.name] = field.value }
         if hasResponse { client.abort() } else { client.send(refusal, answersHead: request.isHead) }
     }
 
@@ -221,7 +258,10 @@ final class Exchange {
         idleSeconds += 1
         // A gRPC stream may send its headers only with its first message.
         let isStreaming = hasResponse || usesHTTP2
-        guard idleSeconds > (isStreaming ? Timeouts.stream : Timeouts.response) else { return }
+        let asked = upstream?.isWritable == false ? policy?.sendSeconds : policy?.readSeconds
+        guard idleSeconds > asked ?? (isStreaming ? Timeouts.stream : Timeouts.response) else {
+            return
+        }
         if !hasRequestEnded, wantsRequestBody {
             refuse(Refusal(408, "the request body did not arrive in time"))
         } else {

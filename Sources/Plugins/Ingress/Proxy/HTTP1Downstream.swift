@@ -103,7 +103,7 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
         isHTTP10 = request.isHTTP10
         owesContinue = request.expectsContinue
         (idleSeconds, headSeconds) = (0, 0)
-        let exchange = Exchange(request, from: self, on: worker)
+        let exchange = Exchange(request, from: self, at: origin, on: worker)
         self.exchange = exchange
         exchange.attempt()
         guard owesContinue, !exchange.isOver else { return }

@@ -32,7 +32,8 @@ final class HTTP2Frontend: HTTPHandler, Supervised, @unchecked Sendable {
         idleSeconds = 0
         let downstream = HTTP2Downstream(stream, worker: worker)
         do {
-            downstream.begin(try RequestHead(head, isBodyless: stream.isBodyless, from: origin))
+            downstream.begin(
+                try RequestHead(head, isBodyless: stream.isBodyless, from: origin), origin)
         } catch {
             let refusal = error as? Refusal ?? Refusal(400, "invalid request")
             downstream.send(refusal, answersHead: head.method == "HEAD")
@@ -65,9 +66,9 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
         self.worker = worker
     }
 
-    func begin(_ request: RequestHead) {
+    func begin(_ request: RequestHead, _ origin: Origin) {
         worker.add(self)
-        exchange = Exchange(request, from: self, on: worker)
+        exchange = Exchange(request, from: self, at: origin, on: worker)
         exchange?.attempt()
     }
 

@@ -1,4 +1,6 @@
+import Basics
 import HTTP
+import Informers
 package import NIOCore
 import NIOPosix
 import NIOSSL
@@ -6,6 +8,7 @@ import NIOSSL
 /// The data path: listening sockets and one worker for each event loop.
 package final class Proxy: Sendable {
     let certificates = CertificateSelector()
+    let passwords = PasswordFiles([:])
     private let group: any EventLoopGroup
     private let workers: [Worker]
     private let log: @Sendable (String) -> Void
@@ -15,7 +18,9 @@ package final class Proxy: Sendable {
         let log: @Sendable (String) -> Void = { throttled.line($0) }
         self.group = group
         self.log = log
-        workers = group.makeIterator().map { Worker(loop: $0, log: log) }
+        workers = group.makeIterator().map { [passwords] in
+            Worker(loop: $0, passwords: passwords, log: log)
+        }
     }
 
     /// Binds. Clients wait in the kernel's queue until the channel's `autoRead` is switched on.

@@ -1,4 +1,6 @@
+import Basics
 import HTTP
+import Informers
 import NIOCore
 
 /// In seconds.
@@ -34,6 +36,8 @@ final class Worker: @unchecked Sendable {
     // Sendable because it is used on `loop` only.
     let loop: any EventLoop
     let log: @Sendable (String) -> Void
+    let passwords: PasswordFiles
+    var passwordChecks = 0
     private(set) var router = Router()
     private var cursors: [Int] = []
     private var pools: [Endpoint: EndpointPool] = [:]
@@ -41,8 +45,9 @@ final class Worker: @unchecked Sendable {
     private var drained: EventLoopPromise<Void>?
     private(set) var isDraining = false
 
-    init(loop: any EventLoop, log: @escaping @Sendable (String) -> Void) {
+    init(loop: any EventLoop, passwords: PasswordFiles, log: @escaping @Sendable (String) -> Void) {
         self.loop = loop
+        self.passwords = passwords
         self.log = log
     }
 
@@ -65,14 +70,18 @@ final class Worker: @unchecked Sendable {
             cursors[index] = (cursors[index] + 1) % endpoints.count
             let endpoint = endpoints[cursors[index]]
             if failed.contains(endpoint) { continue }
-            guard let pool = pools[endpoint] else {
-                pools[endpoint] = EndpointPool(endpoint, worker: self)
-                return pools[endpoint]
-            }
+            let pool = pool(for: endpoint)
             if !pool.isPenalized { return pool }
             lastResort = pool
         }
         return lastResort
+    }
+
+    func pool(for endpoint: Endpoint) -> EndpointPool {
+        if let pool = pools[endpoint] { return pool }
+        let pool = EndpointPool(endpoint, worker: self)
+        pools[endpoint] = pool
+        return pool
     }
 
     func add(_ member: any Supervised) { members[ObjectIdentifier(member)] = member }

@@ -3,6 +3,7 @@ import Documents
 package import Informers
 import Kinds
 package import Objects
+import RE2
 import Views
 
 /// What the Ingresses of one revision ask for: routes, certificates and warnings. Pure.
@@ -12,9 +13,6 @@ package struct RoutePlan: Sendable {
     static let controllerName = "martlet.io/ingress"
     static let noEndpointsReason = "NoEndpoints"
     private static let serviceLabel = "kubernetes.io/service-name"
-    private static let foreignAnnotationPrefixes = [
-        "nginx.ingress.kubernetes.io/", "traefik.ingress.kubernetes.io/", "ingress.kubernetes.io/",
-    ]
 
     struct CertificateUse {
         let ingress: Object
@@ -34,9 +32,11 @@ package struct RoutePlan: Sendable {
     private(set) var certificates: [CertificateUse] = []
     private var services: Set<ObjectReference> = []
     private var slices: [ObjectReference: [DiscoveryV1.EndpointSlice]] = [:]
-    private var resolved: [String: (index: Int, problem: Problem?)] = [:]
+    private var canaries: [(ingress: Object, rule: Canary)] = []
+    private(set) var logins: [(ingress: Object, login: RoutePolicy.Login)] = []
 
-    package init(_ view: ClusterView) {
+    package init(_ view: ClusterView, tlsPort: Int? = nil) {
+        router.tlsPort = tlsPort
         let served = view.all(.ingress).filter { Self.serves($0, view) }
         let dated = served.map { (time: $0.creationTimestamp?.seconds ?? 0, object: $0) }
         ingresses = dated.sorted {
@@ -51,6 +51,7 @@ package struct RoutePlan: Sendable {
         // The default backend of an Ingress for named hosts is the last resort for other hosts.
         let defaults = ingresses.compactMap { add($0, view) }
         if let oldest = defaults.first { _ = router.addDefault(oldest, host: "") }
+        for (ingress, canary) in canaries { attach(canary, of: ingress, view) }
         slices = [:]
     }
 
@@ -82,16 +83,21 @@ package struct RoutePlan: Sendable {
     /// Returns the default backend of the Ingress.
     private mutating func add(_ ingress: Object, _ view: ClusterView) -> Int? {
         let spec = NetworkingV1.Ingress(ingress.json).spec
+        var reader = AnnotationReader(NetworkingV1.Ingress(ingress.json).metadata.annotations)
+        let canary = Canary(&reader)
+        var policy: RoutePolicy?
+        if canary == nil, !reader.isEmpty {
+            policy = RoutePolicy(&reader, namespace: ingress.namespace, hasTLS: !spec.tls.isEmpty)
+        }
+        for text in reader.warnings(mayClose: canary == nil) { warn(ingress, "Unsupported", text) }
         warnOfIgnoredSettings(ingress, view)
+        if let canary {
+            canaries.append((ingress, canary))
+            return nil
+        }
+        if let login = policy?.login { logins.append((ingress, login)) }
         for rule in spec.rules {
-            for path in rule.http.paths {
-                let route = Router.Rule(
-                    path: path.path, isExact: path.pathType == "Exact",
-                    backend: resolve(path.backend, of: ingress, view))
-                if router.add(route, host: rule.host) { continue }
-                let place = rule.host + path.path
-                warn(ingress, "RuleConflict", "an older rule already routes \"\(place)\"")
-            }
+            for path in rule.http.paths { add(path, host: rule.host, of: ingress, policy, view) }
         }
         let hosts = spec.rules.isEmpty ? [""] : spec.rules.map(\.host)
         for tls in spec.tls where !tls.secretName.isEmpty {
@@ -102,7 +108,7 @@ package struct RoutePlan: Sendable {
                     ingress: ingress, secret: secret, hosts: tls.hosts.isEmpty ? hosts : tls.hosts))
         }
         guard spec.defaultBackend.exists else { return nil }
-        let backend = resolve(spec.defaultBackend, of: ingress, view)
+        let backend = resolve(spec.defaultBackend, of: ingress, policy, view)
         for host in hosts where !router.addDefault(backend, host: host) {
             let name = host.isEmpty ? "all hosts" : host
             warn(ingress, "RuleConflict", "an older Ingress sets the default backend for \(name)")
@@ -110,13 +116,53 @@ package struct RoutePlan: Sendable {
         return backend
     }
 
+    private mutating func add(
+        _ path: NetworkingV1.HTTPIngressPath, host: String, of ingress: Object,
+        _ policy: RoutePolicy?, _ view: ClusterView
+    ) {
+        let index = resolve(path.backend, of: ingress, policy, view)
+        var rule = Router.Rule(path: path.path, isExact: path.pathType == "Exact", backend: index)
+        if let policy, policy.usesPatterns {
+            do {
+                rule.pattern = try RegularExpression(
+                    "(?is)^" + path.path + (rule.isExact ? "$" : ""))
+            } catch {
+                return warn(ingress, "Unsupported", "path \(path.path) is not valid RE2: \(error)")
+            }
+            if policy.rewriteTarget != path.path {
+                router.backends[index].rewritePattern = rule.pattern
+            }
+        } else if !rule.path.isEmpty {
+            router.backends[index].cookiePath = String(decoding: rule.path, as: UTF8.self)
+        }
+        if router.add(rule, host: host) { return }
+        warn(ingress, "RuleConflict", "an older rule already routes \"\(host)\(path.path)\"")
+    }
+
+    /// A canary follows the annotations of the route that it shares, which is in its namespace.
+    private mutating func attach(_ canary: Canary, of ingress: Object, _ view: ClusterView) {
+        func share(_ host: String, _ path: NetworkingV1.HTTPIngressPath?) {
+            guard
+                let main = router.backend(
+                    host: host, path: path?.path, isExact: path?.pathType == "Exact"),
+                router.backends[main].name.hasPrefix(ingress.namespace + "/"),
+                router.backends[main].canary == nil
+            else {
+                let message = "no route for \"\(host)\(path?.path ?? "")\" can take this canary"
+                return warn(ingress, "RuleConflict", message)
+            }
+            let target = path?.backend ?? NetworkingV1.Ingress(ingress.json).spec.defaultBackend
+            let index = resolve(target, of: ingress, router.backends[main].policy, view)
+            router.backends[main].canary = (canary, index)
+        }
+        let spec = NetworkingV1.Ingress(ingress.json).spec
+        for rule in spec.rules {
+            for path in rule.http.paths { share(rule.host, path) }
+        }
+        if spec.defaultBackend.exists { share(spec.rules.first?.host ?? "", nil) }
+    }
+
     private mutating func warnOfIgnoredSettings(_ ingress: Object, _ view: ClusterView) {
-        let keys = ingress.annotations.keys.filter { key in
-            Self.foreignAnnotationPrefixes.contains { key.hasPrefix($0) }
-        }
-        for key in keys.sorted().prefix(20) {
-            warn(ingress, "Unsupported", "annotation \(key) has no effect")
-        }
         let name = NetworkingV1.Ingress(ingress.json).spec.ingressClassName ?? Self.className
         if let object = view.object(.ingressClass, "", name),
             NetworkingV1.IngressClass(object.json).spec.parameters.exists
@@ -127,24 +173,21 @@ package struct RoutePlan: Sendable {
 
     /// A broken backend keeps its routes, so that its requests do not reach another Service.
     private mutating func resolve(
-        _ target: NetworkingV1.IngressBackend, of ingress: Object, _ view: ClusterView
+        _ target: NetworkingV1.IngressBackend, of ingress: Object, _ policy: RoutePolicy?,
+        _ view: ClusterView
     ) -> Int {
         let port = target.service.port
         let portText = port.name.isEmpty ? String(port.number) : port.name
         let service = ObjectReference(
             .service, namespace: ingress.namespace, name: target.service.name)
         var backend = Backend(name: "\(service.namespace)/\(service.name):\(portText)")
-        let entry: (index: Int, problem: Problem?)
-        if let known = resolved[backend.name] {
-            entry = known
-        } else {
-            entry = (router.backends.count, fill(&backend, service, port: portText, view))
-            services.insert(service)
-            router.backends.append(backend)
-            resolved[backend.name] = entry
+        backend.policy = policy
+        if let problem = fill(&backend, service, port: portText, view) {
+            warn(ingress, problem.reason, problem.message)
         }
-        if let problem = entry.problem { warn(ingress, problem.reason, problem.message) }
-        return entry.index
+        services.insert(service)
+        router.backends.append(backend)
+        return router.backends.count - 1
     }
 
     private func fill(
@@ -167,13 +210,15 @@ package struct RoutePlan: Sendable {
         guard
             let port = ports.first(where: { number == nil ? $0.name == wanted : $0.port == number })
         else { return problem("BackendNotFound", "has no TCP port \(wanted)") }
-        switch port.appProtocol?.lowercased() {
-        case "kubernetes.io/h2c", "h2c", "http2", "grpc": backend.speaksHTTP2 = true
-        case "https", "grpcs", "kubernetes.io/wss":
-            return problem("Unsupported", "expects TLS on port \(wanted); backends get plain HTTP")
-        default: break
+        let name = (backend.policy?.backendProtocol ?? port.appProtocol ?? "").lowercased()
+        backend.speaksHTTP2 = ["kubernetes.io/h2c", "h2c", "http2", "grpc", "grpcs"].contains(name)
+        let usesTLS = ["https", "grpcs", "kubernetes.io/wss"].contains(name)
+        for var endpoint in endpoints(of: service, portName: port.name) {
+            if usesTLS { endpoint.tlsProtocol = backend.speaksHTTP2 ? "h2" : "http/1.1" }
+            backend.endpoints.append(endpoint)
+            guard backend.policy?.affinity != nil else { continue }
+            backend.endpointsByToken[CookieAffinity.token(for: endpoint)] = endpoint
         }
-        backend.endpoints = endpoints(of: service, portName: port.name)
         guard backend.endpoints.isEmpty else { return nil }
         return problem(Self.noEndpointsReason, "has no ready endpoints for port \(wanted)")
     }

@@ -1,9 +1,12 @@
 package import Basics
+import RE2
 
 /// An address of a backend, from an EndpointSlice.
 package struct Endpoint: Sendable, Hashable, CustomStringConvertible {
     package let address: IPAddress
     package let port: UInt16
+    /// The ALPN name, if the endpoint expects TLS.
+    var tlsProtocol: String?
 
     package init(address: IPAddress, port: UInt16) {
         self.address = address
@@ -15,11 +18,20 @@ package struct Endpoint: Sendable, Hashable, CustomStringConvertible {
     }
 }
 
-/// One port of one Service. It has no endpoints if either is missing.
+/// The Service port behind one route. It has no endpoints if the Service or port is missing.
 package struct Backend: Sendable {
     package let name: String
     package var endpoints: [Endpoint] = []
     package var speaksHTTP2 = false
+    var policy: RoutePolicy?
+    var rewritePattern: RegularExpression?
+    var cookiePath = "/"
+    var endpointsByToken: [String: Endpoint] = [:]
+    var canary: (rule: Canary, backend: Int)?
+
+    func endpoint(_ tokens: [String]) -> Endpoint? {
+        tokens.compactMap { endpointsByToken[$0] }.first
+    }
 }
 
 /// Values by host pattern: a name, `*.suffix` for one more label, or the empty string for all.
@@ -45,6 +57,7 @@ package struct Router: Sendable {
         let path: Bytes
         let isExact: Bool
         let backend: Int
+        var pattern: RegularExpression?
 
         init(path: String, isExact: Bool, backend: Int) {
             var path = normalizedPath(Bytes(path.utf8)) ?? Bytes(path.utf8)
@@ -55,6 +68,7 @@ package struct Router: Sendable {
         }
 
         func matches(_ request: Bytes) -> Bool {
+            if let pattern { return pattern.matches(String(decoding: request, as: UTF8.self)) }
             guard request.starts(with: path) else { return false }
             return request.count == path.count || !isExact && request[path.count] == .slash
         }
@@ -63,6 +77,8 @@ package struct Router: Sendable {
     }
 
     package internal(set) var backends: [Backend] = []
+    /// For redirects.
+    var tlsPort: Int?
     private var rules = HostTable<[Rule]>()
     private var defaults = HostTable<Int>()
 
@@ -77,15 +93,28 @@ package struct Router: Sendable {
         var list = rules.values.removeValue(forKey: host) ?? []
         defer { rules.values[host] = list }
         if let same = list.first(where: { $0.isExact == rule.isExact && $0.path == rule.path }) {
-            return same.backend == rule.backend
+            return areAlike(same.backend, rule.backend)
         }
         list.insert(rule, at: list.firstIndex { $0.precedence < rule.precedence } ?? list.count)
         return true
     }
 
+    /// The backend of the rule for this very host and path; without a path, the default backend.
+    func backend(host: String, path: String?, isExact: Bool) -> Int? {
+        guard let path else { return defaults.values[host] }
+        let wanted = Rule(path: path, isExact: isExact, backend: 0)
+        return rules.values[host]?.first { $0.isExact == isExact && $0.path == wanted.path }?
+            .backend
+    }
+
+    private func areAlike(_ one: Int, _ other: Int) -> Bool {
+        backends[one].name == backends[other].name
+            && backends[one].policy === backends[other].policy
+    }
+
     /// Returns false if the host already has another default backend.
     mutating func addDefault(_ backend: Int, host: String) -> Bool {
-        if let earlier = defaults.values[host] { return earlier == backend }
+        if let earlier = defaults.values[host] { return areAlike(earlier, backend) }
         defaults.values[host] = backend
         return true
     }

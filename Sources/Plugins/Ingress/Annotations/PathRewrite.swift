@@ -1,0 +1,49 @@
+import Basics
+import RE2
+
+/// Fills a `rewrite-target` with the groups of the matched path.
+enum PathRewrite {
+    /// Of nginx's variables only the groups exist.
+    static func isValid(_ template: String) -> Bool {
+        let parts: [Substring] = template.split(separator: "$", omittingEmptySubsequences: false)
+        return ["/", "$"].contains(template.first) && !template.contains { " #".contains($0) }
+            && parts.dropFirst().allSatisfy { $0.first?.isNumber == true }
+    }
+
+    /// The new request target, with the query of the original one.
+    static func target(
+        _ template: String, pattern: RegularExpression, path: Bytes, original: String
+    ) throws(Refusal) -> String {
+        guard let text = String(validating: path, as: UTF8.self),
+            let groups = pattern.firstMatch(in: text)
+        else { throw Refusal(400, "invalid path") }
+        let parts: [Substring] = template.split(separator: "$", omittingEmptySubsequences: false)
+        var result: String = String(parts[0])
+        for part in parts.dropFirst() {
+            if let number = part.first?.wholeNumberValue, number < groups.count,
+                let range = groups[number]
+            {
+                result += escaped(path[range], inQuery: result.contains("?"))
+            }
+            result += part.dropFirst()
+            guard result.utf8.count <= 65_536 else { throw Refusal(414, "the path is too long") }
+        }
+        // With /files(.*) and /public/$1, the path /files../x would leave /public.
+        guard !result.prefix(while: { $0 != "?" }).split(separator: "/").contains("..") else {
+            throw Refusal(400, "invalid path")
+        }
+        if let mark = original.utf8.firstIndex(of: UInt8(ascii: "?")) {
+            result += result.contains("?") ? "&" : "?"
+            result += String(decoding: original.utf8[mark...].dropFirst(), as: UTF8.self)
+        }
+        return result.hasPrefix("/") ? result : "/" + result
+    }
+
+    private static func escaped(_ bytes: ArraySlice<UInt8>, inQuery: Bool) -> String {
+        let special: String = "\"#%<>?\\^`{|}" + (inQuery ? "&+;=" : "")
+        return bytes.map { (byte: UInt8) -> String in
+            let isPlain: Bool = (0x21...0x7e).contains(byte) && !special.utf8.contains(byte)
+            return isPlain ? String(UnicodeScalar(byte)) : "%" + [byte].hex.uppercased()
+        }.joined()
+    }
+}
