@@ -170,6 +170,19 @@ struct GateTests {
         }
     }
 
+    @Test func theNetworkProcessSeesOnlySummariesOfPods() async throws {
+        try await withGate { _, f in
+            let gate = GatedStore(f.pipeline, for: .network(host: "other"))
+            let range = KeyRange.key(try await f.get(.pod, "p1").key)
+            let read = try await gate.range(RangeRequest(range)).keyValues
+            let watch = gate.watch(WatchRequest(range, startRevision: 1))
+            #expect(try await watch.next().events.last?.keyValue == read.first)
+            let pod = try Object.decode(try #require(read.first))
+            #expect(pod.json.path("spec", "nodeName") == "n1")
+            #expect(!String(decoding: pod.encodeStored(), as: UTF8.self).contains("image"))
+        }
+    }
+
     @Test func theNetworkProcessReadsASecretWhileAnIngressNamesIt() async throws {
         try await withGate { _, f in
             let gate = GatedStore(f.pipeline, for: .network(host: "n1"))
@@ -177,7 +190,7 @@ struct GateTests {
             let ingress = try await f.create(
                 .ingress, "i", "spec: {tls: [{secretName: s2}], \(backend)}")
             #expect(try await count(gate, "/registry/secrets/ns/s2") == 1)
-            for key in ["/registry/secrets/ns/s1", "/registry/pods/ns/p1"] {
+            for key in ["/registry/secrets/ns/s1", "/registry/configmaps/ns/c"] {
                 await #expect(throws: StoreError.permissionDenied) { try await count(gate, key) }
             }
             let status = "status: {loadBalancer: {ingress: [{ip: 10.0.0.1}]}}"

@@ -99,6 +99,7 @@ def start_neighbour(add_cleanup):
     wait_for("its namespace", lambda: os.readlink(f"/proc/{process.pid}/ns/net") != own)
     HOST.run("ip", "-batch", "-", input=f"link add lan type veth peer eth0 netns {process.pid}\n"
              "address add 192.0.2.1/24 dev lan\nlink set lan up\n")
+    add_cleanup(HOST.run, "ip", "link", "delete", "lan")
     place = Place(process.pid, "192.0.2.2")
     place.run("ip", "-batch", "-", input="address add 192.0.2.2/24 dev eth0\nlink set eth0 up\n"
               "route add default via 192.0.2.1\n")

@@ -75,7 +75,7 @@ class NetworkSetup(unittest.TestCase):
         for flag, value in [
                 ("--service-cidr", "10.0.0.0/30"), ("--service-cidr", "fd00::/16"),
                 ("--cluster-cidr", "127.0.0.0/16"), ("--cluster-cidr", "pods"),
-                ("--proxy-mode", "ipvs"), ("--dns-upstream", "name"), ("--ingress-port", "70000")]:
+                ("--proxy-mode", "ebpf"), ("--dns-upstream", "name"), ("--ingress-port", "70000")]:
             self.assertRegex(self.refusal(cluster, flag, value), f"{flag}.* {value}")
         self.assertFalse(os.path.exists(cluster.directory))
         self.assertIn("overlaps the Service range", self.refusal(
@@ -83,6 +83,11 @@ class NetworkSetup(unittest.TestCase):
         with socket.create_server(("127.0.0.1", 8099)):
             self.assertIn("--ingress-port 8099 is not free",
                           self.refusal(cluster, "--ingress-port=8099"))
+
+    @unittest.skipIf(os.path.exists("/lib/modules/" + os.uname().release), "IPVS may be loadable")
+    @unittest.skipIf(os.path.exists("/proc/net/ip_vs"), "the kernel has IPVS")
+    def test_a_kernel_without_ipvs_is_named(self):
+        self.assertIn("kernel has no IPVS", self.refusal(self.cluster(), "--proxy-mode=ipvs"))
 
     def test_up_says_what_is_off(self):
         cluster = self.cluster()

@@ -1,4 +1,4 @@
-"""Packets to Services from pods, from the host and from another machine."""
+"""Packets to Services from pods, from the host and from another machine, in every proxy mode."""
 
 import json
 import os
@@ -11,26 +11,40 @@ from socket import SOCK_DGRAM
 
 from cluster import run, wait_for
 from network import HOST, NetworkCluster, exchange, require_isolated_root, start_neighbour
+from policy_cases import PolicyCases
 
 NODES = ["10.244.1.1", "10.244.2.1"]
 
 
-class Services(unittest.TestCase):
+class Services(PolicyCases, unittest.TestCase):
+    MODE = "nftables"
+    LIST = "nft list ruleset"
+    FLUSH = "nft flush table ip martlet-10.244.0.0"
+
     @classmethod
     def setUpClass(cls):
         require_isolated_root()
         cls.neighbour = start_neighbour(cls.addClassCleanup)
-        cls.cluster = NetworkCluster(nodes=2)
+        cls.cluster = NetworkCluster(nodes=2, flags=["--proxy-mode", cls.MODE])
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.up()
         cls.a = cls.cluster.pod("a")
         cls.b = cls.cluster.pod("b")
         cls.c = cls.cluster.pod("c", node="node-2")
 
+    @classmethod
+    def tearDownClass(cls):
+        cls.cluster.stop()
+        assert "10.96." not in cls.rules(), cls.rules()
+
+    @classmethod
+    def rules(cls):
+        return run(["sh", "-c", cls.LIST]).out
+
     def tearDown(self):
         # A full rewrite would hide a wrong incremental update.
         log = pathlib.Path(self.cluster.directory, "network", "network.log").read_text()
-        self.assertNotIn("nft failed", log)
+        self.assertNotRegex(log, "(nft|restore|ipvsadm|ip) failed")
 
     def test_pods_reach_other_nodes_directly_and_other_machines_by_nat(self):
         self.assertEqual(self.a.ask(self.c.address, 8080), ["c", self.a.address])
@@ -62,7 +76,7 @@ class Services(unittest.TestCase):
         self.cluster.change("all", selector={"pod": other})
         self.b.wait(other, address)
         self.cluster.kubectl("delete", "service", "all")
-        wait_for("no rules", lambda: "default/all" not in run(["nft", "list", "ruleset"]).out)
+        wait_for("no rules", lambda: "default/all" not in self.rules())
 
     def test_the_kernel_accepts_extreme_services(self):
         self.cluster.service(
@@ -71,7 +85,7 @@ class Services(unittest.TestCase):
             internalTrafficPolicy="Local", externalIPs=["255.255.255.255"],
             loadBalancerSourceRanges=["0.0.0.0/0", "10.0.0.0/8", "fd00::/8"],
             ports=[{"port": 65535, "protocol": "SCTP"}])
-        wait_for("its rules", lambda: "65535/loadbalancer" in run(["nft", "list", "ruleset"]).out)
+        wait_for("its rules", lambda: "65535/loadbalancer" in self.rules())
 
     def test_many_hand_written_endpoints(self):
         addresses = [f"192.0.2.{number}" for number in range(10, 40)]
@@ -82,6 +96,18 @@ class Services(unittest.TestCase):
             "addresses": [{"ip": one} for one in addresses],
             "ports": [{"name": "web", "port": 8080}]}])
         self.assertEqual(self.a.wait("neighbour", address)[1], "192.0.2.1")
+
+    def test_an_open_connection_outlives_its_endpoint(self):
+        address = self.cluster.service("open", {"pod": "a"}, ports=[
+            {"name": "web", "port": 8080}, {"name": "echo", "port": 8081}])["clusterIP"]
+        self.c.wait("a", address, 8080)
+        with self.c.open_socket() as client:
+            client.connect((address, 8081))
+            self.cluster.change("open", selector={"pod": "b"})
+            self.c.wait("b", address, 8080)
+            client.sendall(b"still there")
+            client.shutdown(socket.SHUT_WR)
+            self.assertEqual(client.recv(99), b"still there")
 
     def test_a_udp_flow_follows_its_endpoints(self):
         with self.c.open_socket(SOCK_DGRAM, seconds=0.3) as client:
@@ -154,8 +180,8 @@ class Services(unittest.TestCase):
     def test_pods_reach_the_api_and_nothing_else_on_loopback(self):
         self.cluster.kubectl("delete", "service,endpointslice", "kubernetes", "--wait=false")
         wait_for("the slice is back", lambda: self.cluster.get_json("endpointslice", "kubernetes"))
-        wait_for("its rule", lambda: f"dnat to 10.244.0.1:{self.cluster.api_port}"
-                 in run(["nft", "list", "ruleset"]).out)
+        wait_for("its rule", lambda: f" 10.244.0.1:{self.cluster.api_port}"
+                 in self.rules())
         context = ssl.create_default_context(cafile=self.cluster.directory + "/pki/api-ca.crt")
         for name in "kubernetes.default.svc", "kubernetes.default.svc.cluster.local", "10.96.0.1":
             with context.wrap_socket(self.c.open_socket(), server_hostname=name) as client:
@@ -176,6 +202,19 @@ class Services(unittest.TestCase):
         seen = set()
         wait_for("the change", lambda: seen.add(self.c.ask(address)[0]) or "b" in seen, every=0.01)
         self.assertLessEqual(seen, {"a", "b"})
-        run(["nft", "flush", "table", "ip", "martlet-10.244.0.0"])
-        wait_for("the rules", lambda: "dnat to" in run(["nft", "list", "ruleset"]).out)
+        run(self.FLUSH.split())
+        wait_for("the rules", lambda: f"{self.b.address}:8080" in self.rules())
         self.c.wait("b", address)
+
+
+class Iptables(Services):
+    MODE = "iptables"
+    LIST = "iptables-save"
+    FLUSH = "iptables -t nat -F"
+
+
+@unittest.skipUnless(os.path.exists("/proc/net/ip_vs"), "needs IPVS; see tools/in-vm")
+class IPVS(Services):
+    MODE = "ipvs"
+    LIST = "nft list ruleset; ipvsadm -Sn"
+    FLUSH = "ipvsadm --clear"

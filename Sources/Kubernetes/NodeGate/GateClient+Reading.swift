@@ -11,6 +11,7 @@ extension GateClient {
     enum Visibility {
         case everything
         case boundPods
+        case podSummaries
         case ownEvent
         /// One object, while one of the client's pods or an Ingress refers to it.
         case ifReferenced(Reference)
@@ -26,6 +27,7 @@ extension GateClient {
     func visibility(of range: KeyRange) -> Visibility {
         if readableKinds.contains(where: { Self.lies(range, in: $0) }) { return .everything }
         if case .agent = self, Self.lies(range, in: .pod) { return .boundPods }
+        if Self.lies(range, in: .pod) { return .podSummaries }
         guard range.end == .single, let place = ResourceKind.parse(key: range.start) else {
             return .nothing
         }
@@ -73,7 +75,13 @@ extension GateClient {
 
     /// The objects of one kind that a pod or an Ingress refers to.
     private static func names(of kind: ResourceKind, in user: Object) -> [String] {
-        if user.kind == .ingress { return NetworkingV1.Ingress(user).spec.tls.map(\.secretName) }
+        if user.kind == .ingress {
+            let ingress: NetworkingV1.Ingress = NetworkingV1.Ingress(user)
+            let passwords: String? = ingress.metadata.annotations[
+                "nginx.ingress.kubernetes.io/auth-secret"]
+            let names: [Substring] = passwords?.split(separator: "/") ?? []
+            return ingress.spec.tls.map(\.secretName) + names.suffix(1).map(String.init)
+        }
         let spec: CoreV1.PodSpec = CoreV1.Pod(user).spec
         if kind == .serviceAccount { return [spec.serviceAccountName] }
         if kind == .persistentVolumeClaim {

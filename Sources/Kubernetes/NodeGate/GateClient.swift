@@ -38,7 +38,8 @@ public enum GateClient: Sendable, Hashable {
     var readableKinds: [ResourceKind] {
         switch self {
         case .agent: [.service, .runtimeClass, .persistentVolume]
-        case .network: [.service, .endpointSlice, .node, .ingress, .ingressClass]
+        case .network:
+            [.service, .endpointSlice, .node, .ingress, .ingressClass, .networkPolicy, .namespace]
         }
     }
 }

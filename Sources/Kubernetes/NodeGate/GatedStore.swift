@@ -46,6 +46,10 @@ public final class GatedStore: Store {
         case .ifReferenced(let reference):
             try await client.require(reference, cache)
             return try await store.range(request)
+        case .podSummaries:
+            var response: RangeResponse = try await store.range(request)
+            response.keyValues = response.keyValues.map(PodSummaries.summary)
+            return response
         case .ownEvent:
             let response: RangeResponse = try await store.range(whole)
             for found in response.keyValues {
@@ -80,6 +84,7 @@ public final class GatedStore: Store {
         case .everything: store.watch(request)
         case .boundPods: cache.storeWatch(request, boundPods)
         case .ifReferenced(let reference): ReferencedWatch(request, client, reference, cache)
+        case .podSummaries: PodSummaries(store.watch(request))
         case .ownEvent, .nothing: RefusedWatch()
         }
     }

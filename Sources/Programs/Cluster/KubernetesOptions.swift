@@ -3,6 +3,7 @@ package struct KubernetesOptions: Sendable {
     /// A part of the cluster that `--disable` turns off.
     package enum Component: String, Sendable, CaseIterable {
         case scheduler, controllers, proxy, dns, ingress
+        case networkPolicy = "network-policy"
     }
 
     package var disabled: Set<Component> = []

@@ -21,7 +21,6 @@ extension ResourceKind {
             }
         }
         rules.validate = { validate($0["spec"]) }
-        rules.warnStoredOnly("network policies")
         rules.table = TablePrinter([
             Column<JSON>.name,
             Column(TableColumn("Pod-Selector", "The pods that it applies to.")) { policy, _ in

@@ -65,7 +65,7 @@ public struct NftablesScript: Sendable {
             "postrouting", hook: "nat hook postrouting priority 100",
             [
                 "meta mark & \(mark) != 0 meta mark set meta mark ^ \(mark) masquerade random",
-                "ct status dnat ip saddr . ip daddr @hairpins masquerade random",
+                "oifname != \"lo\" ip saddr . ip daddr @hairpins masquerade random",
                 "\(outbound) oifname != \"lo\" masquerade random",
             ])
         // The DNS server and the API relay are for this host and its pods, not for its neighbours.

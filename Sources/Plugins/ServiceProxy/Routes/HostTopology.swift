@@ -29,6 +29,7 @@ public struct HostTopology: Sendable, Hashable {
     public var ownsServiceRange: Bool = true
     /// False when the kernel does not translate replies between pods on one bridge.
     public var filtersBridges: Bool = true
+    var usesIPVS: Bool = false
 
     public init(
         serviceRange: IPNetwork, clusterRange: IPNetwork, hostAddress: IPAddress, nodes: [Node]

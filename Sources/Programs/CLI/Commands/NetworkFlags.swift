@@ -1,6 +1,7 @@
 import ArgumentParser
 import Cluster
 import ClusterDNS
+import ServiceProxy
 
 /// The flags of the Service proxy, DNS and ingress.
 struct NetworkFlags: ParsableArguments {
@@ -10,7 +11,7 @@ struct NetworkFlags: ParsableArguments {
     @Option(help: "Range of pod addresses; each node gets a /24. Usually 10.244.0.0/16.")
     var clusterCidr: String?
 
-    @Option(help: "How Services are routed. Only nftables is available.")
+    @Option(help: "How Services are routed: nftables (the default), iptables or ipvs.")
     var proxyMode: String?
 
     @Option(
@@ -36,7 +37,10 @@ struct NetworkFlags: ParsableArguments {
                 "--cluster-cidr \(clusterCidr) is not an IPv4 unicast range from /8 to /23")
         }
         if let proxyMode, parsed.proxyMode == nil {
-            throw ValidationError("--proxy-mode \(proxyMode) is not available; use nftables")
+            throw ValidationError("--proxy-mode \(proxyMode) is not nftables, iptables or ipvs")
+        }
+        do { try parsed.proxyMode?.checkHost() } catch {
+            throw ValidationError("--proxy-mode \(proxyMode ?? ""): \(error)")
         }
         for text in dnsUpstream where DNSUpstream(text) == nil {
             throw ValidationError("--dns-upstream \(text) is not an IP address with optional port")
@@ -53,7 +57,7 @@ struct NetworkFlags: ParsableArguments {
         var options: NetworkOptions = NetworkOptions()
         options.serviceRange = serviceCidr.flatMap(NetworkOptions.serviceRange)
         options.clusterRange = clusterCidr.flatMap(NetworkOptions.clusterRange)
-        options.proxyMode = proxyMode.flatMap(NetworkOptions.ProxyMode.init)
+        options.proxyMode = proxyMode.flatMap(ProxyMode.init)
         options.dnsUpstreams = dnsUpstream.compactMap(DNSUpstream.init)
         options.ingressPort = ingressPort
         options.ingressTLSPort = ingressTlsPort

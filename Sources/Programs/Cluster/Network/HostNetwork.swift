@@ -8,6 +8,7 @@ import ServiceProxy
 /// A part that cannot start is reported and stays nil; the others run without it.
 struct HostNetwork: Sendable {
     private(set) var proxy: ProxyPlugin?
+    private(set) var policies: PolicyEnforcer?
     private(set) var dns: DNSPlugin?
     private var interface: HostInterface?
     private var backend: (any ProxyBackend)?
@@ -17,7 +18,7 @@ struct HostNetwork: Sendable {
     init(_ process: NetworkProcess, _ settings: NetworkSettings, group: any EventLoopGroup) async {
         self.process = process
         guard NetworkSettings.isPrivileged else {
-            process.warn("the Service proxy and cluster DNS are off: they need root")
+            process.warn("the Service proxy, NetworkPolicies and DNS are off: they need root")
             return
         }
         var host: HostTopology = settings.topology(process.layout)
@@ -28,7 +29,7 @@ struct HostNetwork: Sendable {
             process.warn("the Service proxy and cluster DNS are off: \(error)")
             return
         }
-        startProxy(settings, host)
+        await startProxy(settings, host)
         await startRelay(settings, group)
         if process.kubernetes.isEnabled(.dns) { await startDNS(settings, group) }
     }
@@ -36,17 +37,24 @@ struct HostNetwork: Sendable {
     func remove() async {
         await dns?.stop()
         try? await relay?.close()
+        do { try await policies?.remove() } catch { process.log.line("\(error)") }
         do { try await backend?.remove() } catch { process.log.line("\(error)") }
         do { try await interface?.remove() } catch { process.log.line("\(error)") }
     }
 
-    private mutating func startProxy(_ settings: NetworkSettings, _ host: HostTopology) {
+    private mutating func startProxy(_ settings: NetworkSettings, _ host: HostTopology) async {
         let routesServices: Bool = process.kubernetes.isEnabled(.proxy)
         do {
-            switch settings.proxyMode {
-            case .nftables:
+            if process.kubernetes.isEnabled(.networkPolicy) {
+                policies = try PolicyEnforcer(
+                    table: settings.tableName, host: host, warn: process.warn)
+            }
+            if routesServices {
+                backend = try await settings.proxyMode.backend(
+                    table: settings.tableName, interface: settings.interfaceName, host: host)
+            } else {
                 backend = try NftablesBackend(
-                    table: settings.tableName, host: host, routesServices: routesServices)
+                    table: settings.tableName, host: host, routesServices: false)
             }
         } catch {
             return process.warn("the Service proxy and outbound NAT are off: \(error)")

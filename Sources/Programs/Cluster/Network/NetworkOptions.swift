@@ -1,13 +1,10 @@
 import APIServer
 package import Basics
 package import ClusterDNS
+package import ServiceProxy
 
 /// What the network flags ask for. Nil means the remembered value or the default.
 package struct NetworkOptions: Sendable {
-    package enum ProxyMode: String, Sendable {
-        case nftables
-    }
-
     package var serviceRange: IPNetwork?
     package var clusterRange: IPNetwork?
     package var proxyMode: ProxyMode?

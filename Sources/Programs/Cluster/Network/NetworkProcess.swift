@@ -48,6 +48,7 @@ package struct NetworkProcess: Sendable {
         let ingress: IngressPlugin? = await startIngress(store, cache, group)
         await stop.run(grace: .seconds(2)) {
             await withTaskGroup(of: Void.self) { tasks in
+                tasks.addTask { await network.policies?.run(cache: cache) }
                 tasks.addTask { await ingress?.run() }
                 tasks.addTask { await follow(cache, network) }
                 tasks.addTask { await network.proxy?.run(group: group, report: report) }

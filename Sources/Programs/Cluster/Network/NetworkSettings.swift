@@ -18,7 +18,7 @@ struct NetworkSettings: Sendable, Hashable {
     var clusterRange: IPNetwork = NetworkSettings.privateRange(244)
     /// A range that the user did not name is replaced when something else on the host uses it.
     var isClusterRangeFixed: Bool = false
-    var proxyMode: NetworkOptions.ProxyMode = .nftables
+    var proxyMode: ProxyMode = .nftables
 
     /// `10.N.0.0/16`
     static func privateRange(_ number: UInt8) -> IPNetwork {
@@ -72,7 +72,7 @@ struct NetworkSettings: Sendable, Hashable {
             serviceRange: try field("serviceCIDR", NetworkOptions.serviceRange),
             clusterRange: try field("clusterCIDR", NetworkOptions.clusterRange),
             isClusterRangeFixed: json["clusterCIDRFixed"]?.boolValue ?? false,
-            proxyMode: try field("proxyMode", NetworkOptions.ProxyMode.init))
+            proxyMode: try field("proxyMode", ProxyMode.init))
     }
 
     func write(to directory: DataDirectory) throws(CommandError) {

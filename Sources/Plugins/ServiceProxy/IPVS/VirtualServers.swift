@@ -1,0 +1,107 @@
+import Basics
+
+/// The cluster's part of the kernel's IPVS table, and the `ipvsadm --restore` lines that change it.
+package struct VirtualServers: Sendable {
+    private enum State {
+        case serving
+        /// Weight 0. Deleting a real server would cut its open connections.
+        case draining
+        case drained
+    }
+
+    private let host: HostTopology
+    private var servers: [Frontend: [AddressPort: State]] = [:]
+
+    /// `listing` is the content of /proc/net/ip_vs.
+    package init(listing: String, host: HostTopology) {
+        self.host = host
+        var current: Frontend?
+        for line in listing.utf8.split(separator: 0x0a) {
+            let words: [String] = line.split(separator: 0x20).compactMap { String($0) }
+            let target: AddressPort? = words.count > 1 ? Self.parse(words[1]) : nil
+            if words.first == "->" {
+                guard let current, let target, words.count > 4 else { continue }
+                let unweighted: State = words[4] == "0" ? .drained : .draining
+                servers[current]?[target] = words[3] == "0" ? unweighted : .serving
+            } else if let target, Self.owns(target, host),
+                let transport = TransportProtocol(rawValue: words[0].lowercased())
+            {
+                current = Frontend(transport, target)
+                servers[Frontend(transport, target)] = [:]
+            } else {
+                current = nil
+            }
+        }
+    }
+
+    package var frontends: Set<Frontend> { Set(servers.keys) }
+
+    /// Whether IPVS carries out the route's main action. Packet rules handle the other routes:
+    /// IPVS serves only local addresses, and making an external IP local would open all the
+    /// host's ports on it. It would also bypass the filter that protects `hostAddress`.
+    static func serves(_ route: ServiceRoute, _ host: HostTopology) -> Bool {
+        route.destinations.allSatisfy { owns($0, host) }
+            && !route.action.backends.contains { $0.address == host.hostAddress }
+    }
+
+    /// Makes these frontends, and those of `routes`, match `routes`.
+    package mutating func update(_ frontends: Set<Frontend>, to routes: RouteSet) -> [String] {
+        var lines: [String] = []
+        for frontend in frontends.union(routes.frontends.keys) {
+            let name: String = Self.name(frontend)
+            guard let route = routes.frontends[frontend], Self.serves(route, host) else {
+                if servers.removeValue(forKey: frontend) != nil { lines.append("-D " + name) }
+                continue
+            }
+            let persistence: String = route.affinitySeconds.map { " -p \($0)" } ?? ""
+            lines.append("\(servers[frontend] == nil ? "-A" : "-E") \(name) -s rr\(persistence)")
+            var states: [AddressPort: State] = servers[frontend] ?? [:]
+            for backend in route.action.backends where states[backend] != .serving {
+                lines.append(
+                    "\(states[backend] == nil ? "-a" : "-e") \(name) -r \(backend) -m -w 1")
+                states[backend] = .serving
+            }
+            for backend in Set(states.keys).subtracting(route.action.backends).sorted() {
+                if frontend.transport != .tcp {
+                    lines.append("-d \(name) -r \(backend)")
+                    states[backend] = nil
+                } else if states[backend] == .serving {
+                    lines.append("-e \(name) -r \(backend) -m -w 0")
+                    states[backend] = .draining
+                }
+            }
+            servers[frontend] = states
+        }
+        return lines
+    }
+
+    package mutating func removeDrained() -> [String] {
+        var lines: [String] = []
+        for (frontend, states) in servers {
+            for (backend, state) in states where state == .drained {
+                lines.append("-d \(Self.name(frontend)) -r \(backend)")
+                servers[frontend]?[backend] = nil
+            }
+        }
+        return lines
+    }
+
+    private static func owns(_ target: AddressPort, _ host: HostTopology) -> Bool {
+        if host.serviceRange.contains(target.address) { return host.ownsServiceRange }
+        let isLocal: Bool =
+            target.address == host.externalAddress
+            || host.nodes.contains { $0.address == target.address }
+        return isLocal && (30_000...32_767).contains(target.port)
+    }
+
+    private static func name(_ frontend: Frontend) -> String {
+        "--\(frontend.transport.rawValue)-service \(frontend.destination)"
+    }
+
+    private static func parse(_ text: String) -> AddressPort? {
+        guard text.utf8.count == 13, let address = UInt32(text.prefix(8), radix: 16),
+            let port = UInt16(text.suffix(4), radix: 16)
+        else { return nil }
+        return AddressPort(IPAddress(v4: address), port)
+    }
+}

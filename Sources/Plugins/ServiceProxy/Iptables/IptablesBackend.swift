@@ -1,0 +1,46 @@
+/// Routes Services with iptables. Outbound NAT stays in the cluster's nftables table.
+public struct IptablesBackend: ProxyBackend {
+    private let script: IptablesScript
+    private let base: NftablesBackend
+    private let iptables: HostProgram
+    private let save: HostProgram
+    private let restore: HostProgram
+
+    public init(table: String, host: HostTopology) throws(ProxyError) {
+        script = IptablesScript(host: host)
+        base = try NftablesBackend(table: table, host: host, routesServices: false)
+        iptables = try HostProgram("iptables", package: "iptables")
+        save = try HostProgram("iptables-save", package: "iptables")
+        restore = try HostProgram("iptables-restore", package: "iptables")
+    }
+
+    public func replace(with routes: RouteSet) async throws(ProxyError) {
+        try await base.replace(with: RouteSet())
+        try await run(script.replacement(routes, saved: try await save.run([])))
+    }
+
+    public func update(from old: RouteSet, to new: RouteSet) async throws(ProxyError) {
+        try await run(script.update(from: old, to: new))
+    }
+
+    public func isIntact() async -> Bool {
+        for (table, chain) in [("nat", "SERVICES"), ("filter", "REFUSE")] {
+            let check: [String] = ["-w", "-t", table, "-C", "OUTPUT", "-j", script.prefix + chain]
+            guard (try? await iptables.run(check)) != nil else { return false }
+        }
+        return await base.isIntact()
+    }
+
+    public func remove() async throws(ProxyError) {
+        try await removeChains()
+        try await base.remove()
+    }
+
+    func removeChains() async throws(ProxyError) {
+        try await run(script.removal(saved: try await save.run([])))
+    }
+
+    private func run(_ lines: [String]) async throws(ProxyError) {
+        if !lines.isEmpty { try await restore.run(["--wait", "--noflush"], input: lines) }
+    }
+}
