@@ -189,7 +189,10 @@ let package = Package(
         .target(
             name: "CRI", dependencies: ["Basics", "HTTP", nioCore, protobuf],
             path: "Sources/Plugins/CRI", exclude: ["cri.proto"], swiftSettings: house),
-        floor("Plugins/NodeAgent", plugin + network + ["CMartlet", "CNode", "CRI", crypto]),
+        floor("Plugins/NodeResources", objects + ["Host", "Kinds"]),
+        floor(
+            "Plugins/NodeAgent",
+            plugin + network + ["CMartlet", "CNode", "CRI", "NodeResources", crypto]),
         floor("Plugins/ServiceProxy", plugin + network + [crypto]),
         floor("Plugins/Ingress", plugin + network + ["PKI", "RE2", "CCrypt", crypto]),
         floor("Plugins/ClusterDNS", plugin + ["CLDNS", nioCore, nioPosix]),

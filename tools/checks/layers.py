@@ -16,7 +16,7 @@ LAYERS = [
     "EtcdAPI PKI Views CRI",
     "Objects",
     "Kinds FieldManagement",
-    "ObjectCache",
+    "ObjectCache NodeResources",
     "Admission",
     "Access NodeGate Informers",
     # Plugins share one layer, so none can import another.

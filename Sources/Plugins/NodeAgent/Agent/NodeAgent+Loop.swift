@@ -211,6 +211,7 @@ extension NodeAgent {
         guard let entry = state.pods.removeValue(forKey: uid) else { return }
         entry.timer?.task.cancel()
         tokens.forget(pod: uid)
+        knownPods.withLock { $0[uid] = nil }
         let key = entry.object.key.readable
         if state.uidOfKey[key] == uid { state.uidOfKey[key] = nil }
         let name = "\(entry.object.namespace)/\(entry.object.name)"
@@ -272,6 +273,7 @@ extension NodeAgent {
             object.status = entry.lifecycle.status(
                 stored: entry.object.status, hostIP: facts.hostIP, wall: .now())
         }
+        knownPods.withLock { [object] in $0[uid] = object }
         let isChanged = object.status != entry.object.status
         guard isChanged || (entry.isLeaving && object.finalizers.isEmpty) else { return }
         state.pods[uid]?.isWriting = true

@@ -40,6 +40,9 @@ public final class NodeAgent: Sendable {
     let tokens: ServiceAccountTokens
     let storage: LocalStorage
     let crashGuard: CrashGuard
+    let sampler: UsageSampler
+    /// The loop's pods by uid, for monitoring and housekeeping.
+    let knownPods: Locked<[String: Object]> = Locked([:])
     let sandboxOfPod = Locked<[String: String]>([:])
 
     public init(_ configuration: Configuration, store: any Store, runtime: any ContainerRuntime) {
@@ -48,6 +51,7 @@ public final class NodeAgent: Sendable {
         self.runtime = runtime
         access = ObjectAccess(store: store, log: configuration.log)
         events = EventRecorder(store: store, nodeName: configuration.nodeName)
+        sampler = UsageSampler(runtime: runtime, nodeName: configuration.nodeName)
         probes = ProbeRunner(runtime: runtime, group: runtime.host.group)
         try? Files.makeDirectories(configuration.directory)
         var facts = HostFacts.read(directory: configuration.directory)

@@ -1,4 +1,5 @@
 import CRI
+import NodeResources
 import Views
 
 extension CRIMapping {

@@ -1,6 +1,7 @@
 import Basics
 public import CRI
 import Documents
+import NodeResources
 import Objects
 import Views
 

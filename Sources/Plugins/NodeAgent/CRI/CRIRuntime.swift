@@ -27,6 +27,8 @@ public final class CRIRuntime: ContainerRuntime {
         /// Each pod's latest sandbox, by uid.
         var sandboxes: [String: Sandbox] = [:]
         var containers: [String: RuntimeContainer] = [:]
+        var processes: [String: ContainerProcess] = [:]
+        var imageDirectory: String?
         var sandboxesStarting: Int = 0
         var isStopping: Bool = false
         var hasStoppedEverything: Bool = false
@@ -107,6 +109,8 @@ public final class CRIRuntime: ContainerRuntime {
 
     private func prepare() async throws {
         try await adopt()
+        let imageDirectory: String? = try? await client.imageDirectory()
+        state.update { $0.imageDirectory = imageDirectory }
         guard let daemon, let images else {
             return try await client.setPodRange(network.range.description)
         }

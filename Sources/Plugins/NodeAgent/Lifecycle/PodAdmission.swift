@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import NodeResources
 public import Objects
 import Views
 
@@ -59,10 +60,6 @@ public enum PodAdmission {
         guard spec.hostUsers == false else { return nil }
         return RuntimeError("UnsupportedField", "spec.hostUsers: user namespaces are not supported")
     }
-}
-
-extension CoreV1.PodSpec {
-    var allContainers: [CoreV1.Container] { initContainers + containers }
 }
 
 extension CoreV1.Sysctl {

@@ -1,4 +1,5 @@
 import Documents
+import NodeResources
 public import Objects
 import Views
 

@@ -9,6 +9,7 @@ extension NodeAgent {
     /// Answers `GET /containerLogs/NAMESPACE/POD/CONTAINER` from the API server over the tunnel.
     public var logHandler: any HTTPHandler {
         AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
+            if await self.serveMonitoring(request.head, writer) { return }
             await self.serveLog(request.head, writer)
         }
     }

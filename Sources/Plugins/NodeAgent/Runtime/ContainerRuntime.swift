@@ -1,5 +1,6 @@
 public import Documents
 import Host
+public import NodeResources
 
 /// What runs containers, shaped after CRI v1.
 ///
@@ -13,6 +14,8 @@ public protocol ContainerRuntime: Sendable {
     var images: ImageStore? { get }
     /// Why the node cannot run pods, or nil.
     var problem: String? { get }
+    /// A directory on the file system that holds images and writable layers.
+    var imageDirectory: String { get }
 
     /// Makes the pod's surroundings, its network among them; running it again answers the same.
     func runPodSandbox(
@@ -42,6 +45,11 @@ public protocol ContainerRuntime: Sendable {
     func logPath(sandbox: String, container: String, attempt: Int) -> String
     /// The directory in which the agent may keep the sandbox's volumes.
     func volumeDirectory(sandbox: String) -> String
+
+    /// Nil if the container has ended.
+    func process(of container: RuntimeContainer) async -> ContainerProcess?
+    /// What a sandbox's containers have written outside volumes, by container id.
+    func writableLayers(sandbox: String) async -> [String: DiskUsage]
 
     /// Tells of every container that ends and every sandbox that is lost, from now on.
     func setEventHandler(_ handler: @escaping @Sendable (RuntimeEvent) -> Void)
@@ -208,6 +216,13 @@ public struct RuntimeContainer: Sendable, Hashable {
         self.state = state
         self.startedAt = startedAt
     }
+}
+
+/// Where the kernel accounts for a running container.
+public struct ContainerProcess: Sendable {
+    let id: Int32
+    /// Nil on the process runtime.
+    let cgroup: Cgroup?
 }
 
 public struct ExecResult: Sendable, Hashable {

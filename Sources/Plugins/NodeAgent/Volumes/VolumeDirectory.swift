@@ -3,6 +3,7 @@ import CMartlet
 import Documents
 import Glibc
 import Host
+import NodeResources
 import Objects
 import Views
 
@@ -101,7 +102,7 @@ struct VolumeDirectory: Sendable {
         guard isolation == .containers else { return nil }
         for volume in CoreV1.Pod(pod).spec.volumes {
             guard let limit = Quantity(volume.emptyDir.sizeLimit), limit.value > 0,
-                VolumeTree.diskUsage(root + "/" + volume.name) > limit.value
+                VolumeTree.diskUsage(root + "/" + volume.name).bytes > limit.value
             else { continue }
             return RuntimeError(
                 "Evicted", "The emptyDir \"\(volume.name)\" exceeds its sizeLimit of \(limit)")

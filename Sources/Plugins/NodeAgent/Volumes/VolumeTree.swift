@@ -3,6 +3,7 @@ import CMartlet
 import CNode
 import Glibc
 import Host
+import NodeResources
 
 /// Operations on directories that containers can change at any moment. They work on descriptors,
 /// so that replacing an entry with a symbolic link cannot lead them out of the volume. Blocking.
@@ -44,10 +45,15 @@ enum VolumeTree {
         }
     }
 
-    static func diskUsage(_ path: String) -> Int64 {
-        var bytes: Int64 = 0
-        walk(Entry(path)) { bytes = bytes.saturatingAdd(Int64($0.status.st_blocks) * 512) }
-        return bytes
+    static func diskUsage(_ path: String) -> DiskUsage {
+        var usage = DiskUsage()
+        var linked: Set<ino_t> = []
+        walk(Entry(path)) { entry in
+            let hasLinks: Bool = !entry.isDirectory && entry.status.st_nlink > 1
+            if hasLinks, !linked.insert(entry.status.st_ino).inserted { return }
+            usage = usage + DiskUsage(bytes: Int64(entry.status.st_blocks) * 512, inodes: 1)
+        }
+        return usage
     }
 
     /// Gives a pod's `fsGroup` access to everything in a volume.

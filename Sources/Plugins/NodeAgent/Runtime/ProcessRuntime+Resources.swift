@@ -1,0 +1,28 @@
+import Host
+public import NodeResources
+
+extension ProcessRuntime {
+    public var imageDirectory: String { host.directory }
+
+    public func process(of container: RuntimeContainer) async -> ContainerProcess? {
+        let path: String = folder(of: container) + "/state"
+        let text: String = (try? await host.blocking { Files.readText(path) }) ?? ""
+        return Int32(text.trimmingPrefix("pid ").prefix { $0 != "\n" }).map {
+            ContainerProcess(id: $0, cgroup: nil)
+        }
+    }
+
+    public func writableLayers(sandbox id: String) async -> [String: DiskUsage] {
+        var result: [String: DiskUsage] = [:]
+        for container in await listContainers(sandbox: id) where container.state == .running {
+            let path: String = folder(of: container) + "/upper"
+            result[container.id] = try? await host.blocking { VolumeTree.diskUsage(path) }
+        }
+        return result
+    }
+
+    private func folder(of container: RuntimeContainer) -> String {
+        directory(container.sandbox).containerPath(
+            PodDirectory.containerDirectory(name: container.name, attempt: container.attempt))
+    }
+}
