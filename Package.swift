@@ -45,6 +45,7 @@ let nioCore: Target.Dependency = .product(name: "NIOCore", package: "swift-nio")
 let nioPosix: Target.Dependency = .product(name: "NIOPosix", package: "swift-nio")
 let nioEmbedded: Target.Dependency = .product(name: "NIOEmbedded", package: "swift-nio")
 let nioHTTP1: Target.Dependency = .product(name: "NIOHTTP1", package: "swift-nio")
+let nioWebSocket: Target.Dependency = .product(name: "NIOWebSocket", package: "swift-nio")
 let nioTLS: Target.Dependency = .product(name: "NIOTLS", package: "swift-nio")
 let nioSSL: Target.Dependency = .product(name: "NIOSSL", package: "swift-nio-ssl")
 let x509: Target.Dependency = .product(name: "X509", package: "swift-certificates")
@@ -138,6 +139,7 @@ let package = Package(
         floor(
             "Support/HTTP",
             ["CNGHTTP2", "CZlib", "Basics", nioCore, nioPosix, nioHTTP1, nioTLS, nioSSL]),
+        floor("Support/Streams", network + ["CZlib", "Basics", "Documents", nioWebSocket, crypto]),
         floor("Etcd/EtcdMessages", ["Basics", "Keyspace"]),
         floor(
             "Storage/Replica",

@@ -11,7 +11,7 @@ LAYERS = [
     "WriteAheadLog Keyspace",
     "ReplicaCore Backup",
     "HTTP EtcdMessages",
-    "Replica",
+    "Replica Streams",
     "Store",
     "EtcdAPI PKI Views CRI",
     "Objects",

@@ -4,7 +4,7 @@ import NIOHTTP1
 
 /// Serves HTTP/1.1 behind NIO's decoder and encoder; one request at a time, which the pipelining
 /// handler before it sees to.
-final class HTTP1Handler: ChannelDuplexHandler, @unchecked Sendable {
+final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchecked Sendable {
     // Sendable because everything belongs to the event loop.
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundIn = Never
@@ -80,9 +80,10 @@ final class HTTP1Handler: ChannelDuplexHandler, @unchecked Sendable {
         var headers = HTTPHeaders()
         for (name, value) in head.headers { headers.add(name, value) }
         let (path, query) = HTTPRequestHead.split(target: head.uri)
-        let request = HTTPRequestHead(
+        var request = HTTPRequestHead(
             method: head.method.rawValue, path: path, query: query, headers: headers,
             authority: headers.first("host") ?? "", isHTTP2: false, peer: service.peer)
+        request.remoteAddress = service.remoteAddress
         let receiver = service.handler.handle(request, stream)
         // It may have been answered by now, or broken off.
         if current === stream, !stream.loopIsEnded { stream.loopReceiver = receiver }
@@ -151,6 +152,25 @@ final class HTTP1Handler: ChannelDuplexHandler, @unchecked Sendable {
         if closes { written?.futureResult.whenComplete { _ in self.close() } }
         context?.write(wrapOutboundOut(.end(nil)), promise: written)
         scheduleFlush()
+    }
+
+    /// Takes HTTP out of the pipeline without answering the request.
+    func detach(_ stream: HTTP1Stream) throws -> EventLoopFuture<any Channel> {
+        guard let context, !isClosed, current === stream, !stream.loopHasHead else {
+            throw HTTPError.connectionClosed
+        }
+        stream.loopIsEnded = true
+        let channel: any Channel = context.channel
+        let pipeline: ChannelPipeline.SynchronousOperations = context.pipeline.syncOperations
+        let decoder = try pipeline.context(
+            handlerType: ByteToMessageHandler<HTTPRequestDecoder>.self)
+        let others: [ChannelHandlerContext] = [
+            context, try pipeline.context(handlerType: HTTPResponseEncoder.self),
+            try pipeline.context(handlerType: NIOHTTPResponseHeadersValidator.self),
+            try pipeline.context(handlerType: HTTPServerPipelineHandler.self),
+        ]
+        for other in others { pipeline.removeHandler(context: other, promise: nil) }
+        return pipeline.removeHandler(context: decoder).map { channel }
     }
 
     func reset(_ stream: HTTP1Stream) {

@@ -27,7 +27,8 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
         self.handler = handler
         self.budget = budget
         self.eventLoop = eventLoop
-        loopIsKeptAlive = head.isKeepAlive
+        // The decoder reads nothing after a request for an upgrade, even if that is refused.
+        loopIsKeptAlive = head.isKeepAlive && !head.headers.contains(name: "upgrade")
         loopDropsBody = head.method == .HEAD
     }
 
@@ -67,6 +68,10 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
             if let body { self.handler.send(self, body) }
             self.handler.end(self)
         }
+    }
+
+    func detach() -> EventLoopFuture<any Channel> {
+        eventLoop.submit { try self.handler.detach(self) }.flatMap { $0 }
     }
 
     func reset() {

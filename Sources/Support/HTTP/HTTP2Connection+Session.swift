@@ -73,7 +73,9 @@ extension HTTP2Connection: HTTP2SessionDelegate {
         stream.loopBodyBytesLeft = head.contentLength
         if lastBeginning == nil {
             if let fault = head.requestFault { return refuse(stream, fault) }
-            lastBeginning = service.handler.beginning(HTTPRequestHead(head, peer: service.peer))
+            var request: HTTPRequestHead = HTTPRequestHead(head, peer: service.peer)
+            request.remoteAddress = service.remoteAddress
+            lastBeginning = service.handler.beginning(request)
         }
         stream.loopReceiver = lastBeginning?(stream)
     }

@@ -15,8 +15,10 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     final class Service: Sendable {
         let handler: any HTTPHandler
         let peer: PeerIdentity?
+        let remoteAddress: String?
 
-        init(handler: any HTTPHandler, peer: PeerIdentity?) {
+        init(handler: any HTTPHandler, peer: PeerIdentity?, remoteAddress: String? = nil) {
+            self.remoteAddress = remoteAddress
             self.handler = handler
             self.peer = peer
         }

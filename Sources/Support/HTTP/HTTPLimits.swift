@@ -65,4 +65,13 @@ public struct HTTPLimits: Sendable {
     package var firstStreamID: Int32 = 1
 
     public init() {}
+
+    /// A tunnel carries the streams of many clients, which may pause or leave at any time.
+    package var forTunnel: HTTPLimits {
+        var limits: HTTPLimits = self
+        limits.writeTimeoutSeconds = 4 * 3600
+        limits.resetBurst = 100_000
+        limits.resetsPerSecond = 100_000
+        return limits
+    }
 }

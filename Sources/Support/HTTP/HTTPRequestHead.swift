@@ -10,6 +10,8 @@ public struct HTTPRequestHead: Sendable {
     public var isHTTP2: Bool
     /// Nil on plaintext ports and when the client showed no certificate.
     public var peer: PeerIdentity?
+    /// The client's IP address.
+    public var remoteAddress: String?
 
     public init(
         method: String, path: String, query: String = "", headers: HTTPHeaders = [:],

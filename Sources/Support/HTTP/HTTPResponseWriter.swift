@@ -1,5 +1,5 @@
 public import Basics
-import NIOCore
+package import NIOCore
 
 /// The answer to one request, for asynchronous code; any thread, one caller at a time.
 public final class HTTPResponseWriter: Sendable {
@@ -67,6 +67,22 @@ public final class HTTPResponseWriter: Sendable {
         guard !again else { return }
         if first { stream.sendHead(status: 200, headers: ["content-length": "0"]) }
         stream.end(trailers: trailers)
+    }
+
+    /// Gives the caller the HTTP/1.1 connection, to switch protocols. `adopt` runs on its event loop
+    /// before anything more is read. The caller sends the response.
+    package func takeConnection<Adopted: Sendable>(
+        _ adopt: @escaping @Sendable (any Channel) throws -> Adopted
+    ) async throws -> Adopted {
+        guard let stream = stream as? HTTP1Stream else {
+            throw HTTPError(.protocolViolation, "an upgrade requires HTTP/1.1")
+        }
+        state.withLock {
+            $0.hasStarted = true
+            $0.hasFinished = true
+        }
+        return try await stream.eventLoop.flatSubmit { stream.detach().flatMapThrowing(adopt) }
+            .get()
     }
 
     /// Breaks the answer off so that the client sees it as incomplete.

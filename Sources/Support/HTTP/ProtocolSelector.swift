@@ -91,7 +91,9 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
         do {
             let pipeline = context.pipeline.syncOperations
             let log: @Sendable (String) -> Void = { [server] line in server.log(line) }
-            let service = HTTP2Connection.Service(handler: server.handler, peer: peer)
+            let service = HTTP2Connection.Service(
+                handler: server.handler, peer: peer, remoteAddress: context.remoteAddress?.ipAddress
+            )
             switch choice {
             case .http2:
                 let connection = HTTP2Connection(
@@ -112,7 +114,7 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
                     return context.close(promise: nil)
                 }
                 let connection = HTTP2Connection(
-                    mailbox: server.mailbox(of: context.eventLoop), limits: server.limits,
+                    mailbox: server.mailbox(of: context.eventLoop), limits: server.limits.forTunnel,
                     service: nil,
                     authority: peer.commonName, scheme: "https", log: log)
                 try pipeline.addHandler(connection)

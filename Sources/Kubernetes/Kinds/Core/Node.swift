@@ -4,7 +4,7 @@ public import Objects
 extension ResourceKind {
     public static let node: ResourceKind = ResourceKind(
         group: "", version: "v1", kind: "Node", plural: "nodes", shortNames: ["no"],
-        isNamespaced: false, subresources: [.status], storagePath: "minions"
+        isNamespaced: false, subresources: [.proxy, .status], storagePath: "minions"
     ) { rules in
         rules.keepsStatusOnCreate = true
         rules.defaults = applyDefaults

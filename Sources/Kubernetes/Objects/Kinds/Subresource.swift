@@ -12,6 +12,13 @@ public enum Subresource: String, Sendable, Hashable {
     case resize
     case token
     case approval
+    case exec
+    case attach
+    case portForward = "portforward"
+    case proxy
+
+    /// Whether it connects the client to a pod or node instead of serving an object.
+    public var isConnection: Bool { [.exec, .attach, .portForward, .proxy].contains(self) }
 
     /// Whether an update through it changes the status and leaves the spec alone.
     public var writesStatus: Bool { self == .status || self == .approval }

@@ -189,6 +189,8 @@ enum Discovery {
         switch part {
         case .binding, .eviction, .token: ["create"]
         case .log: ["get"]
+        case .exec, .attach, .portForward: ["create", "get"]
+        case .proxy: ["create", "delete", "get", "patch", "update"]
         case .finalize: ["update"]
         default: ["get", "patch", "update"]
         }
@@ -197,6 +199,10 @@ enum Discovery {
     static func responseKind(_ kind: ResourceKind, _ part: Subresource) -> KindName {
         switch part {
         case .scale: KindName("autoscaling", "v1", "Scale")
+        case .exec: KindName("", "v1", "PodExecOptions")
+        case .attach: KindName("", "v1", "PodAttachOptions")
+        case .portForward: KindName("", "v1", "PodPortForwardOptions")
+        case .proxy: KindName("", "v1", kind.kind + "ProxyOptions")
         case .binding: KindName("", "v1", "Binding")
         case .eviction: KindName("policy", "v1", "Eviction")
         case .token: KindName("authentication.k8s.io", "v1", "TokenRequest")

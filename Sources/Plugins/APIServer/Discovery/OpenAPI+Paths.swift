@@ -16,7 +16,7 @@ extension OpenAPI {
             if kind.isNamespaced, kind.verbs.contains("list") { add(base + kind.plural, ["list"]) }
             add(collection, kind.verbs.filter(ofCollection.contains))
             add(collection + "/{name}", kind.verbs.filter { !ofCollection.contains($0) })
-            for part in kind.subresources where part != .log {
+            for part in kind.subresources where part != .log && !part.isConnection {
                 add("\(collection)/{name}/\(part.rawValue)", Discovery.verbs(of: part), part)
             }
         }

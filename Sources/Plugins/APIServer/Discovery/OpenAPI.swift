@@ -14,7 +14,8 @@ struct OpenAPI {
         self.version = version
         self.kinds = kinds.filter { Schema.message($0.message) != nil }
         for kind in self.kinds {
-            var names: [Discovery.KindName] = (kind.subresources + [.none]).map {
+            let parts: [Subresource] = kind.subresources.filter { !$0.isConnection }
+            var names: [Discovery.KindName] = (parts + [.none]).map {
                 Discovery.responseKind(kind, $0)
             }
             names.append(Discovery.KindName(kind.group, kind.version, kind.listKind))

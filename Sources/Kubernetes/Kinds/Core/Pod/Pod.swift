@@ -7,7 +7,10 @@ extension ResourceKind {
     public static let pod: ResourceKind = ResourceKind(
         group: "", version: "v1", kind: "Pod", plural: "pods", shortNames: ["po"],
         categories: ["all"],
-        subresources: [.binding, .ephemeralContainers, .eviction, .log, .resize, .status]
+        subresources: [
+            .attach, .binding, .ephemeralContainers, .eviction, .exec, .log, .portForward, .proxy,
+            .resize, .status,
+        ]
     ) { rules in
         rules.generationFields = [["spec"]]
         rules.returnsDeletedObject = true

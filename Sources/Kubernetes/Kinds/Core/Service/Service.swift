@@ -5,7 +5,7 @@ import Views
 extension ResourceKind {
     public static let service: ResourceKind = ResourceKind(
         group: "", version: "v1", kind: "Service", plural: "services", shortNames: ["svc"],
-        categories: ["all"], subresources: [.status], storagePath: "services/specs"
+        categories: ["all"], subresources: [.proxy, .status], storagePath: "services/specs"
     ) { rules in
         rules.createsOnUpdate = true
         rules.returnsDeletedObject = true
