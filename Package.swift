@@ -168,6 +168,7 @@ let package = Package(
         floor("Kubernetes/Views", ["Basics", "Documents"]),
         floor(
             "Kubernetes/Objects", ["Basics", "Documents", "Keyspace", "Store", "Views", "CYAML"]),
+        floor("Kubernetes/CEL", ["Basics", "Documents", "Objects", "RE2"]),
         floor("Kubernetes/Kinds", objects + [x509, asn1]),
         floor("Kubernetes/FieldManagement", objects),
         floor("Kubernetes/ObjectCache", objects + ["Kinds"]),
@@ -268,7 +269,7 @@ let package = Package(
             ], path: "fuzz/Targets", swiftSettings: house),
         .target(
             name: "ObjectFuzzTargets",
-            dependencies: ["Basics", "Documents", "Objects", "FieldManagement"],
+            dependencies: ["Basics", "Documents", "Objects", "FieldManagement", "CEL"],
             path: "fuzz/ObjectFuzzTargets", swiftSettings: house),
         .target(
             name: "TestSupport", dependencies: ["Basics", "Keyspace", "Store"],
@@ -309,6 +310,7 @@ let package = Package(
         tests("ObjectCache", plugin + ["TestSupport"]),
         tests("Admission", plugin + ["Access", "Controllers", "NodeGate", "PKI", "TestSupport"]),
         tests("ExtremeValues", plugin + ["TestSupport", "Controllers", "Scheduler", "NodeAgent"]),
+        tests("CEL", ["CEL", "Basics", "Documents", "RE2"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("Kinds", objects + ["Kinds"]),
         tests("PKI", ["PKI", "Basics"]),

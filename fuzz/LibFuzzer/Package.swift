@@ -47,7 +47,10 @@ let package = Package(
             swiftSettings: house),
         floor("Objects", ["CYAML", "Basics", "Documents", "Keyspace", "Views"]),
         floor("FieldManagement", ["Basics", "Documents", "Objects"]),
-        floor("ObjectFuzzTargets", ["Basics", "Documents", "Objects", "FieldManagement"]),
+        .target(name: "CRE2", linkerSettings: [.linkedLibrary("re2")]),
+        floor("RE2", ["CRE2"]),
+        floor("CEL", ["Basics", "Documents", "Objects", "RE2"]),
+        floor("ObjectFuzzTargets", ["Basics", "Documents", "Objects", "FieldManagement", "CEL"]),
         .target(name: "CFuzzer"),
         .executableTarget(
             name: "fuzz-objects", dependencies: ["Basics", "ObjectFuzzTargets", "CFuzzer"],

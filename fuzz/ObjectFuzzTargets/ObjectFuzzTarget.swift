@@ -1,4 +1,5 @@
 public import Basics
+import CEL
 import Documents
 import Objects
 
@@ -12,6 +13,7 @@ public enum ObjectFuzzTarget: String, CaseIterable, Sendable {
     case applyPatch = "apply-patch"
     case selector
     case quantity
+    case cel
     case kubernetesProtobuf = "kubernetes-protobuf"
 
     /// Ends the process when the property does not hold.
@@ -24,6 +26,7 @@ public enum ObjectFuzzTarget: String, CaseIterable, Sendable {
         case .applyPatch: PatchProperties.apply(input)
         case .selector: Self.selector(String(decoding: input, as: UTF8.self))
         case .quantity: Self.quantity(String(decoding: input, as: UTF8.self))
+        case .cel: Self.cel(String(decoding: input, as: UTF8.self))
         case .kubernetesProtobuf: Self.protobuf(input)
         }
     }
@@ -58,6 +61,19 @@ public enum ObjectFuzzTarget: String, CaseIterable, Sendable {
             precondition(result.milliValue.signum() != -sign || sign == 0, "an overflow wraps")
             precondition(!result.canonical.isEmpty)
         }
+    }
+
+    private static func cel(_ source: String) {
+        let environment: CELEnvironment = CELEnvironment(variables: ["object": .dyn])
+        guard let program = try? environment.compile(source) else { return }
+        _ = program.estimatedCost()
+        var cost: UInt64 = 0
+        let pod: CELValue = CELValue(PatchProperties.pod)
+        guard let value = try? program.evaluate(cost: &cost, limit: 10_000, variable: { _ in pod })
+        else { return }
+        precondition(cost <= 10_000, "the cost limit was exceeded")
+        guard let json = try? value.json() else { return }
+        precondition((try? JSON.parse(json.bytes())) != nil, "the value has no JSON form")
     }
 
     private static func protobuf(_ input: Bytes) {

@@ -15,6 +15,7 @@ LAYERS = [
     "Store",
     "EtcdAPI PKI Views CRI",
     "Objects",
+    "CEL",
     "Kinds FieldManagement",
     "ObjectCache NodeResources",
     "Admission",

@@ -1,0 +1,104 @@
+/// One signature of a function. The body runs only on arguments of the declared types.
+struct Overload: Sendable {
+    typealias Body = @Sendable ([CELValue]) throws -> CELValue
+    /// Validates constant arguments at compile time, and may return a faster body for them.
+    typealias Specializer = @Sendable ([CELValue?]) throws -> Body?
+
+    let isMember: Bool
+    let parameters: [CELType]
+    let result: CELType
+    let cost: Cost
+    let size: ResultSize
+    var body: Body
+    var specializer: Specializer?
+
+    func resultType(for arguments: [Node]) -> CELType? {
+        guard arguments.count == parameters.count else { return nil }
+        var binding: CELType? = nil
+        for (parameter, argument) in zip(parameters, arguments) {
+            guard parameter.accepts(argument.type, binding: &binding) else { return nil }
+        }
+        return result.substituting(binding ?? .dyn)
+    }
+
+    func specialized(for arguments: [Node]) throws -> Overload {
+        var copy: Overload = self
+        if let body: Body = try specializer?(arguments.map { $0.constant }) { copy.body = body }
+        return copy
+    }
+
+    func accepts(_ arguments: [CELValue]) -> Bool {
+        for index in arguments.indices where !arguments[index].has(parameters[index]) {
+            return false
+        }
+        return true
+    }
+}
+
+/// The standard functions and Kubernetes' extensions, by name.
+struct Library: Sendable {
+    static let shared: Library = Library()
+
+    private(set) var overloads: [String: [Overload]] = [:]
+
+    private init() {
+        addComparisons()
+        addArithmetic()
+        addConversions()
+        addTime()
+        addStrings()
+        addStringEditing()
+        addRegularExpressions()
+        addLists()
+        addSets()
+        addOptionals()
+        addAddresses()
+        addURLs()
+        addQuantities()
+        addVersions()
+        addNamedFormats()
+        addAuthorizer()
+    }
+
+    /// A leading dot declares a member function, whose receiver is the first parameter.
+    mutating func add(
+        _ name: String, _ parameters: [CELType], _ result: CELType, cost: Cost = .fixed(1),
+        size: ResultSize = .unknown, specializer: Overload.Specializer? = nil,
+        body: @escaping Overload.Body
+    ) {
+        let isMember: Bool = name.hasPrefix(".")
+        overloads[isMember ? String(name.dropFirst()) : name, default: []].append(
+            Overload(
+                isMember: isMember, parameters: parameters, result: result, cost: cost, size: size,
+                body: body, specializer: specializer))
+    }
+
+    /// Declares `name(string)` and `test(string)`, which tells whether the former succeeds.
+    mutating func addParser<Value: OpaqueValue>(
+        _ name: String, test: String, size: ResultSize = .unknown,
+        parse: @escaping @Sendable (String) throws -> Value
+    ) {
+        add(name, [.string], Value.celType, cost: .scanFirst, size: size) {
+            .opaque(try parse($0[0].text))
+        }
+        add(test, [.string], .bool, cost: .scanFirst) { .bool((try? parse($0[0].text)) != nil) }
+    }
+
+    /// Declares a function whose only argument has a library type.
+    mutating func addGetter<Value: OpaqueValue>(
+        _ name: String, of _: Value.Type, _ result: CELType, size: ResultSize = .unknown,
+        get: @escaping @Sendable (Value) throws -> CELValue
+    ) {
+        add(name, [Value.celType], result, size: size) { try get($0[0].unwrap(Value.self)) }
+    }
+
+    mutating func addOrdering<Value: OpaqueValue & Comparable>(of _: Value.Type) {
+        let pair: [CELType] = [Value.celType, Value.celType]
+        let compare: @Sendable ([CELValue]) throws -> Int = {
+            try CELValue.order($0[0].unwrap(Value.self), $0[1].unwrap(Value.self))
+        }
+        add(".isLessThan", pair, .bool) { .bool(try compare($0) < 0) }
+        add(".isGreaterThan", pair, .bool) { .bool(try compare($0) > 0) }
+        add(".compareTo", pair, .int) { .int(Int64(try compare($0))) }
+    }
+}

@@ -1,0 +1,101 @@
+import Documents
+
+/// An absolute URL or an absolute path.
+struct RequestURL: OpaqueValue, Equatable {
+    static let celType: CELType = .opaque("kubernetes.URL")
+
+    private(set) var scheme: String = ""
+    private(set) var host: String = ""
+    private(set) var hostname: String = ""
+    private(set) var port: String = ""
+    private(set) var escapedPath: String = ""
+    private(set) var query: JSONObject = JSONObject()
+    private let text: String
+
+    init(_ text: String) throws {
+        self.text = text
+        if text.utf8.contains(where: { $0 < 32 || $0 == 127 }) { throw invalid("character") }
+        let (location, parameters) = text.cut("#").head.cut("?")
+        query = Self.parameters(parameters ?? "")
+        var path: String = location
+        if !location.hasPrefix("/"), location != "*" {
+            let (name, rest) = location.cut(":")
+            guard let rest, name.unicodeScalars.first?.isLetter == true,
+                name.unicodeScalars.allSatisfy({ $0.isLetter || $0.isDigit || $0.isAny(of: "+-.") })
+            else { throw invalid("URI for request") }
+            scheme = name.lowercased()
+            path = rest.hasPrefix("/") ? rest : ""
+        }
+        if path.hasPrefix("//") {
+            let (authority, rest) = String(path.dropFirst(2)).cut("/")
+            try setHost(authority.parts("@").last ?? "")
+            path = rest.map { "/" + $0 } ?? ""
+        }
+        guard Self.unescape(path) != nil else { throw invalid("URL escape") }
+        for byte in path.utf8 {
+            let scalar: Unicode.Scalar = Unicode.Scalar(byte)
+            let isPlain: Bool = byte < 128 && !scalar.isAny(of: " \"<>\\^`{|}")
+            escapedPath += isPlain ? String(scalar) : "%" + String(byte, radix: 16, uppercase: true)
+        }
+    }
+
+    private func invalid(_ part: String) -> CELError {
+        CELError("URL parse error during conversion from string: \(text.quoted): invalid \(part)")
+    }
+
+    private mutating func setHost(_ text: String) throws {
+        (host, hostname) = (text, text)
+        if !text.hasSuffix("]"), let colon: String.Index = text.lastIndex(of: ":") {
+            hostname = String(text[..<colon])
+            port = String(text[colon...].dropFirst())
+            guard port.isEmpty || port.isDigits else { throw invalid("port") }
+        }
+        if hostname.hasPrefix("[") {
+            guard hostname.hasSuffix("]") else { throw invalid("host") }
+            hostname = String(hostname.dropFirst().dropLast())
+        }
+        if text.unicodeScalars.contains(where: { $0.isAny(of: " \\^`{|}") }) {
+            throw invalid("host")
+        }
+    }
+
+    private static func unescape(_ text: String) -> String? {
+        let pieces: [String] = text.parts("%")
+        var bytes: [UInt8] = Array(pieces[0].utf8)
+        for piece in pieces.dropFirst() {
+            guard piece.utf8.count >= 2, piece.first?.isHexDigit == true,
+                let byte = UInt8(String(utf8: piece.utf8.prefix(2)), radix: 16)
+            else { return nil }
+            bytes.append(byte)
+            bytes += piece.utf8.dropFirst(2)
+        }
+        return String(utf8: bytes)
+    }
+
+    private static func parameters(_ query: String) -> JSONObject {
+        var values: [String: [JSON]] = [:]
+        for pair in query.substituting("+", by: " ").parts("&") where !pair.isEmpty {
+            let (name, value) = pair.cut("=")
+            guard let name = unescape(name), let value = unescape(value ?? "") else { continue }
+            values[name, default: []].append(.string(value))
+        }
+        var object: JSONObject = JSONObject()
+        for name in values.keys.sorted() { object[name] = .array(values[name] ?? []) }
+        return object
+    }
+}
+
+extension Library {
+    mutating func addURLs() {
+        addParser("url", test: "isURL", size: .first) { try RequestURL($0) }
+        let url: RequestURL.Type = RequestURL.self
+        addGetter(".getScheme", of: url, .string, size: .first) { .string($0.scheme) }
+        addGetter(".getHost", of: url, .string, size: .first) { .string($0.host) }
+        addGetter(".getHostname", of: url, .string, size: .first) { .string($0.hostname) }
+        addGetter(".getPort", of: url, .string, size: .first) { .string($0.port) }
+        addGetter(".getEscapedPath", of: url, .string, size: .first) { .string($0.escapedPath) }
+        addGetter(".getQuery", of: url, .map(.string, .list(.string))) {
+            CELValue(JSON.object($0.query))
+        }
+    }
+}
