@@ -81,6 +81,15 @@ public struct ControllerService: Sendable {
             NodeLifecycleController(), TaintEvictionController(), PodCollector(),
             EndpointsController(), EndpointsMirror(), ResourceQuotaController(),
         ]
-        return all
+        return all + workloads
+    }
+
+    private static var workloads: [any Reconciler] {
+        [
+            ReplicaSetController(.replicationController, component: "replication-controller"),
+            StatefulSetController(), DaemonSetController(), JobController(), JobPodReleaser(),
+            CronJobController(), FinishedJobCollector(), FinishedPodCollector(),
+            DisruptionController(), StaleDisruptionCleaner(),
+        ]
     }
 }

@@ -20,8 +20,8 @@ struct DeploymentLimits: Sendable, Hashable {
             return
         }
         let rolling = spec.path("strategy", "rollingUpdate")
-        maxSurge = Self.scaled(rolling?["maxSurge"] ?? "25%", of: replicas, roundingUp: true)
-        maxUnavailable = Self.scaled(
+        maxSurge = Share.scaled(rolling?["maxSurge"] ?? "25%", of: replicas, roundingUp: true)
+        maxUnavailable = Share.scaled(
             rolling?["maxUnavailable"] ?? "25%", of: replicas, roundingUp: false)
         // Both 0 would never move: rounding down must not stop what validation let through.
         if maxSurge == 0, maxUnavailable == 0 { maxUnavailable = 1 }
@@ -30,14 +30,4 @@ struct DeploymentLimits: Sendable, Hashable {
 
     var minAvailable: Int64 { replicas - maxUnavailable }
     var maxTotal: Int64 { min(replicas.saturatingAdd(maxSurge), Int64(Int32.max)) }
-
-    /// A count, or a percentage of `total`; what does not parse counts as 0.
-    private static func scaled(_ value: JSON, of total: Int64, roundingUp: Bool) -> Int64 {
-        if let count = value.intValue { return max(0, count) }
-        guard let text = value.stringValue, text.hasSuffix("%"),
-            let percent = Int64(text.dropLast()), percent >= 0
-        else { return 0 }
-        let product = total.saturatingMultiply(percent)
-        return roundingUp ? product.saturatingAdd(99) / 100 : product / 100
-    }
 }

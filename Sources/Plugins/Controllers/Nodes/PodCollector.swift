@@ -5,7 +5,7 @@ import Kinds
 import Objects
 
 /// Removes pods that nothing else will: of nodes that are gone, and terminating ones that no node
-/// has. Ended pods are kept, without a limit so far.
+/// has or whose node is out of service.
 public struct PodCollector: Reconciler {
     /// A node may come back under its name within this time.
     public static let quarantineSeconds: Int64 = 40
@@ -26,12 +26,15 @@ public struct PodCollector: Reconciler {
                 for pod in view.pods(onNode: change.reference.name) { dirty.mark(pod) }
             } else {
                 missingSince[change.reference.name] = nil
+                if Self.isOutOfService(change.new), !Self.isOutOfService(change.old) {
+                    for pod in view.pods(onNode: change.reference.name) { dirty.mark(pod) }
+                }
             }
         case .pod:
             guard let pod = change.new else { return }
-            if pod.podNode.isEmpty {
-                if pod.isBeingDeleted { dirty.mark(pod) }
-            } else if change.old?.podNode != pod.podNode {
+            if pod.isBeingDeleted {
+                dirty.mark(pod)
+            } else if !pod.podNode.isEmpty, change.old?.podNode != pod.podNode {
                 if view.object(.node, "", pod.podNode) == nil { dirty.mark(pod) }
             }
         default: break
@@ -47,7 +50,13 @@ public struct PodCollector: Reconciler {
             if pod.isBeingDeleted { remove(pod, nil, context, &plan) }
             return plan
         }
-        guard context.view.object(.node, "", pod.podNode) == nil else { return plan }
+        if let node = context.view.object(.node, "", pod.podNode) {
+            if pod.isBeingDeleted, Self.isOutOfService(node) {
+                remove(pod, nil, context, &plan)
+                plan.require(node)
+            }
+            return plan
+        }
         let since = missingSince[pod.podNode] ?? context.now
         missingSince[pod.podNode] = since
         let due = since.adding(seconds: Self.quarantineSeconds)
@@ -63,6 +72,13 @@ public struct PodCollector: Reconciler {
         return plan
     }
 
+    /// An administrator has declared that the node is shut down.
+    private static func isOutOfService(_ node: Object?) -> Bool {
+        guard let node, !node.status.conditionIsTrue("Ready") else { return false }
+        let taints: [JSON] = node.spec["taints"]?.elements ?? []
+        return taints.contains { $0["key"] == "node.kubernetes.io/out-of-service" }
+    }
+
     /// Deletes at once; a pod held by finalizers is at least marked as failed.
     private func remove(
         _ pod: Object, _ condition: Condition?, _ context: ReconcileContext, _ plan: inout Plan
@@ -73,6 +89,9 @@ public struct PodCollector: Reconciler {
             status["phase"] = "Failed"
             if let condition { status.setCondition(condition, now: context.now) }
             doomed.status = status
+        }
+        if pod.deletionGracePeriodSeconds == 0, !pod.finalizers.isEmpty {
+            return plan.update(pod, to: doomed.json)
         }
         var options = DeleteOptions()
         options.gracePeriodSeconds = 0

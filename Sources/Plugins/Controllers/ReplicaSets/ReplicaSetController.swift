@@ -4,7 +4,7 @@ public import Informers
 import Kinds
 import Objects
 
-/// Keeps as many pods of a template as a ReplicaSet asks for.
+/// Keeps as many pods of a template as a ReplicaSet or ReplicationController asks for.
 ///
 /// Pods and the status that counts them change in one commit, so the status is true at every
 /// revision.
@@ -14,35 +14,21 @@ public struct ReplicaSetController: Reconciler {
     /// Bytes of new pods in one plan, about: the entry must fit into the log with others.
     static let burstBytesMax = 1 << 20
 
-    public let component = "replicaset-controller"
+    public let component: String
+    private let kind: ResourceKind
 
-    public init() {}
+    public init() { self.init(.replicaSet, component: "replicaset-controller") }
+
+    init(_ kind: ResourceKind, component: String) {
+        self.kind = kind
+        self.component = component
+    }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
-        switch change.kind {
-        case .replicaSet:
-            if change.new != nil { dirty.mark(change.reference) }
-        case .pod:
-            for pod in [change.old, change.new] {
-                guard let owner = pod?.controllerOwner, owner.kind == "ReplicaSet" else {
-                    continue
-                }
-                if let set = view.object(.replicaSet, change.reference.namespace, owner.name),
-                    set.uid == owner.uid
-                {
-                    dirty.mark(set)
-                }
-            }
-            if let pod = change.new, pod.controllerOwner == nil, !pod.isBeingDeleted {
-                for set in view.all(.replicaSet, in: pod.namespace)
-                where LabelMatcher(set.spec["selector"]).matches(pod) {
-                    dirty.mark(set)
-                }
-            }
-        default: break
-        }
+        if change.kind == kind, change.new != nil { dirty.mark(change.reference) }
+        if change.kind == .pod { dirty.markOwners(kind, of: change, in: view) }
     }
 
     public mutating func reconcile(
@@ -50,7 +36,7 @@ public struct ReplicaSetController: Reconciler {
     ) -> Plan {
         guard let set = context.view[key] else { return Plan() }
         var plan = Plan()
-        let selector = LabelMatcher(set.spec["selector"])
+        let selector = LabelMatcher(set.workloadSelector)
         if selector.matchesEverything { return plan }
         let claims = Claims(
             owner: set, selector: selector,
@@ -150,7 +136,7 @@ public struct ReplicaSetController: Reconciler {
     /// Active pods of every ReplicaSet that has the same controller.
     private func related(to set: Object, _ own: [Object], _ view: ClusterView) -> [Object] {
         guard let owner = set.controllerOwner else { return own }
-        return view.controlled(.replicaSet, byUID: owner.uid)
+        return view.controlled(kind, byUID: owner.uid)
             .flatMap { view.controlled(.pod, byUID: $0.uid) }
             .filter(\.podIsActive)
     }

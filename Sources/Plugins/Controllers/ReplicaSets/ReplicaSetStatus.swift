@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Informers
+import Kinds
 import Objects
 
 /// The counts of a ReplicaSet's pods.
@@ -45,7 +46,7 @@ struct ReplicaSetStatus {
         status.setCount("fullyLabeledReplicas", Int64(fullyLabeled))
         status.setCount("readyReplicas", Int64(ready))
         status.setCount("availableReplicas", Int64(available))
-        status["terminatingReplicas"] = .integer(Int64(terminating))
+        if set.kind == .replicaSet { status["terminatingReplicas"] = .integer(Int64(terminating)) }
         status.setCount("observedGeneration", set.generation)
         if let failure {
             if status.condition("ReplicaFailure") == nil {

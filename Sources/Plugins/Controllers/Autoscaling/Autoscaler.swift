@@ -1,0 +1,83 @@
+package import Basics
+package import Documents
+package import Informers
+import Kinds
+package import ObjectCache
+package import Objects
+import Views
+
+/// Evaluates each HorizontalPodAutoscaler periodically and when its spec changes.
+package struct Autoscaler: Reconciler {
+    /// Returns a `PodMetricsList` for an autoscaler and a selector, or nil to be asked again.
+    package typealias Metrics = @Sendable (ObjectReference, String) -> Result<JSON, MetricError>?
+
+    private struct State {
+        var history: ScalingHistory = ScalingHistory()
+        var evaluated: WallTime?
+        /// Counts against the policies once the status shows that it was committed.
+        var planned: ScalingHistory.Entry?
+    }
+
+    private static let periodSeconds: Int64 = 15
+    private static let pollMicroseconds: Int64 = 200_000
+
+    static let byTarget: ObjectIndex = ObjectIndex { $0.object.map { [targetKey($0)] } ?? [] }
+
+    static func targetKey(_ scaler: Object) -> String {
+        let target = AutoscalingV2.HorizontalPodAutoscaler(scaler).spec.scaleTargetRef
+        let group: Substring = target.apiVersion.prefix { $0 != "/" }
+        return "\(scaler.namespace)/\(group)/\(target.kind)/\(target.name)"
+    }
+
+    package let component: String = "horizontal-pod-autoscaler"
+    private let metrics: Metrics
+    private var states: [ObjectReference: State] = [:]
+
+    package init(metrics: @escaping Metrics) { self.metrics = metrics }
+
+    package var indexes: [ResourceKind: [ObjectIndex]] {
+        var all: [ResourceKind: [ObjectIndex]] = ClusterView.podSelectionIndexes
+        all[.horizontalPodAutoscaler] = [Self.byTarget]
+        return all
+    }
+
+    package mutating func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        guard change.kind == .horizontalPodAutoscaler else { return }
+        let key: ObjectReference = change.reference
+        if change.old?.uid != change.new?.uid { states[key] = nil }
+        if change.old?.spec != change.new?.spec { states[key]?.evaluated = nil }
+        if let planned: ScalingHistory.Entry = states[key]?.planned,
+            change.new?.status.time("lastScaleTime")?.seconds == planned.time.seconds
+        {
+            states[key]?.history.record(planned)
+            states[key]?.planned = nil
+        }
+        dirty.mark(key)
+    }
+
+    package mutating func reconcile(
+        _ key: ObjectReference, _ context: inout ReconcileContext
+    ) -> Plan {
+        let state: State = states[key] ?? State()
+        let metrics: Metrics = metrics
+        return WorkloadPlan.make(key, &context) { work in
+            let now: WallTime = work.now
+            if let last: WallTime = state.evaluated, last <= now,
+                !work.isDue(last.adding(seconds: Self.periodSeconds))
+            {
+                return nil
+            }
+            var round = ScalingRound(work.owner, history: state.history, now: now)
+            guard let change: Int64 = round.run(&work, metrics: { metrics(key, $0) }) else {
+                work.requeue(at: WallTime(microseconds: now.microseconds + Self.pollMicroseconds))
+                return nil
+            }
+            states[key] = State(
+                history: round.history, evaluated: now, planned: change == 0 ? nil : (now, change))
+            work.requeue(at: now.adding(seconds: Self.periodSeconds))
+            return round.status.json
+        }
+    }
+}

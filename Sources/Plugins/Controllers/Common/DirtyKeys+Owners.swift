@@ -1,0 +1,44 @@
+import Documents
+import Informers
+import Kinds
+import Objects
+
+extension Object {
+    /// A workload's selector as a `LabelSelector` object.
+    var workloadSelector: JSON? {
+        kind == .replicationController ? ["matchLabels": spec["selector"] ?? [:]] : spec["selector"]
+    }
+}
+
+extension ClusterView {
+    func controller(of object: Object) -> Object? {
+        guard let reference = object.controllerOwner, let owner = self.object(uid: reference.uid),
+            owner.namespace.isEmpty || owner.namespace == object.namespace
+        else { return nil }
+        return owner
+    }
+}
+
+extension DirtyKeys {
+    /// Marks the workloads of one kind that control the changed object or may adopt it.
+    mutating func markOwners(
+        _ kind: ResourceKind, of change: Change, in view: borrowing ClusterView
+    ) {
+        guard view.count(kind) > 0 else { return }
+        for case let object? in [change.old, change.new] {
+            if let owner = object.controllerOwner, owner.kind == kind.kind {
+                mark(ObjectReference(kind, namespace: object.namespace, name: owner.name))
+            }
+        }
+        guard let new = change.new, new.controllerOwner == nil, !new.isBeingDeleted else { return }
+        if let old = change.old, old.uid == new.uid, old.controllerOwner == nil,
+            old.labels == new.labels
+        {
+            return
+        }
+        for owner in view.all(kind, in: new.namespace)
+        where LabelMatcher(owner.workloadSelector).matches(new) {
+            mark(owner)
+        }
+    }
+}

@@ -1,0 +1,100 @@
+import Basics
+import Documents
+import Informers
+import Kinds
+import Objects
+import Views
+
+/// The ControllerRevisions of a StatefulSet or DaemonSet, which `kubectl rollout` reads.
+struct RevisionHistory {
+    static let podLabel: String = "controller-revision-hash"
+
+    /// Oldest first.
+    private let revisions: [Object]
+    /// Holds the workload's template.
+    let latest: Object
+    let collisions: Int64
+
+    /// Makes the workload's template the latest revision. Nil if that has to wait.
+    static func sync(hashLabel: String, _ work: inout WorkloadPlan) -> RevisionHistory? {
+        guard var revisions: [Object] = work.claim(.controllerRevision) else { return nil }
+        revisions.sort { number($0) < number($1) }
+        let owner: Object = work.owner
+        let wanted: JSON = owner.spec["template"] ?? [:]
+        let highest: Int64 = revisions.last.map(number) ?? 0
+        var collisions: Int64 = owner.status.count("collisionCount")
+        if let found: Object = revisions.last(where: { areEqual(template(of: $0), wanted) }) {
+            if number(found) < highest {
+                var renumbered = AppsV1.ControllerRevision(found)
+                renumbered.revision = highest.saturatingAdd(1)
+                work.update(found, to: renumbered.json)
+            }
+            return RevisionHistory(revisions: revisions, latest: found, collisions: collisions)
+        }
+        guard !owner.isBeingDeleted else { return nil }
+        // A StatefulSet's pods carry the whole name in a label.
+        let prefix: Substring = owner.name.prefix(owner.kind == .statefulSet ? 52 : 242)
+        var hash: String = TemplateHash.name(wanted, collisions: collisions)
+        while work.view.object(.controllerRevision, owner.namespace, "\(prefix)-\(hash)") != nil {
+            collisions &+= 1
+            hash = TemplateHash.name(wanted, collisions: collisions)
+        }
+        var patch: JSON = wanted
+        patch["$patch"] = "replace"
+        var revision = AppsV1.ControllerRevision()
+        revision.metadata.name = "\(prefix)-\(hash)"
+        revision.metadata.labels = CoreV1.PodTemplateSpec(wanted).metadata.labels
+        revision.metadata.labels[hashLabel] = hash
+        revision.metadata.annotations = owner.annotations
+        revision.metadata.ownerReferences = [.init(OwnerReference(controller: owner).json)]
+        revision.data = ["spec": ["template": sortingKeys(patch)]]
+        revision.revision = highest.saturatingAdd(1)
+        return work.create(.controllerRevision, revision.json).map {
+            RevisionHistory(revisions: revisions, latest: $0, collisions: collisions)
+        }
+    }
+
+    static func template(of revision: Object) -> JSON {
+        var template: JSON = revision.json.path("data", "spec", "template") ?? [:]
+        template["$patch"] = nil
+        return template
+    }
+
+    func revision(named name: String) -> Object? {
+        revisions.first { $0.name == name }
+    }
+
+    /// Deletes the oldest unused revisions beyond the limit.
+    func prune(limit: Int64?, _ work: inout WorkloadPlan, isUsed: (Object) -> Bool) {
+        let unused: [Object] = revisions.filter { $0.name != latest.name && !isUsed($0) }
+        for revision in unused.dropLast(Int(clamping: max(0, limit ?? 10))) {
+            work.delete(revision)
+        }
+    }
+
+    private static func number(_ revision: Object) -> Int64 {
+        AppsV1.ControllerRevision(revision).revision
+    }
+
+    /// A default that is newer than the revision must not start a rollout.
+    private static func areEqual(_ left: JSON, _ right: JSON) -> Bool {
+        left == right || defaulted(left) == defaulted(right)
+    }
+
+    private static func defaulted(_ template: JSON) -> JSON {
+        var holder: JSON = ["spec": ["template": template]]
+        holder.set(nil, at: "spec", "template", "metadata", "creationTimestamp")
+        Strategy.applyDefaults(.replicaSet, &holder)
+        return holder
+    }
+
+    /// Go clients compare the data with their own encoding byte by byte.
+    private static func sortingKeys(_ json: JSON) -> JSON {
+        if let items: [JSON] = json.arrayValue { return .array(items.map(sortingKeys)) }
+        guard let object: JSONObject = json.objectValue else { return json }
+        let members: [JSONObject.Member] = object.sorted { $0.key < $1.key }.map {
+            JSONObject.Member(key: $0.key, value: sortingKeys($0.value))
+        }
+        return .object(JSONObject(uniqueMembers: members))
+    }
+}

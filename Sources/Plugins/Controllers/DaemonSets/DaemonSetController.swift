@@ -1,0 +1,89 @@
+import Basics
+import Documents
+import Informers
+import Kinds
+import Objects
+import Views
+
+/// Keeps one pod of each DaemonSet on every eligible node.
+struct DaemonSetController: Reconciler {
+    /// The latest pod that ended on a node, and when it is replaced.
+    private struct Backoff {
+        var uid: String
+        var seconds: Int64
+        var due: WallTime
+    }
+
+    private static let backoffSecondsMax: Int64 = 900
+
+    let component: String = "daemonset-controller"
+    private var nodes: [String: DaemonTemplate.Node] = [:]
+    /// By DaemonSet, then by node.
+    private var backoffs: [ObjectReference: [String: Backoff]] = [:]
+
+    mutating func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        switch change.kind {
+        case .daemonSet:
+            if change.old?.generation != change.new?.generation { backoffs[change.reference] = nil }
+            dirty.mark(change.reference)
+        case .pod, .controllerRevision: dirty.markOwners(.daemonSet, of: change, in: view)
+        case .node:
+            let name: String = change.latest.name
+            let node: DaemonTemplate.Node? = change.new.map {
+                .init(labels: $0.labels, taints: CoreV1.Node($0).spec.taints.map(\.json))
+            }
+            guard node != nodes[name] else { return }
+            nodes[name] = node
+            for set in view.all(.daemonSet) {
+                dirty.mark(set)
+                if node == nil { backoffs[ObjectReference(set)]?[name] = nil }
+            }
+        default: break
+        }
+    }
+
+    mutating func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+        WorkloadPlan.make(key, &context) { work in
+            guard let pods = work.claim(.pod),
+                let history = RevisionHistory.sync(hashLabel: RevisionHistory.podLabel, &work)
+            else { return nil }
+            let spec: AppsV1.DaemonSetSpec = AppsV1.DaemonSet(work.owner).spec
+            let rollout = DaemonRollout(
+                DaemonTemplate(work.owner, revision: history.latest), nodes: nodes, pods: pods,
+                available: work.available(pods, minReadySeconds: spec.minReadySeconds))
+            if !work.owner.isBeingDeleted {
+                for pod in pods where pod.podHasEnded { deleteEnded(pod, key, &work) }
+                rollout.advance(spec.updateStrategy, &work)
+                let used: Set<String?> = Set(pods.map { $0.label(RevisionHistory.podLabel) })
+                history.prune(limit: spec.revisionHistoryLimit, &work) {
+                    used.contains($0.label(RevisionHistory.podLabel))
+                }
+            }
+            var status: AppsV1.DaemonSetStatus = rollout.status(of: work.owner)
+            if history.collisions > 0 { status.collisionCount = history.collisions }
+            return status.json
+        }
+    }
+
+    /// Waits twice as long for each pod in a row that ends on the same node.
+    private mutating func deleteEnded(
+        _ pod: Object, _ key: ObjectReference, _ work: inout WorkloadPlan
+    ) {
+        guard !pod.isBeingDeleted else { return }
+        var backoff = Backoff(uid: pod.uid, seconds: 0, due: work.now)
+        if let last: Backoff = backoffs[key]?[pod.podNode] {
+            if work.view.object(uid: last.uid) != nil {
+                backoff = last
+            } else if work.now < last.due.adding(seconds: Self.backoffSecondsMax) {
+                backoff.seconds = min(max(1, last.seconds * 2), Self.backoffSecondsMax)
+                backoff.due = last.due.adding(seconds: backoff.seconds)
+            }
+        }
+        backoff.due = max(backoff.due, work.now)
+        backoffs[key, default: [:]][pod.podNode] = backoff
+        guard work.isDue(backoff.due), work.delete(pod), pod.podPhase == "Failed" else { return }
+        work.record(.warning, "FailedDaemonPod", "Pod \(pod.name) failed on node \(pod.podNode)")
+    }
+}

@@ -1,0 +1,40 @@
+import Basics
+import Documents
+import Informers
+import Kinds
+import Objects
+
+/// Clears `DisruptionTarget` on a pod whose announced deletion never came, so that a Job's
+/// failure policy does not take a later failure for a disruption.
+struct StaleDisruptionCleaner: Reconciler {
+    private static let type: String = "DisruptionTarget"
+
+    let component: String = "disruption-controller"
+
+    func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        if change.kind == .pod, let pod = change.new, expiry(pod) != nil { dirty.mark(pod) }
+    }
+
+    func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+        WorkloadPlan.make(key, &context) { work in
+            guard let due: WallTime = expiry(work.owner), work.isDue(due) else { return nil }
+            var status: JSON = work.owner.status
+            let cleared = Condition(
+                type: Self.type, status: "False", reason: "NotDeleted",
+                message: "The pod was not deleted")
+            status.setCondition(cleared, now: work.now)
+            return status
+        }
+    }
+
+    /// A node ends a pod without deleting it, and may take its whole grace period.
+    private func expiry(_ pod: Object) -> WallTime? {
+        guard let condition: JSON = pod.status.condition(Self.type), pod.podIsActive,
+            condition["status"] == "True", condition["reason"] != "TerminationByKubelet"
+        else { return nil }
+        return condition.time("lastTransitionTime")?
+            .adding(seconds: DisruptionController.timeoutSeconds)
+    }
+}

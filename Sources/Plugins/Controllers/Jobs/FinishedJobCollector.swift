@@ -1,0 +1,35 @@
+import Basics
+import Informers
+import Kinds
+import Objects
+import Views
+
+/// Deletes a Job and its pods after `ttlSecondsAfterFinished`.
+struct FinishedJobCollector: Reconciler {
+    let component: String = "ttl-after-finished-controller"
+
+    func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        if change.kind == .job, let job = change.new, expiry(job) != nil { dirty.mark(job) }
+    }
+
+    func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+        var plan = Plan()
+        guard let job: Object = context.view[key], let due = expiry(job) else { return plan }
+        if due > context.now {
+            plan.requeue(at: due, now: context.now)
+        } else {
+            var options = DeleteOptions()
+            options.propagation = .foreground
+            plan.delete(job, options, now: context.now)
+        }
+        return plan
+    }
+
+    private func expiry(_ job: Object) -> WallTime? {
+        guard !job.isBeingDeleted, let seconds = BatchV1.Job(job).spec.ttlSecondsAfterFinished
+        else { return nil }
+        return job.jobResult?.lastTransitionTime?.adding(seconds: seconds)
+    }
+}

@@ -1,0 +1,94 @@
+import Basics
+import Documents
+import Informers
+import Kinds
+import Objects
+import Views
+
+/// Runs a Job's pods until a verdict is reached, stops the rest, and then finishes the Job.
+struct JobController: Reconciler {
+    let component: String = "job-controller"
+
+    func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        if change.kind == .job { dirty.mark(change.reference) }
+        if change.kind == .pod { dirty.markOwners(.job, of: change, in: view) }
+    }
+
+    func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+        WorkloadPlan.make(key, &context) { work in
+            let job: Object = work.owner
+            guard job.jobResult == nil, !job.jobIsManagedElsewhere, !job.isBeingDeleted,
+                let pods: [Object] = work.claim(.pod, finalizer: JobKeys.finalizer)
+            else { return nil }
+            return advance(pods, &work).json
+        }
+    }
+
+    private func advance(_ pods: [Object], _ work: inout WorkloadPlan) -> BatchV1.JobStatus {
+        let job = BatchV1.Job(work.owner)
+        let verdict = work.owner.jobCondition([JobVerdict.failure, JobVerdict.success])
+        let ledger = JobLedger(job, pods: pods, isDecided: verdict != nil)
+        var workers = JobWorkers(ledger, pods: pods)
+        var status = BatchV1.JobStatus(work.owner.status)
+        let isCounted: Bool = ledger.settle(&status, &work)
+        if let verdict {
+            workers.stop(workers.active, countsAsFailure: verdict.type == JobVerdict.failure, &work)
+            if isCounted, pods.allSatisfy(\.podHasEnded) { finish(verdict, &status, &work) }
+        } else {
+            setSuspended(job.spec.suspend == true, &status, &work)
+            var isOverdue: Bool = false
+            if let start = status.startTime, let seconds = job.spec.activeDeadlineSeconds {
+                isOverdue = work.isDue(start.adding(seconds: seconds))
+            }
+            if let new = JobVerdict.decide(ledger, active: workers.active, isOverdue: isOverdue) {
+                setCondition(new, &status, now: work.now)
+            } else {
+                workers.scale(&work)
+            }
+        }
+        status.active = Int64(workers.active.count)
+        status.ready = Int64(workers.active.count(where: \.podIsReady))
+        status.terminating = Int64(workers.terminating.count)
+        return status
+    }
+
+    /// The deadline counts from the latest resumption.
+    private func setSuspended(
+        _ isSuspended: Bool, _ status: inout BatchV1.JobStatus, _ work: inout WorkloadPlan
+    ) {
+        status.startTime = isSuspended ? nil : status.startTime ?? work.now
+        guard isSuspended != status.json.conditionIsTrue("Suspended") else { return }
+        let word: String = isSuspended ? "Suspended" : "Resumed"
+        let condition = Condition(
+            type: "Suspended", status: isSuspended ? "True" : "False", reason: "Job\(word)",
+            message: "Job \(word.lowercased())")
+        setCondition(condition, &status, now: work.now)
+        work.record(.normal, word, condition.message)
+    }
+
+    private func finish(
+        _ verdict: BatchV1.JobCondition, _ status: inout BatchV1.JobStatus,
+        _ work: inout WorkloadPlan
+    ) {
+        let isSuccess: Bool = verdict.type == JobVerdict.success
+        let result = Condition(
+            type: isSuccess ? "Complete" : "Failed", status: "True", reason: verdict.reason,
+            message: verdict.message)
+        setCondition(result, &status, now: work.now)
+        if isSuccess {
+            status.completionTime = work.now
+            work.record(.normal, "Completed", "Job completed")
+        } else {
+            work.record(.warning, verdict.reason, verdict.message)
+        }
+    }
+
+    private func setCondition(_ new: Condition, _ status: inout BatchV1.JobStatus, now: WallTime) {
+        status.json.setCondition(new, now: now)
+        if let position: Int = status.conditions.firstIndex(where: { $0.type == new.type }) {
+            status.conditions[position].lastProbeTime = now
+        }
+    }
+}
