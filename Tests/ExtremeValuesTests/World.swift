@@ -30,6 +30,9 @@ struct World {
         if let range = IPNetwork("10.244.0.0/16") {
             reconcilers.append(PodRangeController(PodRanges(range)))
         }
+        let container: JSON = ["name": "main", "usage": ["cpu": "8E", "memory": "7Ei"]]
+        let sample: JSON = ["metadata": ["name": "bystander"], "containers": [container]]
+        reconcilers.append(Autoscaler { _, _ in .success(["items": [sample]]) })
         pipeline = WritePipeline(cache: ObjectCache(store: store))
         random = SeededRandom(seed: seed)
     }

@@ -1,4 +1,5 @@
 public import Access
+import Documents
 public import Informers
 import Kinds
 import Objects
@@ -19,6 +20,8 @@ public struct ControllerService: Sendable {
         public var podRanges: PodRanges?
         /// Whether a proxy answers on the node addresses.
         public var servesLoadBalancers: Bool = false
+        /// Without it, autoscalers report that they have no metrics.
+        public var podMetrics: PodMetricsSource?
         public var leaseSeconds: Int64 = 3
         public var log: @Sendable (String) -> Void = { _ in }
 
@@ -44,7 +47,7 @@ public struct ControllerService: Sendable {
         await PluginHost(
             store: store, configuration: host, seed: .random(in: .min ... .max),
             reconcilers: {
-                Self.reconcilers(rootCertificatePEM: certificate) + networkReconcilers
+                Self.reconcilers(rootCertificatePEM: certificate) + configuredReconcilers
                     + identityReconcilers
             }
         ).run()
@@ -61,7 +64,7 @@ public struct ControllerService: Sendable {
         return all
     }
 
-    private var networkReconcilers: [any Reconciler] {
+    private var configuredReconcilers: [any Reconciler] {
         var all: [any Reconciler] = []
         if let ranges = configuration.podRanges { all.append(PodRangeController(ranges)) }
         if configuration.servesLoadBalancers { all.append(LoadBalancerController()) }

@@ -49,7 +49,8 @@ final class PodMetricsFeed: Sendable {
         }
     }
 
-    private func fetch(_ key: ObjectReference, _ selector: String, _ source: PodMetricsSource) async {
+    private func fetch(_ key: ObjectReference, _ selector: String, _ source: PodMetricsSource) async
+    {
         let result: Result<JSON, MetricError>
         do {
             result = .success(try await source(key.namespace, selector))

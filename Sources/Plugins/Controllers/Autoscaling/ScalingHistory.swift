@@ -58,7 +58,8 @@ struct ScalingHistory {
         let steps: [Int64] = rules.policies.map { policy in
             let moved: Int64 = Self.within(policy.periodSeconds, changes, now: now).reduce(0, +)
             let share: Int64 = (current - moved).saturatingMultiply(policy.value)
-            let allowed: Int64 = policy.type == "Pods" ? policy.value : share.saturatingAdd(99) / 100
+            let allowed: Int64 =
+                policy.type == "Pods" ? policy.value : share.saturatingAdd(99) / 100
             return max(0, allowed.saturatingSubtract(sign * moved))
         }
         return (rules.selectPolicy == "Min" ? steps.min() : steps.max()) ?? 0

@@ -11,7 +11,8 @@ extension ClusterView {
         var best: (index: ObjectIndex, key: String) = (.namespace, namespace)
         for requirement in selector.requirements where requirement.operator == .equals {
             let key: String = "\(requirement.key)=\(requirement.values.first ?? "")"
-            if count(.pod, index: .label, key: key) < count(.pod, index: best.index, key: best.key) {
+            if count(.pod, index: .label, key: key) < count(.pod, index: best.index, key: best.key)
+            {
                 best = (.label, key)
             }
         }

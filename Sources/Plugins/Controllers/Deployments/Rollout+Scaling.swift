@@ -6,7 +6,9 @@ extension Rollout {
     func newSetSize(_ index: Int) -> Int64 {
         guard limits.isRolling else { return limits.replicas }
         let current = sets[index].replicas
-        let room = limits.maxTotal - totalReplicas
+        // Pods that a scaled-down set has not deleted yet count against the surge.
+        let undeleted: Int64 = sets.reduce(0) { $0 + max(0, $1.actual - $1.replicas) }
+        let room = limits.maxTotal - totalReplicas - undeleted
         guard room > 0 else { return current }
         return current + max(0, min(room, limits.replicas - current))
     }

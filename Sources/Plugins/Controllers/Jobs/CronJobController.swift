@@ -101,10 +101,13 @@ struct CronJobController: Reconciler {
         work.record(kind, reason, "Not starting the job for \(due.rfc3339): \(cause)")
     }
 
-    private func prune(_ jobs: [Object], _ type: String, limit: Int64?, _ work: inout WorkloadPlan) {
+    private func prune(_ jobs: [Object], _ type: String, limit: Int64?, _ work: inout WorkloadPlan)
+    {
         guard let limit else { return }
         var finished: [Object] = jobs.filter { $0.jobResult?.type == type && !$0.isBeingDeleted }
-        finished.sort { ($0.creationTimestamp?.seconds ?? 0) < ($1.creationTimestamp?.seconds ?? 0) }
+        finished.sort {
+            ($0.creationTimestamp?.seconds ?? 0) < ($1.creationTimestamp?.seconds ?? 0)
+        }
         for job in finished.dropLast(Int(clamping: max(0, limit))) { work.delete(job) }
     }
 
