@@ -65,7 +65,8 @@ public struct ControllerService: Sendable {
     }
 
     private var configuredReconcilers: [any Reconciler] {
-        var all: [any Reconciler] = []
+        let feed = PodMetricsFeed(configuration.podMetrics)
+        var all: [any Reconciler] = [Autoscaler { feed.poll($0, selector: $1) }]
         if let ranges = configuration.podRanges { all.append(PodRangeController(ranges)) }
         if configuration.servesLoadBalancers { all.append(LoadBalancerController()) }
         return all

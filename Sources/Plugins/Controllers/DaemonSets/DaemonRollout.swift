@@ -11,7 +11,7 @@ struct DaemonRollout {
         let placement: DaemonTemplate.Placement
         /// Includes pods that are terminating or have ended.
         let podCount: Int
-        /// Bound pods first, then the oldest.
+        /// Bound pods first, then ready ones, then the oldest.
         let active: [Object]
     }
 
@@ -42,6 +42,7 @@ struct DaemonRollout {
 
     private static func precedes(_ left: Object, _ right: Object) -> Bool {
         if left.podNode.isEmpty != right.podNode.isEmpty { return right.podNode.isEmpty }
+        if left.podIsReady != right.podIsReady { return left.podIsReady }
         return (left.creationTimestamp?.seconds ?? 0) < (right.creationTimestamp?.seconds ?? 0)
     }
 
@@ -103,7 +104,7 @@ struct DaemonRollout {
     }
 
     private func isServed(_ slot: Slot) -> Bool {
-        slot.active.first.map { available.contains($0.uid) } ?? false
+        slot.active.contains { available.contains($0.uid) }
     }
 
     func status(of set: Object) -> AppsV1.DaemonSetStatus {
