@@ -77,6 +77,7 @@ func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
 let package = Package(
     name: "martlet",
     products: [
+        .library(name: "MartletStore", targets: ["MartletStore"]),
         .executable(name: "martlet", targets: ["martlet"]),
         .executable(name: "martlet-dump", targets: ["martlet-dump"]),
         .executable(name: "martlet-shim", targets: ["martlet-shim"]),
@@ -203,6 +204,9 @@ let package = Package(
         .executableTarget(
             name: "martlet-shim", path: "Sources/Programs/martlet-shim",
             linkerSettings: [.unsafeFlags(["-static-stdlib", "-nostartfiles"])]),
+        floor(
+            "Libraries/MartletStore",
+            network + ["Basics", "Host", "Keyspace", "ReplicaCore", "Replica", "Store"]),
         // Floor 8
         floor(
             "Programs/Cluster",
@@ -277,6 +281,7 @@ let package = Package(
         // Tests: one target each; Tests/EndToEnd drives the built binaries from outside.
         tests("Basics", ["Basics"]),
         tests("RE2", ["RE2"]),
+        tests("MartletStore", ["MartletStore", "Basics", "Host", "PKI"]),
         tests("Host", ["Host"]),
         tests("Raft", ["Raft", "Basics"]),
         tests("LMDB", ["LMDB", "Basics"]),

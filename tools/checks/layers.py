@@ -22,7 +22,7 @@ LAYERS = [
     "Access NodeGate Informers",
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress",
-    "Cluster",
+    "Cluster MartletStore MartletPlugin",
     "CLI",
     "martlet",
 ]

@@ -23,6 +23,8 @@ public import ReplicaCore
     public var group: any EventLoopGroup
     /// Where to listen for peers, if that is not the address that they dial.
     public var peerListener: (host: String, port: Int)?
+    /// False for a replica that never has peers.
+    public var listensForPeers = true
     /// While the keyspace file is no larger, reads of one key are served where they come in instead
     /// of on threads that may wait for the disk: the whole file may stay in memory then. A larger
     /// one is not changed in its map either.

@@ -20,7 +20,7 @@ final class PeerTransport: Sendable {
     let notice: @Sendable (String) -> Void
     /// Of all links: a batch for every peer costs one wake-up.
     private let linkLoop: any EventLoop
-    private let listener: any Channel
+    private let listener: (any Channel)?
 
     private struct State {
         /// 0 while this replica waits for its replacement.
@@ -81,10 +81,12 @@ final class PeerTransport: Sendable {
         for (option, value) in PeerSocket.options {
             bootstrap = bootstrap.childChannelOption(option, value: value)
         }
-        let listener: any Channel
+        let listener: (any Channel)?
         let (host, port) = configuration.peerListener ?? (own.peerHost, own.peerPort)
         do {
-            listener = try bootstrap.bind(host: host, port: port).wait()
+            listener =
+                configuration.listensForPeers
+                ? try bootstrap.bind(host: host, port: port).wait() : nil
         } catch {
             throw ReplicaFailure(nil, "cannot listen for peers on \(host):\(port): \(error)")
         }
@@ -93,14 +95,14 @@ final class PeerTransport: Sendable {
             listener, loop, heard)
         owner.withLock { $0 = transport }
         // The listener's handlers hold the transport, which holds the listener: ended by `stop`.
-        listener.closeFuture.whenComplete { _ in owner.withLock { $0 = nil } }
+        listener?.closeFuture.whenComplete { _ in owner.withLock { $0 = nil } }
         return transport
     }
 
     private init(
         _ configuration: ReplicaConfiguration, _ own: ReplicaMember, _ initial: State,
         _ directory: ReplicaDirectory, _ inbox: Mailbox<ReplicaInput>, _ tls: PeerTLS?,
-        _ listener: any Channel, _ loop: any EventLoop,
+        _ listener: (any Channel)?, _ loop: any EventLoop,
         _ heard: @escaping @Sendable (PeerStanding) -> Void
     ) {
         clusterID = configuration.clusterID
@@ -328,7 +330,7 @@ final class PeerTransport: Sendable {
             return (state.links, state.accepted.map(\.channel))
         }
         for link in links { link.close() }
-        try? listener.close().wait()
+        try? listener?.close().wait()
         for channel in accepted { channel.close(promise: nil) }
     }
 }

@@ -1,0 +1,60 @@
+import Keyspace
+import Store
+
+/// A watch. It holds a position instead of a buffer, so a slow reader costs no memory.
+///
+/// It ends when its task is cancelled, and throws if the store closes or compacts unread changes.
+public struct Changes: AsyncSequence, Sendable {
+    public enum Element: Sendable, Hashable {
+        case put(Entry)
+        case delete(key: String, revision: Int64)
+    }
+
+    let store: EmbeddedStore
+    let request: WatchRequest
+
+    public func makeAsyncIterator() -> Iterator { Iterator(self) }
+
+    public final class Iterator: AsyncIteratorProtocol {
+        private let store: EmbeddedStore
+        private var request: WatchRequest
+        private var stream: (any WatchStream)?
+        private var pending: ArraySlice<Event> = []
+
+        fileprivate init(_ changes: Changes) {
+            store = changes.store
+            request = changes.request
+        }
+
+        deinit { stream?.cancel() }
+
+        public func next() async throws(EmbeddedStoreError) -> Element? {
+            while pending.isEmpty, !Task.isCancelled { try await fill() }
+            guard let event = pending.popFirst() else { return nil }
+            let entry: Entry = Entry(event.keyValue)
+            return event.kind == .put
+                ? .put(entry) : .delete(key: entry.key, revision: entry.revision)
+        }
+
+        private func fill() async throws(EmbeddedStoreError) {
+            if stream == nil { stream = try store.current().store.watch(request) }
+            guard let stream else { return }
+            do {
+                let batch: WatchBatch = try await withTaskCancellationHandler {
+                    try await stream.next()
+                } onCancel: {
+                    stream.cancel()
+                }
+                pending = batch.events[...]
+                request.startRevision = Swift.max(request.startRevision, batch.revision + 1)
+            } catch {
+                self.stream = nil
+                _ = try store.current()
+                // A lagging replica ends its watchers when it installs the leader's snapshot.
+                let failure: EmbeddedStoreError = EmbeddedStoreError(error)
+                guard failure.code == .unavailable || Task.isCancelled else { throw failure }
+                try? await Task.sleep(for: .milliseconds(50))
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+import Keyspace
+import Replica
+import Store
+
+extension EmbeddedStore {
+    /// Reads a key now, or at an earlier revision.
+    public func get(_ key: String, at revision: Int64? = nil) async throws(EmbeddedStoreError)
+        -> Entry?
+    {
+        try await range(.key(key), at: revision).entries.first
+    }
+
+    public func range(
+        _ keys: Keys, limit: Int? = nil, at revision: Int64? = nil
+    ) async throws(EmbeddedStoreError) -> Page {
+        guard limit ?? 1 > 0, revision ?? 1 > 0 else {
+            throw EmbeddedStoreError(.invalidArgument, "limit and revision must be positive")
+        }
+        let request: RangeRequest = RangeRequest(
+            keys.range, limit: Int64(limit ?? 0), revision: revision ?? 0)
+        return Page(try await perform { try await $1.range(request) }, request)
+    }
+
+    /// Returns the new revision, once a majority has the write on disk.
+    @discardableResult
+    public func put(
+        _ key: String, _ value: some Sequence<UInt8>, lease: Lease? = nil
+    ) async throws(EmbeddedStoreError) -> Int64 {
+        try await commit([], [.put(key, value, lease: lease)]).revision
+    }
+
+    @discardableResult
+    public func delete(_ keys: Keys) async throws(EmbeddedStoreError) -> Int64 {
+        try await commit([], [.delete(keys)]).revision
+    }
+
+    /// Writes only if the key was last written at `revision`, or is absent if that is nil.
+    public func compareAndSwap(
+        _ key: String, revision: Int64?, to value: some Sequence<UInt8>, lease: Lease? = nil
+    ) async throws(EmbeddedStoreError) -> Bool {
+        try await commit([.revision(of: key, is: revision)], [.put(key, value, lease: lease)])
+            .succeeded
+    }
+
+    /// Makes all writes at one revision and returns it, or makes none and returns nil.
+    public func transaction(
+        if conditions: [Condition] = [], then writes: [Write]
+    ) async throws(EmbeddedStoreError) -> Int64? {
+        let response: TransactionResponse = try await commit(conditions, writes)
+        return response.succeeded ? response.revision : nil
+    }
+
+    /// The changes after a revision; by default after the newest one on this replica.
+    public func watch(_ keys: Keys, after revision: Int64? = nil) throws(EmbeddedStoreError)
+        -> Changes
+    {
+        let newest: Int64? = try current().store.newestRevision
+        guard let start = revision ?? newest else {
+            throw EmbeddedStoreError(.unavailable, "the replica is waiting for a snapshot")
+        }
+        guard (0..<Int64.max).contains(start) else {
+            throw EmbeddedStoreError(.invalidArgument, "\(start) is not a revision")
+        }
+        return Changes(store: self, request: WatchRequest(keys.range, startRevision: start + 1))
+    }
+
+    public func grantLease(seconds: Int) async throws(EmbeddedStoreError) -> Lease {
+        Lease(
+            id: try await perform { try await $1.leaseGrant(id: 0, ttlSeconds: Int64(seconds)).id })
+    }
+
+    /// Restarts the lease's time.
+    public func renew(_ lease: Lease) async throws(EmbeddedStoreError) {
+        _ = try await perform { try await $1.leaseKeepAlive(id: lease.id) }
+    }
+
+    /// Ends the lease and deletes its keys.
+    public func revoke(_ lease: Lease) async throws(EmbeddedStoreError) {
+        _ = try await perform { try await $1.leaseRevoke(id: lease.id) }
+    }
+
+    /// Discards the history before a revision. Without this, the store keeps every version.
+    public func compact(to revision: Int64) async throws(EmbeddedStoreError) {
+        _ = try await perform { try await $1.compact(to: revision) }
+    }
+
+    private func commit(
+        _ conditions: [Condition], _ writes: [Write]
+    ) async throws(EmbeddedStoreError) -> TransactionResponse {
+        let request: TransactionRequest = TransactionRequest(
+            compares: conditions.map(\.compare), success: writes.map(\.operation))
+        return try await perform { try await $1.transaction(request) }
+    }
+}

@@ -1,0 +1,163 @@
+import Basics
+import Host
+import Keyspace
+import NIOPosix
+import Replica
+import ReplicaCore
+import Store
+
+/// A durable key-value store in this process. Reads and writes are linearizable.
+public final class EmbeddedStore: Sendable {
+    typealias Running = (replica: Replica, store: LocalStore)
+
+    private let running: Locked<Running?>
+    private let failure: Locked<EmbeddedStoreError?>
+
+    private init(_ replica: Replica, failure: Locked<EmbeddedStoreError?>) {
+        running = Locked((replica, LocalStore(replica)))
+        self.failure = failure
+    }
+
+    deinit {
+        guard let replica = running.withLock({ $0?.replica }) else { return }
+        NIOThreadPool.singleton.submit { _ in replica.stop() }
+    }
+
+    /// Opens or creates the store in a directory, and returns once it serves requests.
+    ///
+    /// A replica waits for a majority, and at the first start for all peers, until it is cancelled.
+    public static func open(
+        _ directory: String, replication: Replication? = nil,
+        log: @escaping @Sendable (String) -> Void = { _ in }
+    ) async throws(EmbeddedStoreError) -> EmbeddedStore {
+        var configuration: ReplicaConfiguration = try (replication ?? .alone).configuration(
+            directory)
+        let failure: Locked<EmbeddedStoreError?> = Locked(nil)
+        configuration.notice = log
+        configuration.onFailure = { error in failure.withLock { $0 = EmbeddedStoreError(error) } }
+        try await blocking { try Files.makeDirectories(directory) }
+        configuration.isNewCluster = try await isNewCluster(configuration)
+        let replica: Replica = try await blocking { [configuration] in
+            try Replica.start(configuration)
+        }
+        let store: EmbeddedStore = EmbeddedStore(replica, failure: failure)
+        do {
+            if replica.status.isWaitingForReplacement, !configuration.listensForPeers {
+                throw EmbeddedStoreError(.failed, "the log in \(directory) is missing")
+            }
+            while try await !store.isServing() { try await Task.sleep(for: .milliseconds(20)) }
+        } catch {
+            try? await store.close()
+            throw EmbeddedStoreError(error)
+        }
+        return store
+    }
+
+    /// Stops the store and releases its directory. Throws if the store has failed.
+    public func close() async throws(EmbeddedStoreError) {
+        if let replica = running.withLock({ $0.take()?.replica }) {
+            try await Self.blocking { replica.stop() }
+        }
+        if let error = failure.withLock({ $0 }) { throw error }
+    }
+
+    /// Writes all keys, leases and retained history to a file, while requests continue.
+    public func snapshot(to path: String) async throws(EmbeddedStoreError) {
+        try await perform { (replica: Replica, _) in
+            let keyspace: Keyspace = try await withCheckedThrowingContinuation { continuation in
+                replica.readBarrier { continuation.resume(with: $0) }
+            }
+            _ = try await Self.blocking {
+                try SnapshotFile.save(keyspace.snapshot(clusterID: replica.clusterID), to: path)
+            }
+        }
+    }
+
+    /// Fills a new directory from a snapshot. With replication, do so on every replica.
+    public static func restore(
+        snapshot: String, to directory: String, replication: Replication? = nil
+    ) async throws(EmbeddedStoreError) {
+        let settings: ReplicaSettings = try (replication ?? .alone).configuration(directory)
+            .settings
+        try await blocking {
+            guard try ReplicaDirectory(directory).readIdentity() == nil else {
+                throw EmbeddedStoreError(.invalidArgument, "\(directory) already holds a store")
+            }
+            try Files.makeDirectories(directory)
+            try ReplicaOpening.seed(
+                directory: directory, snapshot: snapshot, clusterID: settings.clusterID,
+                name: settings.name, members: settings.members)
+        }
+    }
+
+    /// Readmits a replica that lost its directory and now waits in `open`. Call it on another one.
+    public func replacePeer(_ name: String) async throws(EmbeddedStoreError) {
+        try await perform { (replica: Replica, _) in
+            let _: UInt64 = try await withCheckedThrowingContinuation { continuation in
+                replica.changeMembers(.replace(name: name)) { continuation.resume(with: $0) }
+            }
+        }
+    }
+
+    func perform<Value>(
+        _ body: (Replica, LocalStore) async throws -> Value
+    ) async throws(EmbeddedStoreError) -> Value {
+        let (replica, store) = try current()
+        do {
+            return try await body(replica, store)
+        } catch {
+            _ = try current()
+            throw EmbeddedStoreError(error)
+        }
+    }
+
+    func current() throws(EmbeddedStoreError) -> Running {
+        if let error = failure.withLock({ $0 }) { throw error }
+        guard let running = running.withLock({ $0 }) else {
+            throw EmbeddedStoreError(.closed, "the store is closed")
+        }
+        return running
+    }
+
+    private func isServing() async throws(EmbeddedStoreError) -> Bool {
+        let store: LocalStore = try current().store
+        return (try? await store.range(RangeRequest(.key([0])))) != nil
+    }
+
+    /// A replica that lost its directory must not vote as if the cluster were new, so it asks.
+    private static func isNewCluster(
+        _ configuration: ReplicaConfiguration
+    ) async throws(EmbeddedStoreError) -> Bool {
+        let directory: ReplicaDirectory = ReplicaDirectory(configuration.directory)
+        guard configuration.listensForPeers,
+            try await blocking({ try directory.readIdentity() }) == nil
+        else { return true }
+        let isCancelled: Locked<Bool> = Locked(false)
+        let result: Result<Bootstrap.Outcome?, ReplicaFailure> = await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                BootstrapCall.start(configuration, isStopped: { isCancelled.withLock { $0 } }) {
+                    continuation.resume(returning: $0)
+                }
+            }
+        } onCancel: {
+            isCancelled.withLock { $0 = true }
+        }
+        switch result {
+        case .success(let outcome?): return outcome == .begins
+        case .success(nil): throw EmbeddedStoreError(CancellationError())
+        case .failure(let error): throw EmbeddedStoreError(error)
+        }
+    }
+
+    /// Runs even in a cancelled task, so that `close` always closes.
+    private static func blocking<Value: Sendable>(
+        _ body: @escaping @Sendable () throws -> Value
+    ) async throws(EmbeddedStoreError) -> Value {
+        let result: Result<Value, any Error> = await withCheckedContinuation { continuation in
+            NIOThreadPool.singleton.submit { _ in
+                continuation.resume(returning: Result(catching: body))
+            }
+        }
+        return try result.mapError { EmbeddedStoreError($0) }.get()
+    }
+}

@@ -1,0 +1,95 @@
+import Keyspace
+
+/// A key with its value at one revision.
+public struct Entry: Sendable, Hashable {
+    public let key: String
+    public let value: [UInt8]
+    /// The revision of the last write. Pass it to `compareAndSwap`.
+    public let revision: Int64
+    public let createRevision: Int64
+    public let lease: Lease?
+
+    public var text: String { String(decoding: value, as: UTF8.self) }
+
+    init(_ stored: KeyValue) {
+        key = String(decoding: stored.key, as: UTF8.self)
+        value = stored.value
+        revision = stored.modRevision
+        createRevision = stored.createRevision
+        lease = stored.lease == 0 ? nil : Lease(id: stored.lease)
+    }
+}
+
+/// A set of keys, ordered by their UTF-8 bytes. A string literal is a single key.
+public struct Keys: Sendable, ExpressibleByStringInterpolation {
+    let range: KeyRange
+
+    fileprivate init(_ range: KeyRange) { self.range = range }
+
+    public init(stringLiteral key: String) { self = .key(key) }
+
+    public static func key(_ key: String) -> Keys { Keys(KeyRange.key(Array(key.utf8))) }
+
+    public static func prefix(_ prefix: String) -> Keys {
+        prefix.isEmpty ? from("") : Keys(KeyRange.prefix(Array(prefix.utf8)))
+    }
+
+    /// Includes `start` and excludes `end`.
+    public static func from(_ start: String, to end: String? = nil) -> Keys {
+        let bound: KeyRange.End = end.map { .before(Array($0.utf8)) } ?? .unbounded
+        return Keys(KeyRange(start: start.isEmpty ? [0] : Array(start.utf8), end: bound))
+    }
+}
+
+public struct Page: Sendable {
+    public let entries: [Entry]
+    /// The revision that was read. Read `rest` at it, or watch after it.
+    public let revision: Int64
+    /// The keys that the limit left out; nil if there are none.
+    public let rest: Keys?
+
+    init(_ response: RangeResponse, _ request: RangeRequest) {
+        entries = response.keyValues.map(Entry.init)
+        revision = request.revision > 0 ? request.revision : response.revision
+        rest = (response.more ? response.keyValues.last : nil).map {
+            Keys(KeyRange(start: $0.key + [0], end: request.range.end))
+        }
+    }
+}
+
+/// Keys that are written with a lease are deleted when it expires.
+public struct Lease: Sendable, Hashable {
+    public let id: Int64
+
+    public init(id: Int64) { self.id = id }
+}
+
+/// What must hold for a transaction's writes to happen.
+public struct Condition: Sendable {
+    let compare: Compare
+
+    /// The key was last written at this revision; nil means that it does not exist.
+    public static func revision(of key: String, is revision: Int64?) -> Condition {
+        Condition(compare: Compare(Keys.key(key).range, .equal, .modRevision(revision ?? 0)))
+    }
+
+    public static func value(of key: String, is value: some Sequence<UInt8>) -> Condition {
+        Condition(compare: Compare(Keys.key(key).range, .equal, .value(Array(value))))
+    }
+}
+
+public struct Write: Sendable {
+    let operation: Operation
+
+    public static func put(_ key: String, _ value: some Sequence<UInt8>, lease: Lease? = nil)
+        -> Write
+    {
+        Write(
+            operation: .put(
+                PutRequest(key: Array(key.utf8), value: Array(value), lease: lease?.id ?? 0)))
+    }
+
+    public static func delete(_ keys: Keys) -> Write {
+        Write(operation: .deleteRange(DeleteRangeRequest(keys.range)))
+    }
+}
