@@ -294,9 +294,10 @@ class Restarts(unittest.TestCase):
 
         keys = pathlib.Path(self.cluster.directory, "pki/secrets.keys")
         first = keys.read_bytes()
+        self.cluster.stop()
         keys.unlink()
-        with self.assertRaisesRegex(AssertionError, "secrets.keys is missing"):
-            self.restart("--secrets-encryption")
+        self.cluster.start()
+        wait_for("the error", lambda: "secrets.keys is missing" in self.cluster.logs())
         keys.write_bytes(base64.b64encode(os.urandom(32)) + b"\n" + first)
         admin = self.restart()
         wait_for("the new key's ID", lambda: self.stored("old")[16:20] != before[16:20])

@@ -16,6 +16,8 @@ EXPLAINED = [
     ("without that finalizer, a volume or claim is deleted at once",
      r" (PersistentVolume(Claim)?|VolumeAttributesClass)/.*: delete",
      r"^\.metadata\.deletion\w+: .*Martlet null"),
+    ("the user of a client certificate has no credential-id",
+     r" CertificateSigningRequest/", r"^\.spec\.extra: .*X509SHA256"),
     # Deliberate.
     ("a list item without its key is tracked; upstream drops the writer's managedFields",
      r" ServiceAccount/.* /secrets/\d", r'managedFields.*: upstream null.*"k:\{\}"'),

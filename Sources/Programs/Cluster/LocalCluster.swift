@@ -24,6 +24,8 @@ package struct LocalCluster {
         try Files.makeDirectory(directory.path, mode: 0o700)
         let lock = try DirectoryLock(path: directory.lockPath)
         defer { lock.release() }
+        // Fails here once, rather than in every restart of every server.
+        _ = try kubernetes.access.openAuditLog(ProcessLog())
         var network: NetworkSettings?
         if !shape.isStoreOnly {
             network = try RangeSelection().settings(

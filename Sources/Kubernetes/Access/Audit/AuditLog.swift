@@ -29,6 +29,9 @@ public final class AuditLog: Sendable {
         self.bytesMax = bytesMax
         self.backups = max(backups, 1)
         self.log = log
+        if let slash = path.dropFirst().lastIndex(of: "/") {
+            try Files.makeDirectories(String(path[..<slash]))
+        }
         try file.withLock { try reopen(&$0) }
     }
 
