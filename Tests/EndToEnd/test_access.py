@@ -188,7 +188,7 @@ class Access(PodTools, unittest.TestCase):
         role = named("widgets", rules=[rule("get", "widgets", "example.com")])
         role["metadata"]["labels"] = {"rbac.authorization.k8s.io/aggregate-to-view": "true"}
         self.admin.create(RBAC + "/clusterroles", role)
-        wait_for("the rule", lambda: "widgets" in kubectl("auth", "can-i", "--list", "--as=ann").out)
+        wait_for("a rule", lambda: "widgets" in kubectl("auth", "can-i", "--list", "--as=ann").out)
         question = ["auth", "can-i", "create", "deployments", "--as=ann"]
         self.assertEqual(kubectl(*question).out, "yes\n")
         self.assertEqual(kubectl(*question, "-nkube-system", check=False).out, "no\n")
@@ -258,6 +258,7 @@ class Access(PodTools, unittest.TestCase):
         self.assertEqual(loose["responseObject"]["metadata"]["name"], "loose")
         self.assertEqual(secret["objectRef"]["name"], "s")
         self.assertFalse({"requestObject", "responseObject"} & set(secret))
+        self.assertEqual(refused["sourceIPs"], ["127.0.0.1"])
         self.assertEqual(refused["user"]["username"], "kubernetes-admin")
         self.assertEqual(refused["impersonatedUser"]["username"], "di")
 

@@ -2,7 +2,7 @@
 ///
 /// An unindented line starts a ClusterRole, or a Role if it has the form `NAMESPACE/NAME`.
 /// A rule is `VERBS GROUP RESOURCE... [=NAME...]`, where the group `core` is the empty one, `url`
-/// introduces paths, and a final `.` stands for `.k8s.io`. `read`, `edit` and `write` are verb sets.
+/// introduces paths, and a final `.` means `.k8s.io`. `read`, `edit` and `write` are verb sets.
 /// `bind KIND NAME...` adds a binding. `into X` and `aggregate` are the two ends of aggregation.
 let bootstrapTable: String = """
     cluster-admin

@@ -40,7 +40,8 @@ public struct RBACPolicy: Sendable {
         let role: RBACV1.RoleRef = binding.roleRef
         guard let rules = rules(of: role, in: scope) else { return }
         let reason =
-            "RBAC: allowed by \(object.kind.kind) \"\(object.name)\" of \(role.kind) \"\(role.name)\""
+            "RBAC: allowed by \(object.kind.kind) \"\(object.name)\" "
+            + "of \(role.kind) \"\(role.name)\""
         for subject in binding.subjects {
             var name: String = subject.name
             if subject.kind == "ServiceAccount" {

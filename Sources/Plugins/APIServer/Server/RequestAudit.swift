@@ -25,7 +25,7 @@ final class RequestAudit {
         record = AuditRecord(
             log, user, action, version: info.version,
             uri: head.query.isEmpty ? head.path : "\(head.path)?\(head.query)",
-            userAgent: head.headers.first("user-agent"), source: nil)
+            userAgent: head.headers.first("user-agent"), source: head.remoteAddress)
         record?.write(.received)
     }
 
