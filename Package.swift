@@ -181,11 +181,18 @@ let package = Package(
         floor(
             "Kubernetes/Informers",
             objects + ["CCrashGuard", "Host", "Kinds", "ObjectCache", "Admission"]),
+        floor(
+            "Kubernetes/History",
+            objects + ["Kinds", "FieldManagement", "ObjectCache", "Admission"]),
         // Plugins
+        floor(
+            "Plugins/Dashboard",
+            objects + ["Host", "Backup", "HTTP", "Kinds", "Admission", crypto]),
         floor(
             "Plugins/APIServer",
             objects + [
                 "Kinds", "ObjectCache", "Access", "Admission", "FieldManagement", "HTTP", nioCore,
+                "History",
             ]),
         floor("Plugins/Controllers", plugin + ["Access", "PKI"]),
         floor("Plugins/Scheduler", plugin + network),
@@ -214,13 +221,13 @@ let package = Package(
                 "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "HTTP",
                 "ReplicaCore", "Replica", "EtcdMessages", "Store", "EtcdAPI", "PKI", "Documents",
                 "Objects",
-                "Access", "APIServer", "Informers", "Backup",
+                "Access", "APIServer", "Informers", "Backup", "Dashboard",
                 "Controllers", "Scheduler", "NodeAgent", "NodeGate", "ServiceProxy", "ClusterDNS",
                 "Ingress", nioCore, nioPosix, nioSSL,
             ]),
         floor(
             "Programs/CLI",
-            objects + network
+            objects + network + ["History", "Host"]
                 + ["Cluster", "Backup", "EtcdAPI", "Replica", "NodeAgent", arguments]),
         .executableTarget(
             name: "martlet", dependencies: ["CLI", "CJemalloc"], path: "Sources/Programs/martlet",
@@ -316,6 +323,8 @@ let package = Package(
         tests("Admission", plugin + ["Access", "Controllers", "NodeGate", "PKI", "TestSupport"]),
         tests("ExtremeValues", plugin + ["TestSupport", "Controllers", "Scheduler", "NodeAgent"]),
         tests("CEL", ["CEL", "Basics", "Documents", "RE2"]),
+        tests("History", objects + ["History", "Admission"]),
+        tests("Dashboard", ["Dashboard", "Basics", "Admission", "TestSupport"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("Kinds", objects + ["Kinds"]),
         tests("PKI", ["PKI", "Basics"]),

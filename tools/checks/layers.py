@@ -19,9 +19,9 @@ LAYERS = [
     "Kinds FieldManagement",
     "ObjectCache NodeResources",
     "Admission",
-    "Access NodeGate Informers",
+    "Access NodeGate Informers History",
     # Plugins share one layer, so none can import another.
-    "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress",
+    "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",
     "Cluster MartletStore MartletPlugin",
     "CLI",
     "martlet",

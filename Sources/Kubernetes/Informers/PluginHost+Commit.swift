@@ -19,7 +19,7 @@ extension PluginHost {
         while !batch.isEmpty {
             let response: CommitResponse
             do throws(StoreError) {
-                response = try await store.commit(batch.request(fence: leadership.fence(term)))
+                response = try await store.commit(journaled(batch, term))
             } catch {
                 try refused(batch, error)
                 return target
@@ -37,6 +37,15 @@ extension PluginHost {
             }
         }
         return target
+    }
+
+    private func journaled(_ batch: CommitBatch, _ term: Leadership.Term) -> CommitRequest {
+        var entry: JournalEntry = JournalEntry(time: .now())
+        for member in batch.members {
+            let author = JournalEntry.Author(writeOptions(member.key), isController: true)
+            entry.add(member.mutations, by: author)
+        }
+        return entry.leading(batch.request(fence: leadership.fence(term)))
     }
 
     /// A commit that the store will not take as it is: smaller ones may pass.

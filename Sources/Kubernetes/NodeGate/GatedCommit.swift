@@ -91,9 +91,12 @@ struct GatedCommit {
             let revision: Int64 = writes.first?.object.revision ?? 0
             return isCurrent ? .committed(first: revision, last: revision) : nil
         }
-        guard case .committed(let first, let last) = try await store.commit(commit) else {
+        let journaled: CommitRequest = commit.journaled(client.writeOptions, isController: true)
+        guard case .committed(let start, let last) = try await store.commit(journaled) else {
             return nil
         }
+        let hasEntry: Bool = journaled.mutations.count > commit.mutations.count
+        let first: Int64 = hasEntry && store.commitsWhole ? start + 1 : start
         // A quota charge may precede a single write.
         return .committed(first: writes.count == 1 ? last : first, last: last)
     }

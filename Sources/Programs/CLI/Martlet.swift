@@ -11,6 +11,8 @@ public struct Martlet: AsyncParsableCommand {
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
             PluginsCommand.self, NetworkCommand.self,
             ImageCommand.self,
+            HistoryCommand.self, DiffCommand.self, UndoCommand.self, ApplyCommand.self,
+            DashboardCommand.self,
         ])
 
     public init() {}

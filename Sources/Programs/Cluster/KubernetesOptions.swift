@@ -2,7 +2,7 @@
 package struct KubernetesOptions: Sendable {
     /// A part of the cluster that `--disable` turns off.
     package enum Component: String, Sendable, CaseIterable {
-        case scheduler, controllers, proxy, dns, ingress
+        case scheduler, controllers, proxy, dns, ingress, dashboard
         case networkPolicy = "network-policy"
     }
 

@@ -37,6 +37,12 @@ package struct LocalCluster {
             notices.append("pods run the host's programs; images need --runtime containerd")
         }
         let layout = try directory.layout(for: shape)
+        if !layout.isStoreOnly, kubernetes.isEnabled(.dashboard), let first = layout.replicas.first
+        {
+            notices.append(
+                "dashboard: https://\(first.host):\(first.apiPort)/dashboard/; sign in with: "
+                    + "KUBECONFIG=\(directory.kubeconfigPath) martlet dashboard")
+        }
         try network?.write(to: directory)
         try settings.write(to: directory)
         try checkPortsAreFree(layout)

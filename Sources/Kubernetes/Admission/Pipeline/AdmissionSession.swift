@@ -1,5 +1,6 @@
 import Basics
 public import Keyspace
+import Kinds
 public import ObjectCache
 public import Objects
 
@@ -13,6 +14,8 @@ public final class AdmissionSession {
     private(set) var hasRead = false
     /// By namespace.
     var ledgers: [String: QuotaLedger] = [:]
+    /// What this commit will write, by key. Reads see it in place of what is stored.
+    private var staged: [ResourceKind: [Bytes: Object]] = [:]
 
     public init(cache: ObjectCache, freshness: ObjectCache.Freshness) {
         self.cache = cache
@@ -22,6 +25,7 @@ public final class AdmissionSession {
     public func object(
         _ kind: ResourceKind, namespace: String = "", name: String
     ) async throws(APIError) -> Object? {
+        if let own = staged[kind]?[kind.key(namespace: namespace, name: name)] { return own }
         do {
             return try await cache.object(kind, namespace: namespace, name: name, read())?.object
         } catch {
@@ -33,7 +37,20 @@ public final class AdmissionSession {
     public func list(
         _ kind: ResourceKind, namespace: String? = nil
     ) async throws(APIError) -> [Object] {
-        try await cachedList(kind, namespace: namespace).objects.compactMap { $0.object }
+        let stored: [Object] =
+            try await cachedList(kind, namespace: namespace).objects.compactMap { $0.object }
+        guard let own: [Bytes: Object] = staged[kind] else { return stored }
+        let added: [Object] = own.values.filter { namespace == nil || $0.namespace == namespace }
+        return stored.filter { own[$0.key] == nil } + added.sorted { $0.name < $1.name }
+    }
+
+    public func stagedObjects(_ kind: ResourceKind) -> [Object] {
+        staged[kind].map { Array($0.values) } ?? []
+    }
+
+    func stage(_ object: Object) async throws(APIError) {
+        staged[object.kind, default: [:]][object.key] = object
+        if object.kind == .resourceQuota { try await QuotaLedger.adopt(object, self) }
     }
 
     func cachedList(_ kind: ResourceKind, namespace: String?) async throws(APIError) -> CachedList {

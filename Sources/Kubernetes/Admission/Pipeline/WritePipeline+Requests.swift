@@ -97,7 +97,7 @@ extension WritePipeline {
             let ownGuards: Int = request.guards.count
             request.guards += options.guards
             request.mutations = options.mutations + request.mutations
-            switch try await commit(request) {
+            switch try await commit(request.journaled(options)) {
             case .committed(_, let last):
                 result.revision = last
                 return result
@@ -111,7 +111,7 @@ extension WritePipeline {
         }
     }
 
-    private func commit(_ request: CommitRequest) async throws(APIError) -> CommitResponse {
+    func commit(_ request: CommitRequest) async throws(APIError) -> CommitResponse {
         do {
             return try await store.commit(request)
         } catch {

@@ -21,19 +21,34 @@ struct QuotaLedger {
         quotas = list.objects.compactMap { $0.object }.map { Quota($0) }
     }
 
+    private static func load(
+        _ namespace: String, _ session: AdmissionSession
+    ) async throws(APIError) -> QuotaLedger {
+        if let known = session.ledgers[namespace] { return known }
+        let list = try await session.cachedList(.resourceQuota, namespace: namespace)
+        return QuotaLedger(namespace: namespace, list)
+    }
+
+    /// Makes a quota that the commit writes apply to the commit's later writes.
+    static func adopt(_ object: Object, _ session: AdmissionSession) async throws(APIError) {
+        var ledger: QuotaLedger = try await load(object.namespace, session)
+        var quota: Quota = Quota(object)
+        if let index = ledger.quotas.firstIndex(where: { $0.object.name == object.name }) {
+            quota.used = ledger.quotas[index].used
+            ledger.quotas[index] = quota
+        } else {
+            ledger.quotas.append(quota)
+        }
+        session.ledgers[object.namespace] = ledger
+    }
+
     /// Charges every matching quota, or throws and charges none.
     static func charge(
         _ request: AdmissionRequest, _ session: AdmissionSession
     ) async throws(APIError) {
         guard mayIncreaseUsage(request) else { return }
         let namespace: String = request.namespace
-        var ledger: QuotaLedger
-        if let known = session.ledgers[namespace] {
-            ledger = known
-        } else {
-            let list = try await session.cachedList(.resourceQuota, namespace: namespace)
-            ledger = QuotaLedger(namespace: namespace, list)
-        }
+        var ledger: QuotaLedger = try await load(namespace, session)
         let object = Object(kind: request.kind, json: request.object)
         for index in ledger.quotas.indices where ledger.quotas[index].selects(object) {
             var quota: Quota = ledger.quotas[index]

@@ -2,6 +2,7 @@ import Access
 public import Admission
 import Documents
 public import HTTP
+import History
 import Kinds
 public import Objects
 
@@ -36,6 +37,8 @@ extension APIServer {
             audit?.record?.setImpersonated(user)
         }
         head.headers.removeCredentials()
+        // These calls authorize each object that they read or write.
+        if action.path?.hasPrefix(HistoryRequest.pathPrefix) == true { return user }
         var checked: AccessRequest = action
         var reason: String? = try await access.authorizer.reason(allowing: user, checked)
         let isInteractive: Bool =

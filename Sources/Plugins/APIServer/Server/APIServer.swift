@@ -130,6 +130,7 @@ public final class APIServer: Sendable {
     ) async throws(APIError) -> APIResponse? {
         if request.isTooLarge { throw .tooLarge() }
         guard info.target == .resource else {
+            if let response = try await history(request, info, query, identity) { return response }
             return try await path(request, info, query)
         }
         guard let kind else { throw .unknownPath }

@@ -39,7 +39,7 @@ struct ServiceAllocator: Allocator {
     {
         var service = CoreV1.Service(request.object)
         guard service.spec.type != "ExternalName" else { return }
-        let claims = ServiceClaims(cache: session.cache, request: request)
+        let claims = ServiceClaims(session, request: request)
         try await assignAddress(&service, claims)
         if service.spec.type != "ClusterIP" { try await assignPorts(&service.spec, claims) }
         request.object = service.json
@@ -156,8 +156,12 @@ private final class ServiceClaims {
     private let cache: ObjectCache
     private let name: String
 
-    init(cache: ObjectCache, request: AdmissionRequest) {
-        self.cache = cache
+    /// By earlier writes of the same commit.
+    private let staged: Set<String>
+
+    init(_ session: AdmissionSession, request: AdmissionRequest) {
+        cache = session.cache
+        staged = Set(session.stagedObjects(.service).flatMap { Self.claims(of: $0) })
         name = request.name
         held = Set(Self.claims(of: request.old))
     }
@@ -174,7 +178,7 @@ private final class ServiceClaims {
             let found: CachedList = try await cache.list(
                 .service, index: Self.index, key: claim, revision == nil ? .current : .cached)
             revision = revision ?? found.revision
-            return !found.objects.isEmpty
+            return !found.objects.isEmpty || staged.contains(claim)
         } catch {
             throw APIError(error)
         }

@@ -18,6 +18,7 @@ struct ControlPlane {
     let log: ProcessLog
     let kubernetes: KubernetesOptions
     var limits = HTTPLimits()
+    var snapshotFolder: String?
 
     /// The same, over a store that encrypts Secrets if this cluster does.
     func withEncryption() async throws(CommandError) -> ControlPlane {
@@ -47,13 +48,14 @@ struct ControlPlane {
             }
             return router
         }
+        acceptDashboardSessions(&options)
         let server = APIServer(store: store, cache: cache, options: options)
         let port = try await HTTPServer.start(
             host: replica.host, port: replica.apiPort,
             tls: try CertificateFiles.server(
                 directory.pkiPath, replica.name, "api", authority: "api-ca",
                 warn: { log.line($0) }),
-            group: group, limits: limits, handler: server.handler,
+            group: group, limits: limits, handler: withDashboard(server, group),
             onTunnel: { server.tunnels.accept($0, $1) }, log: { log.line($0) })
         log.line("\(replica.name) serves the Kubernetes API on port \(port.port)")
         var told = ""

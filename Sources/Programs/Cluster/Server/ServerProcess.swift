@@ -42,7 +42,7 @@ package struct ServerProcess {
                 ? nil
                 : try await ControlPlane(
                     directory: directory, replica: replica, store: store, log: log,
-                    kubernetes: options.kubernetes, limits: limits
+                    kubernetes: options.kubernetes, limits: limits, snapshotFolder: snapshots.folder
                 ).withEncryption()
             apiPort = try await plane?.serve(group, until: stop)
             try noteBootstrap()

@@ -1,0 +1,98 @@
+public import Basics
+import Documents
+public import Keyspace
+
+/// When a commit was made, and who wrote which of its keys. See docs/formats/journal.md.
+///
+/// Every commit overwrites one key, so the journal is that key's history and is compacted with
+/// the changes that it describes.
+public struct JournalEntry: Sendable, Equatable {
+    public struct Author: Sendable, Hashable {
+        public let user: String
+        public let manager: String
+        /// A component of the cluster, as opposed to an API client.
+        public let isController: Bool
+
+        public init(_ options: WriteOptions, isController: Bool) {
+            user = options.user.name
+            manager = options.fieldManager
+            self.isController = isController
+        }
+
+        init(_ json: JSON) {
+            user = json["user"]?.stringValue ?? ""
+            manager = json["manager"]?.stringValue ?? ""
+            isController = json["controller"] == true
+        }
+    }
+
+    public static let key: Bytes = Bytes("/martlet/journal".utf8)
+    /// Frequent writes that name their own time and source.
+    private static let omittedPrefixes: [Bytes] = [
+        Bytes("/registry/events/".utf8), Bytes("/registry/leases/kube-node-lease/".utf8),
+    ]
+
+    public let time: WallTime
+    /// The number of mutations that follow the entry in its commit.
+    public private(set) var count: Int64 = 0
+    private var keyHashes: [Author: [Int64]] = [:]
+
+    public init(time: WallTime) { self.time = time }
+
+    /// Nil for a value in an unknown format.
+    public init?(_ value: Bytes) {
+        guard let json: JSON = try? JSON.parse(value), json["format"] == 1,
+            let microseconds: Int64 = json["time"]?.intValue
+        else { return nil }
+        time = WallTime(microseconds: microseconds)
+        count = json["count"]?.intValue ?? 0
+        for author in json["authors"]?.elements ?? [] {
+            keyHashes[Author(author)] = author["keys"]?.elements.compactMap(\.intValue)
+        }
+    }
+
+    public mutating func add(_ mutations: [CommitRequest.Mutation], by author: Author) {
+        count += Int64(mutations.count)
+        for mutation in mutations {
+            switch mutation {
+            case .put(let key, _, _), .delete(let key):
+                if Self.omittedPrefixes.contains(where: { key.hasPrefix($0) }) { continue }
+                keyHashes[author, default: []].append(Int64(CRC32C.checksum(key)))
+            }
+        }
+    }
+
+    public func author(of key: Bytes) -> Author? {
+        let hash: Int64 = Int64(CRC32C.checksum(key))
+        return keyHashes.first { $0.value.contains(hash) }?.key
+    }
+
+    /// The commit with this entry in front, if there is anything to record.
+    public func leading(_ request: CommitRequest) -> CommitRequest {
+        guard !keyHashes.isEmpty else { return request }
+        var authors: [JSON] = []
+        for (author, hashes) in keyHashes.sorted(by: { $0.key.user < $1.key.user }) {
+            let keys: JSON = .array(hashes.map(JSON.integer))
+            authors.append([
+                "user": .string(author.user), "manager": .string(author.manager),
+                "controller": .bool(author.isController), "keys": keys,
+            ])
+        }
+        let json: JSON = [
+            "format": 1, "time": .integer(time.microseconds), "count": .integer(count),
+            "authors": .array(authors),
+        ]
+        var result: CommitRequest = request
+        result.mutations.insert(.put(key: Self.key, value: json.bytes(), lease: 0), at: 0)
+        return result
+    }
+}
+
+extension CommitRequest {
+    /// The commit with a journal entry that names one author.
+    public func journaled(_ options: WriteOptions, isController: Bool = false) -> CommitRequest {
+        var entry: JournalEntry = JournalEntry(time: .now())
+        entry.add(mutations, by: JournalEntry.Author(options, isController: isController))
+        return entry.leading(self)
+    }
+}

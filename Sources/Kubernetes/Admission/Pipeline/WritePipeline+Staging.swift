@@ -1,0 +1,44 @@
+import Basics
+public import Keyspace
+import Kinds
+public import Objects
+
+/// A client's write of several objects in one commit.
+extension WritePipeline {
+    /// Admits an update of `old`, or else a create with the given UID. Later writes of the
+    /// session see the result, so a namespace and its contents can be created together.
+    public func stage(
+        _ new: Object, over old: Object?, uid: String, _ options: WriteOptions,
+        _ session: AdmissionSession
+    ) async throws(APIError) -> AdmittedWrite {
+        let now: WallTime = .now()
+        let request: AdmissionRequest
+        if let old {
+            request = try await reviewUpdate(old, new.json, .none, options, session, now: now)
+        } else {
+            let begun = try Strategy.beginCreate(
+                new.kind, new.json, namespace: new.namespace, now: now, uid: uid, nameSuffix: "")
+            request = try await reviewCreate(new.kind, begun, options, session, now: now)
+        }
+        session.warnings += Strategy.warnings(new.kind, request.object, old: old?.json)
+        var write: AdmittedWrite = try await charge(request, session)
+        if new.kind == .event, !options.isDryRun {
+            write.lease = try await eventLeases.current(store)
+        }
+        try await session.stage(write.object)
+        return write
+    }
+
+    public func commit(
+        staged writes: [AdmittedWrite], _ options: WriteOptions, _ session: AdmissionSession
+    ) async throws(APIError) -> CommitResponse {
+        var request: CommitRequest = session.commit(writes)
+        // A staged quota that was also charged appears twice. The first has both changes.
+        var seen: Set<Bytes> = []
+        request.mutations = request.mutations.filter { mutation in
+            guard case .put(let key, _, _) = mutation else { return true }
+            return seen.insert(key).inserted
+        }
+        return try await commit(request.journaled(options))
+    }
+}

@@ -1,0 +1,84 @@
+public import Documents
+
+/// One field that differs between two versions of an object.
+public struct FieldChange: Sendable, Equatable {
+    public var path: String
+    public var before: JSON?
+    public var after: JSON?
+
+    private static let bookkeeping: [String] = [
+        "name", "namespace", "uid", "creationTimestamp", "generation", "resourceVersion",
+        "managedFields",
+    ]
+    static let lastAppliedKey: String = "kubectl.kubernetes.io/last-applied-configuration"
+
+    var isStatus: Bool { path == "status" || path.hasPrefix("status.") }
+
+    /// Leaves out bookkeeping and kubectl's copy of the object, which would also expose Secrets.
+    public static func between(_ before: JSON?, _ after: JSON?) -> [FieldChange] {
+        var changes: [FieldChange] = []
+        collect(before.map(visible), after.map(visible), "", &changes)
+        return changes
+    }
+
+    /// `current` with the change from `before` to `after` taken back. Other fields keep their
+    /// current values.
+    public static func revert(_ current: JSON?, before: JSON?, after: JSON?) -> JSON? {
+        if before == after { return current }
+        if current == after { return before }
+        if var members: JSONObject = current?.objectValue, let keys = keys(before, after) {
+            for key in keys {
+                let value: JSON? = revert(members[key], before: before?[key], after: after?[key])
+                members[key] = value
+            }
+            return members.isEmpty && before == nil ? nil : .object(members)
+        }
+        guard let items: [JSON] = current?.arrayValue, let old: [JSON] = before?.arrayValue,
+            let new: [JSON] = after?.arrayValue, old.count == new.count,
+            items.map({ $0["name"] }) == new.map({ $0["name"] })
+        else { return before }
+        return .array(
+            items.indices.compactMap { revert(items[$0], before: old[$0], after: new[$0]) })
+    }
+
+    private static func visible(_ object: JSON) -> JSON {
+        var json: JSON = object
+        json["apiVersion"] = nil
+        json["kind"] = nil
+        json.set(nil, at: "metadata", "annotations", lastAppliedKey)
+        if json.path("metadata", "annotations")?.objectValue?.isEmpty == true {
+            json.set(nil, at: "metadata", "annotations")
+        }
+        for key in bookkeeping { json.set(nil, at: "metadata", key) }
+        for key in ["metadata", "status"] where json[key]?.objectValue?.isEmpty == true {
+            json[key] = nil
+        }
+        return json
+    }
+
+    /// The members of both sides; nil unless each side is an object or absent.
+    private static func keys(_ before: JSON?, _ after: JSON?) -> [String]? {
+        guard let old: JSONObject = (before ?? [:]).objectValue,
+            let new: JSONObject = (after ?? [:]).objectValue
+        else { return nil }
+        return new.keys + old.keys.filter { !new.contains($0) }
+    }
+
+    private static func collect(
+        _ before: JSON?, _ after: JSON?, _ path: String, _ changes: inout [FieldChange]
+    ) {
+        guard before != after else { return }
+        if let keys: [String] = keys(before, after), !keys.isEmpty || path.isEmpty {
+            for key in keys {
+                collect(before?[key], after?[key], path.isEmpty ? key : "\(path).\(key)", &changes)
+            }
+        } else if let old = before?.arrayValue, let new = after?.arrayValue, old.count == new.count
+        {
+            for index in old.indices {
+                collect(old[index], new[index], "\(path)[\(index)]", &changes)
+            }
+        } else {
+            changes.append(FieldChange(path: path, before: before, after: after))
+        }
+    }
+}

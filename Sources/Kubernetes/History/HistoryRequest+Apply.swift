@@ -1,0 +1,146 @@
+import Admission
+import Basics
+import Documents
+import FieldManagement
+import Kinds
+import Objects
+import Store
+
+extension HistoryRequest {
+    /// Shared with `kubectl apply --server-side`, so the two can be used in turn.
+    private static let applyManager: String = "kubectl"
+
+    /// A forced server-side apply of all objects in one commit.
+    func apply(_ manifests: [JSON]) async throws(APIError) -> JSON {
+        guard !manifests.isEmpty else { throw .badRequest("there are no objects to apply") }
+        guard manifests.count <= StagedCommit.objectsMax else {
+            throw .tooLarge("an atomic apply takes at most \(StagedCommit.objectsMax) objects")
+        }
+        let (isDryRun, showsSecrets) = (try flag("dryRun"), try flag("showSecrets"))
+        guard store.commitsWhole || manifests.count == 1 else {
+            throw APIError(
+                code: 400, reason: "NotAtomic",
+                message: "an atomic apply of several objects is not supported on an external "
+                    + "etcd; use kubectl apply")
+        }
+        let objects: [(kind: ResourceKind, name: ObjectName, json: JSON)] = try place(manifests)
+        for _ in 0..<StagedCommit.attemptsMax {
+            let past: Past = try await Past(store)
+            let commit = StagedCommit(self, manager: Self.applyManager, isDryRun: isDryRun)
+            for (kind, name, json) in objects {
+                do throws(APIError) {
+                    try await authorizer.require(user, name.access("get"))
+                    let old: Object? = try await past.object(name, at: past.newest)
+                    if old != nil, try flag("createOnly") { throw .alreadyExists(kind, name.name) }
+                    let new = Object(kind: name.kind, json: try merge(json, kind, into: old))
+                    try await commit.add(new, over: old, isApply: true)
+                } catch {
+                    var named: APIError = error
+                    named.message = "\(name): \(error.message)"
+                    throw named
+                }
+            }
+            if try await commit.commit() { return commit.json(showsSecrets: showsSecrets) }
+        }
+        throw StagedCommit.contended
+    }
+
+    /// Finds each object's kind and namespace, and sorts them for admission.
+    private func place(
+        _ manifests: [JSON]
+    ) throws(APIError) -> [(kind: ResourceKind, name: ObjectName, json: JSON)] {
+        let fallback: String = try namespace()
+        var seen: Set<Bytes> = []
+        var result: [(kind: ResourceKind, name: ObjectName, json: JSON)] = []
+        for var json in manifests {
+            let (version, type) = (json["apiVersion"]?.stringValue, json["kind"]?.stringValue)
+            guard let kind = Kinds.find(apiVersion: version ?? "", kind: type ?? ""), kind.isStored
+            else {
+                throw .badRequest(
+                    "no matches for kind \"\(type ?? "")\" in version \"\(version ?? "")\"; "
+                        + "a CustomResourceDefinition must be applied before its objects")
+            }
+            let given: Object = Object(kind: kind, json: json)
+            let choices: [String] = [given.namespace, fallback].filter { !$0.isEmpty }
+            let name = ObjectName(kind, namespace: choices.first ?? "default", name: given.name)
+            let written: JSON = given.metadata["namespace"] ?? .null
+            guard written.isNull || written.stringValue != nil,
+                !(name.namespace + name.name).utf8.contains(UInt8(ascii: "/"))
+            else { throw .badRequest("\(name): the name or namespace is not valid") }
+            if kind.isNamespaced, name.namespace != fallback, try flag("enforceNamespace") {
+                throw .badRequest(
+                    "\(name): its namespace \"\(name.namespace)\" does not match \"\(fallback)\"")
+            }
+            guard seen.insert(name.key).inserted else {
+                throw .badRequest("\(name) appears more than once")
+            }
+            json.set(kind.isNamespaced ? .string(name.namespace) : nil, at: "metadata", "namespace")
+            json.set(nil, at: "metadata", "managedFields")
+            result.append((kind, name, json))
+        }
+        return result.sorted { StagedCommit.rank($0.kind) < StagedCommit.rank($1.kind) }
+    }
+
+    private func merge(
+        _ manifest: JSON, _ kind: ResourceKind, into old: Object?
+    ) throws(APIError) -> JSON {
+        let version: String = manifest.path("metadata", "resourceVersion")?.stringValue ?? ""
+        if let old, !version.isEmpty, version != String(old.revision) {
+            throw .conflict(kind, old.name)
+        }
+        var configuration: JSON = kind.toStorage(
+            try RequestBody.configuration(manifest, apiVersion: kind.apiVersion, kind: kind.kind))
+        for added in kind.toStorage([:]).objectValue ?? JSONObject()
+        where configuration[added.key] == added.value { configuration[added.key] = nil }
+        // Claiming kubectl's annotation keeps it, and the field manager then updates it.
+        if let text: String = old?.annotation(FieldChange.lastAppliedKey) {
+            configuration.set(
+                .string(text), at: "metadata", "annotations", FieldChange.lastAppliedKey)
+        }
+        let manager = FieldManager(
+            kind: kind.storageKind, name: Self.applyManager, subresource: .none, now: .now())
+        let merged: JSON = try manager.apply(
+            configuration, to: old.map(Self.adoptingClientSideFields), force: true)
+        let json: JSON = try RequestBody.conform(merged, expected: kind.storageKind).json
+        guard kind.storageKind != kind else { return json }
+        let errors: [FieldError] = Strategy.validateVersion(
+            kind, kind.fromStorage(json), old: old.map { kind.fromStorage($0.json) })
+        guard errors.isEmpty else {
+            throw .invalid(kind, Object(kind: kind, json: json).name, errors)
+        }
+        return json
+    }
+
+    /// Takes over what `kubectl apply` set, so that a field which left the file is removed.
+    private static func adoptingClientSideFields(_ object: Object) -> JSON {
+        var entries: [JSON] = []
+        var fields: JSON?
+        var own: JSON?
+        for entry in object.metadata["managedFields"]?.elements ?? [] {
+            let manager: String? = entry["manager"]?.stringValue
+            let isOwn: Bool = manager == applyManager && entry["operation"] == "Apply"
+            guard isOwn || manager == "kubectl-client-side-apply", entry["subresource"] == nil
+            else {
+                entries.append(entry)
+                continue
+            }
+            fields = union(fields, entry["fieldsV1"])
+            own = entry
+        }
+        guard var adopted: JSON = own else { return object.json }
+        adopted["manager"] = .string(applyManager)
+        adopted["operation"] = "Apply"
+        adopted["fieldsV1"] = fields
+        var json: JSON = object.json
+        json.set(.array([adopted] + entries), at: "metadata", "managedFields")
+        return json
+    }
+
+    private static func union(_ left: JSON?, _ right: JSON?) -> JSON? {
+        guard var result: JSON = left else { return right }
+        for member in right?.objectValue ?? JSONObject() {
+            result[member.key] = union(left?[member.key], member.value)
+        }
+        return result
+    }
+}

@@ -1,0 +1,217 @@
+import Admission
+import Basics
+import Documents
+import Keyspace
+import Kinds
+import Objects
+
+extension HistoryRequest {
+    private static let itemsMax: Int = 5000
+    private static let bytesMax: Int = 32 << 20
+
+    private func limit(default count: Int) throws(APIError) -> Int {
+        min(try number("limit").map { Int(clamping: $0) } ?? count, Self.itemsMax)
+    }
+
+    func history(_ past: Past) async throws(APIError) -> JSON {
+        let subject: ObjectName = try subject()
+        try await authorizer.require(user, subject.access("get"))
+        let (showsSecrets, hidesStatus) = (try flag("showSecrets"), try flag("hideStatus"))
+        let (limit, start) = (try limit(default: 100), try number("continue"))
+        var timeline: Timeline = Timeline(past, subject, from: start)
+        var result: JSON = ["oldest": try await oldest(past)]
+        var items: [JSON] = []
+        var bytes: Int = 0
+        var position: Int64 = timeline.position
+        while let change: ObjectChange = try await timeline.next() {
+            let isUpdate: Bool = change.before != nil && change.after != nil
+            if hidesStatus, isUpdate, change.fields.allSatisfy(\.isStatus) { continue }
+            guard items.count < limit, bytes < Self.bytesMax else {
+                result["continue"] = .integer(position)
+                break
+            }
+            let item: JSON = change.json(showsSecrets: showsSecrets)
+            bytes += item.bytes().count
+            items.append(item)
+            position = timeline.position
+        }
+        if items.isEmpty, start == nil { throw try await missing(subject, past) }
+        result["items"] = .array(items)
+        return result
+    }
+
+    func revision(_ past: Past) async throws(APIError) -> JSON {
+        var notes: [JSON] = []
+        let revision: Int64 = try await resolve("at", past, &notes)
+        var result: JSON = try await point(revision, past)
+        result["oldest"] = try await oldest(past)
+        result["now"] = .string(WallTime.now().rfc3339Micro)
+        result["notes"] = .array(notes)
+        return result
+    }
+
+    func diff(_ past: Past) async throws(APIError) -> JSON {
+        guard query("from") != nil else { throw .badRequest("from is required") }
+        var notes: [JSON] = []
+        let ranges: [KeyRange] = try await readableRanges(&notes)
+        let from: Int64 = try await resolve("from", past, &notes)
+        let to: Int64 = try await resolve("to", past, &notes)
+        guard from <= to else {
+            throw .badRequest("from (revision \(from)) is later than to (revision \(to))")
+        }
+        let (showsSecrets, limit) = (try flag("showSecrets"), try limit(default: Self.itemsMax))
+        var items: [JSON] = []
+        var bytes: Int = 0
+        search: for range in ranges {
+            for key in try await changedKeys(range, from: from, to: to, past) {
+                guard let name: ObjectName = ObjectName(key: key) else { continue }
+                var change: ObjectChange = ObjectChange(subject: name)
+                change.before = try await past.object(name, at: from)
+                change.after = try await past.object(name, at: to)
+                let isSame: Bool = change.before?.uid == change.after?.uid
+                if isSame, change.fields.allSatisfy(Self.isHeartbeat) { continue }
+                guard items.count < limit, bytes < Self.bytesMax else {
+                    notes.append(.string("only the first \(items.count) objects are shown"))
+                    break search
+                }
+                let item: JSON = change.json(showsSecrets: showsSecrets)
+                bytes += item.bytes().count
+                items.append(item)
+            }
+        }
+        let (first, last): (JSON, JSON) = (try await point(from, past), try await point(to, past))
+        return ["from": first, "to": last, "items": .array(items), "notes": .array(notes)]
+    }
+
+    /// The objects that were deleted last and have not been created again.
+    func deleted(_ past: Past) async throws(APIError) -> JSON {
+        var notes: [JSON] = []
+        let ranges: [KeyRange] = try await readableRanges(&notes)
+        let (includesOwned, limit) = (try flag("owned"), try limit(default: 200))
+        var latest: [Bytes: Int64] = [:]
+        try await past.deletions(in: .prefix(Bytes("/registry/".utf8)), after: 0) { event in
+            let key: Bytes = event.keyValue.key
+            guard ranges.contains(where: { $0.contains(key) }), let value = event.previous,
+                includesOwned || (try? Object.decode(value))?.controllerOwner == nil
+            else { return }
+            latest[key] = event.keyValue.modRevision
+            guard latest.count > 4 * Self.itemsMax else { return }
+            let median: Int64 = latest.values.sorted()[latest.count / 2]
+            latest = latest.filter { $0.value > median }
+        }
+        var items: [JSON] = []
+        for (key, revision) in latest.sorted(by: { $0.value > $1.value }) where items.count < limit
+        {
+            guard let name = ObjectName(key: key), try await past.value(key, at: past.newest) == nil
+            else { continue }
+            // In the cluster's list, a deleted namespace stands for its contents.
+            if name.kind.isNamespaced, query("namespace") == nil, !includesOwned {
+                let home: Bytes = ResourceKind.namespace.key(namespace: "", name: name.namespace)
+                if try await past.value(home, at: past.newest) == nil { continue }
+            }
+            var change: ObjectChange = ObjectChange(subject: name, revision: revision)
+            let start: Int64 = try await past.attribute(&change)
+            // Whoever asked for the deletion matters more than the controller that finished it.
+            var timeline: Timeline = Timeline(past, name, from: start - 1)
+            while change.author?.isController == true, let earlier = try await timeline.next(),
+                earlier.after?.isBeingDeleted == true
+            {
+                if earlier.before?.isBeingDeleted == false { change.author = earlier.author }
+            }
+            items.append(change.json(withFields: false))
+        }
+        return ["items": .array(items), "notes": .array(notes)]
+    }
+
+    func missing(_ subject: ObjectName, _ past: Past) async throws(APIError) -> APIError {
+        var error: APIError = .notFound(subject.kind, subject.name)
+        if !subject.namespace.isEmpty { error.message += " in namespace \(subject.namespace)" }
+        error.message += "; " + (try await retentionText(past))
+        return error
+    }
+
+    func retentionText(_ past: Past) async throws(APIError) -> String {
+        let time: String = try await past.oldestTime()?.rfc3339 ?? "unknown"
+        return "the oldest time available is \(time) (revision \(past.oldest))"
+    }
+
+    private static func isHeartbeat(_ field: FieldChange) -> Bool {
+        field.path == "spec.renewTime" || field.path.hasSuffix(".lastHeartbeatTime")
+    }
+
+    private func changedKeys(
+        _ range: KeyRange, from: Int64, to: Int64, _ past: Past
+    ) async throws(APIError) -> [Bytes] {
+        var earlier: [Bytes: Int64] = [:]
+        for value in try await past.values(range, at: from, keysOnly: true) {
+            earlier[value.key] = value.modRevision
+        }
+        var keys: [Bytes] = []
+        for value in try await past.values(range, at: to, keysOnly: true)
+        where earlier.removeValue(forKey: value.key) != value.modRevision {
+            keys.append(value.key)
+        }
+        return (keys + earlier.keys).sorted(by: isOrderedBefore)
+    }
+
+    /// The keys of the requested namespace, or of the cluster, that the user may list.
+    private func readableRanges(_ notes: inout [JSON]) async throws(APIError) -> [KeyRange] {
+        let namespace: String = try namespace()
+        var ranges: [KeyRange] = []
+        var denied: Int = 0
+        for kind in Kinds.all where kind != .event {
+            let isOwn: Bool = kind == .namespace && !namespace.isEmpty
+            guard namespace.isEmpty || kind.isNamespaced || isOwn else { continue }
+            let name: ObjectName = ObjectName(kind, namespace: namespace, name: namespace)
+            if try await authorizer.allows(user, name.access(isOwn ? "get" : "list")) {
+                ranges.append(isOwn ? .key(name.key) : kind.prefix(namespace: namespace))
+            } else {
+                denied += 1
+            }
+        }
+        guard !ranges.isEmpty else {
+            let scope: String =
+                namespace.isEmpty ? "at the cluster scope" : "in the namespace \"\(namespace)\""
+            throw .forbidden("forbidden: User \"\(user.name)\" cannot list any resource \(scope)")
+        }
+        if denied > 0 { notes.append(.string("kinds omitted for lack of permission: \(denied)")) }
+        return ranges
+    }
+
+    /// The revision that a parameter names; the newest if it is absent.
+    private func resolve(
+        _ name: String, _ past: Past, _ notes: inout [JSON]
+    ) async throws(APIError) -> Int64 {
+        guard let text: String = query(name) else { return past.newest }
+        switch Moment(text, now: .now()) {
+        case .revision(let revision)?:
+            guard revision <= past.newest else {
+                throw .badRequest("revision \(revision) is after the newest, \(past.newest)")
+            }
+            if revision >= past.oldest { return revision }
+        case .time(let time)?:
+            if let first: WallTime = try await past.oldestTime(), time >= first {
+                return try await past.revision(at: time)
+            }
+        case nil:
+            throw .badRequest(
+                "\(name): \"\(text)\" is not a revision, a duration such as 10m, or a time such "
+                    + "as 2026-01-02T15:04:05Z")
+        }
+        let limit: String = try await retentionText(past)
+        notes.append(.string("\(text) is before the retained history; \(limit)"))
+        return past.oldest
+    }
+
+    private func oldest(_ past: Past) async throws(APIError) -> JSON {
+        try await point(past.oldest, past)
+    }
+
+    private func point(_ revision: Int64, _ past: Past) async throws(APIError) -> JSON {
+        var time: WallTime? = try await past.time(at: revision)
+        if time == nil { time = try await past.oldestTime() }
+        var json: JSON = ["revision": .integer(revision)]
+        json["time"] = time.map { .string($0.rfc3339Micro) }
+        return json
+    }
+}

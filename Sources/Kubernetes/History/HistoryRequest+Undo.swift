@@ -1,0 +1,146 @@
+import Admission
+import Basics
+import Documents
+import Keyspace
+import Kinds
+import Objects
+import Store
+
+extension HistoryRequest {
+    static let undoManager: String = "martlet-undo"
+
+    func undo() async throws(APIError) -> JSON {
+        let subject: ObjectName = try subject()
+        try await authorizer.require(user, subject.access("get"))
+        let (isDryRun, showsSecrets) = (try flag("dryRun"), try flag("showSecrets"))
+        for _ in 0..<StagedCommit.attemptsMax {
+            let past: Past = try await Past(store)
+            let current: Object? = try await past.object(subject, at: past.newest)
+            guard current?.isBeingDeleted != true else {
+                throw Self.refusal("\(subject) is still being deleted; undo it once it is gone")
+            }
+            let commit: StagedCommit?
+            let plan: String
+            if let current {
+                let target: Object = try await revertedObject(current, past)
+                let change = ObjectChange(subject: subject, before: current, after: target)
+                guard !change.fields.isEmpty else {
+                    throw Self.refusal("nothing to undo: \(subject) already has these values")
+                }
+                plan = try confirmed(change.json(showsSecrets: true).bytes())
+                let staged = StagedCommit(self, manager: Self.undoManager, isDryRun: isDryRun)
+                try await staged.add(target, over: current, isApply: false)
+                commit = try await staged.commit() ? staged : nil
+            } else {
+                let (object, revision) = try await deletedObject(subject, past)
+                plan = try confirmed(Bytes("\(object.uid) \(revision)".utf8))
+                var restoration: Restoration = Restoration(self, past)
+                try await restoration.collect(object, at: revision)
+                commit = try await restoration.write(isDryRun: isDryRun)
+            }
+            guard var result: JSON = commit?.json(showsSecrets: showsSecrets) else { continue }
+            result["plan"] = .string(plan)
+            return result
+        }
+        throw StagedCommit.contended
+    }
+
+    static func refusal(_ message: String) -> APIError {
+        APIError(code: 409, reason: "Conflict", message: message)
+    }
+
+    /// Identifies what is about to be done, and checks it against the preview that the user saw.
+    private func confirmed(_ content: Bytes) throws(APIError) -> String {
+        let plan: String = String(CRC32C.checksum(content), radix: 16)
+        guard query("plan") ?? plan == plan else {
+            throw Self.refusal("the object has changed since the preview; nothing was undone")
+        }
+        return plan
+    }
+
+    private func retained(_ parameter: String, _ past: Past) async throws(APIError) -> Int64? {
+        guard let revision: Int64 = try number(parameter) else { return nil }
+        guard revision <= past.newest else {
+            throw .badRequest("revision \(revision) is after the newest, \(past.newest)")
+        }
+        if revision >= past.oldest { return revision }
+        let limit: String = try await retentionText(past)
+        throw .expired("revision \(revision) is no longer retained; \(limit)")
+    }
+
+    /// The version that `toRevision` names, if it is given.
+    private func requestedVersion(
+        _ subject: ObjectName, _ past: Past
+    ) async throws(APIError) -> (Object, Int64)? {
+        guard let asked: Int64 = try number("toRevision") else { return nil }
+        // The oldest retained version may have been written long before the oldest revision.
+        if asked < past.oldest, let object = try await past.object(subject, at: past.oldest),
+            object.revision <= asked
+        {
+            return (object, past.oldest)
+        }
+        _ = try await retained("toRevision", past)
+        guard let object: Object = try await past.object(subject, at: asked) else {
+            throw Self.refusal("\(subject) did not exist at revision \(asked)")
+        }
+        return (object, asked)
+    }
+
+    private func revertedObject(_ current: Object, _ past: Past) async throws(APIError) -> Object {
+        var target: Object = current
+        if let (version, _) = try await requestedVersion(ObjectName(current), past) {
+            target.json = version.json
+            // Past owners may be gone, in which case the object would be collected.
+            for key in ["ownerReferences", "finalizers"] {
+                target.metadata[key] = current.metadata[key]
+            }
+        } else {
+            let change: ObjectChange = try await changeToRevert(ObjectName(current), past)
+            let reverted: JSON? = FieldChange.revert(
+                current.json, before: change.before?.json, after: change.after?.json)
+            target.json = reverted ?? current.json
+        }
+        for key in ["uid", "managedFields", "deletionTimestamp", "deletionGracePeriodSeconds"] {
+            target.metadata[key] = current.metadata[key]
+        }
+        if current.kind.hasSubresource(.status) { target.json["status"] = current.json["status"] }
+        return target
+    }
+
+    /// The change that `revision` names, or else the last one that an API client made.
+    private func changeToRevert(
+        _ subject: ObjectName, _ past: Past
+    ) async throws(APIError) -> ObjectChange {
+        let asked: Int64? = try await retained("revision", past)
+        var timeline: Timeline = Timeline(past, subject, from: asked)
+        let hasStatus: Bool = subject.kind.hasSubresource(.status)
+        while let change: ObjectChange = try await timeline.next(), !change.isOldest {
+            if let asked, asked != change.revision || change.after == nil {
+                throw Self.refusal("\(subject) was not updated at revision \(asked)")
+            }
+            guard change.before != nil else {
+                throw Self.refusal(
+                    "nothing to undo: \(subject) has not been edited since it was created")
+            }
+            if asked != nil { return change }
+            if change.author?.isController == true { continue }
+            if change.fields.contains(where: { !hasStatus || !$0.isStatus }) { return change }
+        }
+        let limit: String = try await retentionText(past)
+        throw .expired("nothing to undo: no earlier version of \(subject) is retained; \(limit)")
+    }
+
+    /// The object as it was just before its deletion began, and that revision.
+    private func deletedObject(
+        _ subject: ObjectName, _ past: Past
+    ) async throws(APIError) -> (Object, Int64) {
+        if let version = try await requestedVersion(subject, past) { return version }
+        var timeline = Timeline(past, subject, from: try await retained("revision", past))
+        while let change: ObjectChange = try await timeline.next() {
+            if let object: Object = change.before, !object.isBeingDeleted {
+                return (object, timeline.position)
+            }
+        }
+        throw try await missing(subject, past)
+    }
+}

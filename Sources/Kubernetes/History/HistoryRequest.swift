@@ -1,0 +1,98 @@
+public import Admission
+public import Basics
+public import Documents
+import Kinds
+import ObjectCache
+public import Objects
+import Store
+
+/// One call of the API under `/martlet/v1/`. See docs/reference/history.md.
+///
+/// Each object is authorized as the REST request with the same effect would be.
+public struct HistoryRequest: Sendable {
+    public static let pathPrefix: String = "/martlet/v1/"
+
+    let pipeline: WritePipeline
+    let authorizer: any Authorizer
+    let user: UserInfo
+    let query: @Sendable (String) -> String?
+
+    var store: any Store { pipeline.cache.store }
+
+    public init(
+        pipeline: WritePipeline, authorizer: any Authorizer, user: UserInfo,
+        query: @escaping @Sendable (String) -> String?
+    ) {
+        self.pipeline = pipeline
+        self.authorizer = authorizer
+        self.user = user
+        self.query = query
+    }
+
+    public func respond(method: String, path: String, body: Bytes) async throws(APIError) -> JSON {
+        guard !user.groups.contains(UserInfo.unauthenticatedGroup) else { throw .unauthorized }
+        let name: String = String(path.dropFirst(Self.pathPrefix.count))
+        let isPost: Bool = ["undo", "apply", "parse"].contains(name)
+        guard method == (isPost ? "POST" : "GET") else { throw .methodNotAllowed() }
+        switch name {
+        case "history": return try await history(try await Past(store))
+        case "diff": return try await diff(try await Past(store))
+        case "deleted": return try await deleted(try await Past(store))
+        case "revision": return try await revision(try await Past(store))
+        case "undo": return try await undo()
+        case "apply": return try await apply(try Manifests.parse(body))
+        case "parse": return ["items": .array(try Manifests.parse(body))]
+        default: throw .unknownPath
+        }
+    }
+
+    func flag(_ name: String) throws(APIError) -> Bool {
+        switch query(name) ?? "false" {
+        case "true", "1", "All": return true
+        case "false", "0": return false
+        default: throw .badRequest("\(name) must be true or false")
+        }
+    }
+
+    func number(_ name: String) throws(APIError) -> Int64? {
+        guard let text: String = query(name) else { return nil }
+        guard let number: Int64 = Int64(text), number > 0 else {
+            throw .badRequest("\(name) must be a positive number, not \"\(text)\"")
+        }
+        return number
+    }
+
+    /// Empty if none is given.
+    func namespace() throws(APIError) -> String {
+        guard let name: String = query("namespace") else { return "" }
+        guard NameRules.dnsLabel(name).isEmpty else {
+            throw .badRequest("\"\(name)\" is not a valid namespace")
+        }
+        return name
+    }
+
+    func subject() throws(APIError) -> ObjectName {
+        guard let resource: String = query("resource"), let name: String = query("name"),
+            !name.utf8.contains(UInt8(ascii: "/")), name.utf8.count <= 1024
+        else { throw .badRequest("a resource type and a valid name are required") }
+        let namespace: String = try namespace()
+        return ObjectName(
+            try Self.kind(named: resource), namespace: namespace.isEmpty ? "default" : namespace,
+            name: name)
+    }
+
+    /// Accepts what kubectl does, such as `deploy`, `Deployment` or `deployments.v1.apps`.
+    private static func kind(named text: String) throws(APIError) -> ResourceKind {
+        let name: String = text.prefix { $0 != "." }.lowercased()
+        let suffix: String = text.drop { $0 != "." }.dropFirst().lowercased()
+        let kinds: [ResourceKind] = Kinds.served.filter { kind in
+            kind.isStored && ["", kind.group, "\(kind.version).\(kind.group)"].contains(suffix)
+        }
+        for kind in kinds where [kind.plural, kind.singular, kind.kind.lowercased()].contains(name)
+        {
+            return kind
+        }
+        for kind in kinds where kind.shortNames.contains(name) { return kind }
+        throw .badRequest("the server doesn't have a resource type \"\(text)\"")
+    }
+}

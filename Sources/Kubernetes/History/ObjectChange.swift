@@ -1,0 +1,96 @@
+import Admission
+import Basics
+import Documents
+import Keyspace
+import Kinds
+import Objects
+
+/// Where an object is or was.
+struct ObjectName: Sendable, CustomStringConvertible {
+    let kind: ResourceKind
+    let namespace: String
+    let name: String
+
+    init(_ kind: ResourceKind, namespace: String, name: String) {
+        self.kind = kind.storageKind
+        self.namespace = kind.isNamespaced ? namespace : ""
+        self.name = name
+    }
+
+    init(_ object: Object) {
+        self.init(object.kind, namespace: object.namespace, name: object.name)
+    }
+
+    init?(key: Bytes) {
+        guard let place = ResourceKind.parse(key: key) else { return nil }
+        self.init(place.kind, namespace: place.namespace, name: place.name)
+    }
+
+    var key: Bytes { kind.key(namespace: namespace, name: name) }
+    var description: String { "\(kind.qualifiedKind.lowercased())/\(name)" }
+
+    /// As the corresponding REST request is authorized.
+    func access(_ verb: String) -> AccessRequest {
+        let isNamed: Bool = verb != "create" && verb != "list"
+        return AccessRequest(
+            verb: verb, group: kind.group, resource: kind.plural,
+            namespace: kind == .namespace && isNamed ? name : namespace, name: isNamed ? name : "")
+    }
+}
+
+/// The difference between two versions of an object, either of which may be absent.
+struct ObjectChange: Sendable {
+    let subject: ObjectName
+    var before: Object?
+    var after: Object?
+    /// 0 for a change that is not stored, or that sums up several.
+    var revision: Int64 = 0
+    var time: WallTime?
+    var author: JournalEntry.Author?
+    /// The version before this one has been compacted.
+    var isOldest: Bool = false
+
+    var fields: [FieldChange] { isOldest ? [] : FieldChange.between(before?.json, after?.json) }
+
+    func json(showsSecrets: Bool = false, withFields: Bool = true) -> JSON {
+        let fields: [FieldChange] = withFields ? self.fields : []
+        var json: JSON = [
+            "apiVersion": .string(subject.kind.apiVersion), "kind": .string(subject.kind.kind),
+            "resource": .string(subject.kind.qualifiedPlural),
+            "namespace": .string(subject.namespace), "name": .string(subject.name),
+            "operation": .string(operation(hasFields: !fields.isEmpty)),
+        ]
+        if revision > 0 { json["revision"] = .integer(revision) }
+        json["time"] = time.map { .string($0.rfc3339Micro) }
+        if let author {
+            json["user"] = .string(author.user)
+            json["manager"] = .string(author.manager)
+            json["controller"] = .bool(author.isController)
+        }
+        var items: [JSON] = []
+        for field in fields {
+            var item: JSON = ["path": .string(field.path)]
+            let isHidden: Bool = subject.kind == .secret && !showsSecrets && Self.isSecret(field)
+            item["before"] = field.before.map { isHidden ? "(hidden)" : $0 }
+            item["after"] = field.after.map { isHidden ? "(hidden)" : $0 }
+            if isHidden { item["hidden"] = true }
+            items.append(item)
+        }
+        json["fields"] = .array(items)
+        return json
+    }
+
+    /// Deployment tools keep copies of a Secret in its annotations.
+    private static func isSecret(_ field: FieldChange) -> Bool {
+        field.path.hasPrefix("data") || field.path.hasPrefix("metadata.annotations")
+    }
+
+    private func operation(hasFields: Bool) -> String {
+        if isOldest { return "retained" }
+        guard let after else { return "deleted" }
+        guard let before else { return "created" }
+        if before.uid != after.uid { return "replaced" }
+        if after.isBeingDeleted, !before.isBeingDeleted { return "deleting" }
+        return hasFields || revision > 0 ? "updated" : "unchanged"
+    }
+}

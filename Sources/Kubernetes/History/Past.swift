@@ -1,0 +1,137 @@
+import Admission
+import Basics
+import Documents
+import Keyspace
+import Objects
+import Store
+
+/// The retained revisions of the store, as one request sees them. It does not authorize.
+struct Past: Sendable {
+    let store: any Store
+    private(set) var oldest: Int64 = 1
+    private(set) var newest: Int64 = 0
+
+    init(_ store: any Store) async throws(APIError) {
+        self.store = store
+        var probe: RangeRequest = RangeRequest(.key(JournalEntry.key))
+        probe.countOnly = true
+        newest = try await range(probe).revision
+        // etcd does not report its compaction revision.
+        var high: Int64 = newest
+        while oldest < high {
+            probe.revision = oldest + (high - oldest) / 2
+            do {
+                _ = try await range(probe)
+                high = probe.revision
+            } catch {
+                guard error.code == 410 else { throw error }
+                oldest = probe.revision + 1
+            }
+        }
+    }
+
+    private var isLocal: Bool { store.newestRevision != nil }
+
+    private func range(_ request: RangeRequest) async throws(APIError) -> RangeResponse {
+        if Task.isCancelled { throw APIError(StoreError.cancelled) }
+        var request: RangeRequest = request
+        request.isSerializable = request.revision > 0 && isLocal
+        do { return try await store.range(request) } catch { throw APIError(error) }
+    }
+
+    func value(_ key: Bytes, at revision: Int64) async throws(APIError) -> KeyValue? {
+        try await range(RangeRequest(.key(key), revision: revision)).keyValues.first
+    }
+
+    func object(_ name: ObjectName, at revision: Int64) async throws(APIError) -> Object? {
+        try Self.decode(try await value(name.key, at: revision), name.kind)
+    }
+
+    static func decode(_ value: KeyValue?, _ kind: ResourceKind) throws(APIError) -> Object? {
+        guard let value else { return nil }
+        do { return try Object.decode(value, as: kind) } catch { throw .internalError("\(error)") }
+    }
+
+    func values(
+        _ keys: KeyRange, at revision: Int64, keysOnly: Bool = false
+    ) async throws(APIError) -> [KeyValue] {
+        var request = RangeRequest(keys, limit: keysOnly ? 10_000 : 500, revision: revision)
+        request.keysOnly = keysOnly
+        var found: [KeyValue] = []
+        while true {
+            let response: RangeResponse = try await range(request)
+            found += response.keyValues
+            guard response.more, let last: KeyValue = found.last else { return found }
+            request.range.start = last.key + [0]
+        }
+    }
+
+    // MARK: - Times and authors
+
+    /// Of the last recorded commit up to this revision.
+    func time(at revision: Int64) async throws(APIError) -> WallTime? {
+        try await value(JournalEntry.key, at: revision).flatMap { JournalEntry($0.value) }?.time
+    }
+
+    /// The last revision that is not after `time`, or else the oldest.
+    func revision(at time: WallTime) async throws(APIError) -> Int64 {
+        var (low, high): (Int64, Int64) = (oldest, newest)
+        while low < high {
+            let middle: Int64 = high - (high - low) / 2
+            if let found: WallTime = try await self.time(at: middle), found > time {
+                high = middle - 1
+            } else {
+                low = middle
+            }
+        }
+        return low
+    }
+
+    /// The earliest time that can be looked up.
+    func oldestTime() async throws(APIError) -> WallTime? {
+        if let known: WallTime = try await time(at: oldest) { return known }
+        guard let entry = try await value(JournalEntry.key, at: newest) else { return nil }
+        return try await time(at: max(oldest, entry.createRevision))
+    }
+
+    /// Fills in the time and author of a change. Returns the first revision of its commit, as far
+    /// as that is known.
+    @discardableResult
+    func attribute(_ change: inout ObjectChange) async throws(APIError) -> Int64 {
+        let slack: Int64 = store.commitsWhole ? 0 : 1
+        guard let found = try await value(JournalEntry.key, at: max(change.revision, oldest)),
+            let entry = JournalEntry(found.value), found.modRevision <= change.revision,
+            change.revision - found.modRevision + slack <= entry.count,
+            let author: JournalEntry.Author = entry.author(of: change.subject.key)
+        else { return change.revision }
+        (change.time, change.author) = (entry.time, author)
+        return found.modRevision
+    }
+
+    // MARK: - Deletions
+
+    /// Visits the deletions after a revision, oldest first, each with the deleted value.
+    func deletions(
+        in keys: KeyRange, after start: Int64, _ visit: (Event) async throws(APIError) -> Void
+    ) async throws(APIError) {
+        var reached: Int64 = max(start, oldest)
+        guard reached < newest else { return }
+        // Older versions of etcd report no progress, but every revision has an event.
+        let stream: any WatchStream = store.watch(
+            WatchRequest(
+                isLocal ? keys : .all, startRevision: reached + 1, wantsPrevious: true,
+                excludesPuts: isLocal))
+        defer { stream.cancel() }
+        while reached < newest {
+            if Task.isCancelled { throw APIError(StoreError.cancelled) }
+            if isLocal { stream.requestProgress() }
+            let batch: WatchBatch
+            do { batch = try await stream.next() } catch { throw APIError(error) }
+            for event in batch.events where event.kind == .delete {
+                let found: KeyValue = event.keyValue
+                if found.modRevision <= newest, keys.contains(found.key) { try await visit(event) }
+            }
+            reached = batch.revision
+        }
+    }
+}

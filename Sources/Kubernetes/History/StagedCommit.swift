@@ -1,0 +1,81 @@
+import Admission
+import Basics
+import Documents
+import Keyspace
+import Kinds
+import ObjectCache
+import Objects
+
+/// The admitted writes of one apply or undo.
+final class StagedCommit {
+    static let objectsMax: Int = 5000
+    static let attemptsMax: Int = 20
+    static let contended: APIError = APIError(
+        code: 409, reason: "Conflict", message: "the objects keep changing; try again")
+
+    private let request: HistoryRequest
+    private let options: WriteOptions
+    private let session: AdmissionSession
+    private var writes: [AdmittedWrite] = []
+    private(set) var changes: [ObjectChange] = []
+    private(set) var revision: Int64 = 0
+    var notes: [String] = []
+
+    init(_ request: HistoryRequest, manager: String, isDryRun: Bool) {
+        self.request = request
+        var options: WriteOptions = WriteOptions(user: request.user, fieldManager: manager)
+        options.isDryRun = isDryRun
+        self.options = options
+        session = AdmissionSession(cache: request.pipeline.cache, freshness: .current)
+    }
+
+    /// Objects that admission looks up come before those that need them.
+    static func rank(_ kind: ResourceKind) -> Int {
+        let first: [ResourceKind] = [
+            .namespace, .resourceQuota, .limitRange, .priorityClass, .runtimeClass, .storageClass,
+            .ingressClass, .serviceAccount, .clusterRole, .role,
+        ]
+        return first.firstIndex(of: kind) ?? first.count
+    }
+
+    static func newUID() -> String {
+        var random = SystemRandomNumberGenerator()
+        return Names.uid(using: &random)
+    }
+
+    /// With `isApply`, the object carries its own managed fields.
+    func add(
+        _ new: Object, over old: Object?, uid: String = newUID(), isApply: Bool
+    ) async throws(APIError) {
+        let name: ObjectName = ObjectName(new)
+        var access: AccessRequest = name.access(old == nil ? "create" : "update")
+        if old != nil, try await !request.authorizer.allows(request.user, access) {
+            access.verb = "patch"
+        }
+        try await request.authorizer.require(request.user, access)
+        guard new.kind.verbs.contains(access.verb) else { throw .methodNotAllowed() }
+        var options: WriteOptions = options
+        (options.isApply, options.authorized) = (isApply, access)
+        let write = try await request.pipeline.stage(new, over: old, uid: uid, options, session)
+        writes.append(write)
+        changes.append(ObjectChange(subject: name, before: old, after: write.object))
+    }
+
+    /// False if something that was read has changed since.
+    func commit() async throws(APIError) -> Bool {
+        guard !options.isDryRun, writes.contains(where: { $0.mutation != nil }) else { return true }
+        let response = try await request.pipeline.commit(staged: writes, options, session)
+        guard case .committed(_, let last) = response else { return false }
+        revision = last
+        return true
+    }
+
+    func json(showsSecrets: Bool) -> JSON {
+        var seen: Set<String> = []
+        let texts: [String] = (notes + session.warnings).filter { seen.insert($0).inserted }
+        let items: [JSON] = changes.map { $0.json(showsSecrets: showsSecrets) }
+        var json: JSON = ["items": .array(items), "notes": .array(texts.map(JSON.string))]
+        if revision > 0 { json["revision"] = .integer(revision) }
+        return json
+    }
+}

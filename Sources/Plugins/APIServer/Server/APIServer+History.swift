@@ -1,0 +1,19 @@
+import Access
+import HTTP
+import History
+import Objects
+
+extension APIServer {
+    /// History, diff, undo and atomic apply; nil for any other path.
+    func history(
+        _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters, _ identity: Identity
+    ) async throws(APIError) -> APIResponse? {
+        guard info.path.hasPrefix(HistoryRequest.pathPrefix) else { return nil }
+        let call = HistoryRequest(
+            pipeline: service.pipeline, authorizer: access.authorizer, user: identity.info,
+            query: { query[$0] })
+        return APIResponse(
+            json: try await call.respond(
+                method: request.head.method, path: info.path, body: request.body))
+    }
+}

@@ -1,0 +1,68 @@
+import Basics
+import Documents
+import Host
+
+/// The dashboard's files. They are read for each request, so an edit needs only a reload.
+enum Assets {
+    private static let types: [Substring: String] = [
+        "html": "text/html", "js": "text/javascript", "css": "text/css", "svg": "image/svg+xml",
+    ]
+    /// Where Debian has what an installation keeps in `vendor`.
+    private static let libraries: [Substring: String] = [
+        "codemirror": "/usr/share/javascript/codemirror", "xterm": "/usr/share/javascript/xterm",
+        "xterm-lib": "/usr/share/nodejs/xterm/lib",
+    ]
+
+    /// An installation at any prefix, the checkout that holds the binary, or the one that built it.
+    static let folder: String? = {
+        func ancestor(_ path: String, _ levels: Int) -> String {
+            path.pathParts.dropLast(levels).map { "/" + $0 }.joined()
+        }
+        let program: String = Files.linkTarget("/proc/self/exe") ?? ""
+        var choices: [String] = [2, 3].map { ancestor(program, $0) + "/share/martlet/dashboard" }
+        if let index: Int = program.pathParts.lastIndex(where: { $0.hasPrefix(".build") }) {
+            choices.append(ancestor(program, program.pathParts.count - index) + "/dashboard")
+        }
+        choices += [ancestor(#filePath, 4) + "/dashboard", "/usr/share/martlet/dashboard"]
+        return choices.first { Files.exists($0 + "/index.html") }
+    }()
+
+    static func file(_ path: String) -> (type: String, body: Bytes)? {
+        let parts: [Substring] = path.pathParts
+        let isPlain: Bool = path.allSatisfy {
+            $0.isASCII && ($0.isLetter || $0.isNumber || "/.-".contains($0))
+        }
+        guard isPlain, !parts.contains(where: { $0.hasPrefix(".") }), let folder,
+            let type: String = types[path.split(separator: ".").last ?? ""]
+        else { return nil }
+        func library(_ name: Substring) -> String {
+            let own: String = "\(folder)/vendor/\(name)"
+            return Files.exists(own) ? own : libraries[name] ?? own
+        }
+        if path == "vendor/xterm-modules.js" {
+            let table: String = modules(in: library("xterm-lib"), "")
+            return table.isEmpty ? nil : (type, Bytes("window.xtermModules = {\n\(table)};".utf8))
+        }
+        var file: String = folder + "/" + path
+        if parts.count > 2, parts[0] == "vendor" {
+            file = library(parts[1]) + "/" + parts.dropFirst(2).joined(separator: "/")
+        }
+        return (try? Files.read(file)).map { (type, $0) }
+    }
+
+    /// Debian has xterm only as CommonJS files. This makes each a function for the browser.
+    private static func modules(in root: String, _ path: String) -> String {
+        var out: String = ""
+        for name in Files.list(root + path).sorted() {
+            let inner: String = path + "/" + name
+            if Files.isDirectory(root + inner) {
+                out += modules(in: root, inner)
+            } else if name.split(separator: ".").dropFirst() == ["js"],
+                let source: String = Files.readText(root + inner)
+            {
+                out += "\(JSON.string(inner))(require, exports, module) {\n\(source)\n},\n"
+            }
+        }
+        return out
+    }
+}

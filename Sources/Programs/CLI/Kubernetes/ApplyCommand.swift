@@ -1,0 +1,84 @@
+import ArgumentParser
+import Basics
+import Documents
+import Glibc
+import History
+import Objects
+
+struct ApplyCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "apply", abstract: "Apply manifests in one commit: all of them, or none.")
+
+    @Flag(help: "Apply all objects or none. This is the only mode.")
+    var atomic: Bool = false
+
+    @Option(
+        name: .shortAndLong, parsing: .unconditionalSingleValue,
+        help: "A YAML or JSON file, a folder of them, or - for standard input; repeatable.")
+    var filename: [String]
+
+    @Flag(name: [.customShort("R"), .long], help: "Include subfolders.")
+    var recursive: Bool = false
+
+    @Flag(help: "Only show what would change.")
+    var dryRun: Bool = false
+
+    @OptionGroup var output: ChangeOutputOptions
+    @OptionGroup var connection: APIConnectionOptions
+
+    func run() async throws {
+        try await reportingErrors {
+            let items: [JSON] = try filename.flatMap { try objects(in: $0) }
+            let list: JSON = ["apiVersion": "v1", "kind": "List", "items": .array(items)]
+            let api: APIConnection = try await APIConnection(connection)
+            var query: [String: String] = ["dryRun": String(dryRun)]
+            query["namespace"] = api.namespace
+            query["enforceNamespace"] = String(connection.namespace != nil)
+            query["showSecrets"] = String(output.showSecrets)
+            do {
+                let result: JSON = try await api.call(
+                    "POST", "/martlet/v1/apply", query, body: list.bytes())
+                output.print(result) { lines(result) }
+            } catch let refusal as APIConnection.Refusal {
+                throw CommandError("nothing was applied: \(refusal)")
+            }
+        }
+    }
+
+    private func objects(in path: String) throws -> [JSON] {
+        guard Files.isFolder(path + "/.") else {
+            let bytes: Bytes = try path == "-" ? standardInput() : Files.read(path)
+            do { return try Manifests.parse(bytes) } catch {
+                throw CommandError("\(path): \(ChangeText.printable(error.message))")
+            }
+        }
+        var found: [JSON] = []
+        for name in try Files.list(path).sorted() {
+            let inner: String = path + "/" + name
+            let isManifest: Bool = [".yaml", ".yml", ".json"].contains { name.hasSuffix($0) }
+            if Files.isFolder(inner) ? recursive : isManifest { found += try objects(in: inner) }
+        }
+        return found
+    }
+
+    private func standardInput() throws -> Bytes {
+        var bytes: Bytes = []
+        while let byte: UInt8 = UInt8(exactly: getchar()) {
+            guard bytes.count < 64 << 20 else { throw CommandError("the input exceeds 64 MiB") }
+            bytes.append(byte)
+        }
+        return bytes
+    }
+
+    private func lines(_ result: JSON) -> [String] {
+        var out: [String] = []
+        for change in result["items"]?.elements ?? [] {
+            let operation: String = ChangeText.text(change["operation"])
+            let action: String = operation == "updated" ? "configured" : operation
+            out.append("\(ChangeText.name(change)) \(action)" + (dryRun ? " (dry run)" : ""))
+            if dryRun { out += ChangeText.diff(change) }
+        }
+        if let revision = result["revision"] { out.append("committed at revision \(revision)") }
+        return out + ChangeText.notes(result)
+    }
+}

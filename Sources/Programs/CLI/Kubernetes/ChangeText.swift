@@ -1,0 +1,134 @@
+import ArgumentParser
+import Basics
+import Documents
+import Glibc
+import Objects
+
+/// How the history commands print their results.
+struct ChangeOutputOptions: ParsableArguments {
+    enum Format: String, ExpressibleByArgument, CaseIterable { case text, json, yaml }
+
+    @Option(name: [.customShort("o", allowingJoined: true), .long], help: "Output format.")
+    var output: Format = .text
+
+    @Flag(help: "Show the values of Secrets.")
+    var showSecrets: Bool = false
+
+    func print(_ result: JSON, text: () -> [String]) {
+        switch output {
+        case .json: say(result.description)
+        case .yaml: say(String(decoding: YAML.bytes(result).dropLast(), as: UTF8.self))
+        case .text: for line in text() { say(line) }
+        }
+    }
+}
+
+/// Changes from the history API as lines for a terminal.
+enum ChangeText {
+    /// Other users' text must not control the terminal.
+    static func printable(_ text: String) -> String {
+        var out: String = ""
+        for scalar in text.unicodeScalars {
+            let isControl: Bool = scalar.properties.generalCategory == .control && scalar != "\t"
+            out += isControl ? "\\x" + [UInt8(clamping: scalar.value)].hex : String(scalar)
+        }
+        return out
+    }
+
+    static func text(_ json: JSON?) -> String {
+        printable(json?.stringValue ?? json?.description ?? "-")
+    }
+
+    static func time(_ json: JSON) -> String {
+        json["time"]?.stringValue.flatMap { WallTime(rfc3339: $0) }?.rfc3339 ?? "-"
+    }
+
+    /// Such as `deployment.apps/web`.
+    static func name(_ change: JSON) -> String {
+        let group: Substring = text(change["resource"]).drop { $0 != "." }
+        return "\(text(change["kind"]).lowercased())\(group)/\(text(change["name"]))"
+    }
+
+    static func heading(_ change: JSON, _ action: String) -> String {
+        let namespace: String = text(change["namespace"])
+        return "\(name(change)) \(action)" + (namespace.isEmpty ? "" : " (namespace \(namespace))")
+    }
+
+    static func notes(_ result: JSON) -> [String] {
+        (result["notes"]?.elements ?? []).map { "note: " + text($0) }
+    }
+
+    static func diff(_ change: JSON) -> [String] {
+        var out: [String] = []
+        for field in change["fields"]?.elements ?? [] {
+            let path: String = text(field["path"])
+            let isEncoded: Bool = change["resource"] == "secrets" && path.hasPrefix("data.")
+            let before: [String] = lines(field["before"], isEncoded: isEncoded)
+            let after: [String] = lines(field["after"], isEncoded: isEncoded)
+            if before.count <= 1, after.count <= 1 {
+                out += before.map { marked("-", "\(path): \($0)") }
+                out += after.map { marked("+", "\(path): \($0)") }
+            } else {
+                out += ["    \(path):"] + lineDiff(before, after)
+            }
+        }
+        return out
+    }
+
+    private static func lines(_ value: JSON?, isEncoded: Bool) -> [String] {
+        guard let value else { return [] }
+        var bytes: Bytes = Bytes(YAML.bytes(value).dropLast())
+        if let string: String = value.stringValue, !string.isEmpty {
+            bytes = Bytes(string.utf8)
+            if isEncoded, case .success(let plain) = Base64.decode(string),
+                String(validating: plain, as: UTF8.self) != nil
+            {
+                bytes = plain
+            }
+        }
+        return bytes.split(separator: 0x0a, omittingEmptySubsequences: false).map {
+            printable(String(decoding: $0, as: UTF8.self))
+        }
+    }
+
+    private static func lineDiff(_ before: [String], _ after: [String]) -> [String] {
+        var (removed, added): (Set<Int>, Set<Int>) = (Set(before.indices), Set(after.indices))
+        // The comparison takes quadratic memory.
+        if before.count + after.count <= 5000 {
+            (removed, added) = ([], [])
+            for step in after.difference(from: before) {
+                switch step {
+                case .remove(let offset, _, _): removed.insert(offset)
+                case .insert(let offset, _, _): added.insert(offset)
+                }
+            }
+        }
+        var out: [String] = []
+        var (old, new): (Int, Int) = (0, 0)
+        while old < before.count || new < after.count {
+            if removed.contains(old) {
+                out.append(marked("-", "  " + before[old]))
+                old += 1
+            } else if added.contains(new) {
+                out.append(marked("+", "  " + after[new]))
+                new += 1
+            } else {
+                let isNear: Bool = (-3...3).contains { (distance: Int) in
+                    removed.contains(old + distance) || added.contains(new + distance)
+                }
+                let line: String = "      " + (isNear ? after[new] : "...")
+                if isNear || out.last != line { out.append(line) }
+                (old, new) = (old + 1, new + 1)
+            }
+        }
+        return out
+    }
+
+    private static let isColoured: Bool =
+        isatty(STDOUT_FILENO) == 1 && Kubeconfig.variable("NO_COLOR") == nil
+
+    private static func marked(_ sign: String, _ text: String) -> String {
+        let line: String = "  \(sign) \(text)"
+        return isColoured ? "\u{1b}[\(sign == "+" ? 32 : 31)m\(line)\u{1b}[0m" : line
+    }
+}

@@ -1,0 +1,45 @@
+import ArgumentParser
+import Basics
+import Documents
+import Glibc
+
+import enum Host.Subprocess
+
+struct DashboardCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "dashboard", abstract: "Print a sign-in link for the dashboard, and open it.",
+        discussion: "The link works once, within five minutes, and carries your own permissions.")
+
+    @Flag(help: "Only print the link.")
+    var noBrowser: Bool = false
+
+    @OptionGroup var connection: APIConnectionOptions
+
+    func run() async throws {
+        try await reportingErrors {
+            let api: APIConnection = try await APIConnection(connection)
+            say(try await link(api))
+            let display: String? =
+                Kubeconfig.variable("DISPLAY") ?? Kubeconfig.variable("WAYLAND_DISPLAY")
+            if !noBrowser, display != nil { try await open(try await link(api)) }
+        }
+    }
+
+    private func link(_ api: APIConnection) async throws -> String {
+        let result: JSON = try await api.call("POST", "/dashboard/api/links")
+        let code: String = APIConnection.escaped(result["code"]?.stringValue ?? "")
+        let filter: String = api.namespace.map { "&ns=" + APIConnection.escaped($0) } ?? ""
+        return "\(api.server)/dashboard/#/?code=\(code)\(filter)"
+    }
+
+    /// Goes through a private file, because other users can read a process's arguments.
+    private func open(_ link: String) async throws {
+        guard let home = Kubeconfig.variable("XDG_RUNTIME_DIR") ?? Kubeconfig.variable("HOME")
+        else { return }
+        let path: String = home + "/martlet-dashboard.html"
+        let page: String = "<meta http-equiv=\"refresh\" content=\"0;url=\(link)\">\n"
+        try Files.write(path, text: page, mode: 0o600)
+        let script: String = "xdg-open \"$0\" </dev/null >/dev/null 2>&1 &"
+        _ = try await Subprocess.run("/bin/sh", ["-c", script, path])
+    }
+}

@@ -1,0 +1,77 @@
+import ArgumentParser
+import Documents
+
+/// `KIND/NAME` or `KIND NAME`.
+struct ObjectArgument: ParsableArguments {
+    @Argument(help: ArgumentHelp("The object, such as configmap/settings.", valueName: "kind/name"))
+    var object: [String]
+
+    private var parts: [Substring] { object.flatMap { $0.split(separator: "/") } }
+    var query: [String: String] { ["resource": String(parts[0]), "name": String(parts[1])] }
+
+    func validate() throws {
+        guard parts.count == 2 else {
+            throw ValidationError("name one object as KIND/NAME, such as configmap/settings")
+        }
+    }
+}
+
+struct HistoryCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "history", abstract: "List the changes of an object, even a deleted one.")
+
+    @OptionGroup var object: ObjectArgument
+
+    @Flag(help: "Show the old and new values.")
+    var diff: Bool = false
+
+    @Flag(help: "Leave out changes of the status alone.")
+    var hideStatus: Bool = false
+
+    @Option(help: "Show at most this many changes, the most recent ones.")
+    var limit: Int = 500
+
+    @OptionGroup var output: ChangeOutputOptions
+    @OptionGroup var connection: APIConnectionOptions
+
+    func run() async throws {
+        try await reportingErrors {
+            let api: APIConnection = try await APIConnection(connection)
+            var query: [String: String] = object.query
+            query["namespace"] = api.namespace
+            query["limit"] = String(limit)
+            query["hideStatus"] = String(hideStatus)
+            query["showSecrets"] = String(output.showSecrets)
+            let result: JSON = try await api.call("GET", "/martlet/v1/history", query)
+            output.print(result) { lines(result) }
+        }
+    }
+
+    private func lines(_ result: JSON) -> [String] {
+        let changes: [JSON] = (result["items"]?.elements ?? []).reversed()
+        var rows: [[String]] = [["REVISION", "TIME", "USER", "CHANGE", "FIELDS"]]
+        for change in changes {
+            let operation: String = ChangeText.text(change["operation"])
+            let paths: [String] = (change["fields"]?.elements ?? []).map {
+                ChangeText.text($0["path"])
+            }
+            rows.append([
+                ChangeText.text(change["revision"]), ChangeText.time(change),
+                ChangeText.text(change["user"]), operation,
+                operation == "updated" && !paths.isEmpty ? paths.joined(separator: ", ") : "-",
+            ])
+        }
+        let printed: [String] = table(rows).split(separator: "\n").map(String.init)
+        var out: [String] = Array(printed.prefix(1))
+        for (line, change) in zip(printed.dropFirst(), changes) {
+            out.append(line)
+            if diff || output.showSecrets { out += ChangeText.diff(change) }
+        }
+        if result["continue"] != nil { out.append("note: there are older changes; raise --limit") }
+        if changes.first?["operation"] == "retained" {
+            let time: String = ChangeText.time(result["oldest"] ?? .null)
+            out.append("note: earlier changes have expired; the oldest time available is \(time)")
+        }
+        return out
+    }
+}

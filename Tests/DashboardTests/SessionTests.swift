@@ -1,0 +1,45 @@
+import Admission
+import Basics
+import Dashboard
+import TestSupport
+import Testing
+
+struct SessionTests {
+    private let ada = UserInfo(name: "ada", groups: ["staff"])
+    private let clock: Locked<Int64>
+    private let sessions: Sessions
+
+    init() throws {
+        let clock = Locked<Int64>(0)
+        self.clock = clock
+        sessions = Sessions(store: try KeyspaceStore()) { WallTime(seconds: clock.withLock { $0 }) }
+    }
+
+    @Test func aLinkWorksOnce() async throws {
+        let code = try await sessions.makeLink(ada, token: nil)
+        #expect(await sessions.authenticate(code) == nil)
+        let token = try #require(try await sessions.redeem(code))
+        #expect(try await sessions.redeem(code) == nil)
+        #expect(await sessions.authenticate(token) == ada)
+        try await sessions.end(token)
+        #expect(await sessions.authenticate(token) == nil)
+    }
+
+    @Test func linksAndSessionsExpire() async throws {
+        let (used, late) = (
+            try await sessions.makeLink(ada, token: nil),
+            try await sessions.makeLink(ada, token: nil)
+        )
+        let token = try #require(try await sessions.redeem(used))
+        clock.withLock { $0 = 300 }
+        #expect(try await sessions.redeem(late) == nil)
+        #expect(await sessions.authenticate(token) == ada)
+        clock.withLock { $0 = 8 * 3600 }
+        #expect(await sessions.authenticate(token) == nil)
+    }
+
+    @Test func aTokenIsNotExchangedForALongerSession() async throws {
+        let code = try await sessions.makeLink(ada, token: "short-lived")
+        #expect(try await sessions.redeem(code) == "short-lived")
+    }
+}

@@ -1,0 +1,235 @@
+"""martlet history, diff, undo and apply --atomic."""
+
+import datetime
+import json
+import os
+import unittest
+
+from cluster import MARTLET, Cluster, run, wait_for
+from etcd import Etcd
+
+
+def manifest(kind, name, namespace=None, version="v1", **fields):
+    metadata = {"name": name, **({"namespace": namespace} if namespace else {})}
+    return "---\n" + json.dumps(
+        {"apiVersion": version, "kind": kind, "metadata": metadata, **fields}) + "\n"
+
+
+class OnAnyStore:
+    def martlet(self, line, input="", check=True):
+        env = {**os.environ, "KUBECONFIG": self.cluster.directory + "/kubeconfig"}
+        return run([MARTLET, *line.split()], input=input, check=check, env=env)
+
+    def refused(self, line, message, input=""):
+        done = self.martlet(line, input=input, check=False)
+        self.assertNotEqual(done.code, 0, done)
+        self.assertIn(message, done.err)
+
+    def kubectl(self, line, **options):
+        return self.cluster.kubectl(*line.split(), **options)
+
+    def get(self, line):
+        return self.cluster.get_json(*line.split())
+
+    def items(self, line):
+        return json.loads(self.martlet(line + " -o json").out)["items"]
+
+    def paint(self, name, colour):
+        self.kubectl("apply -f -", input=manifest("ConfigMap", name, data={"colour": colour}))
+        return self.get(f"cm {name}")["metadata"]["resourceVersion"]
+
+    def test_history_spans_deletions(self):
+        self.paint("story", "red")
+        revision = self.paint("story", "blue")
+        self.kubectl("delete cm story --as ada --as-group system:masters")
+        out = self.martlet("history configmap/story").out
+        self.assertRegex(out, rf"{revision} +20\S+Z +kubernetes-admin +updated +data\.colour\n")
+        self.assertRegex(out, r"20\S+Z +ada +deleted")
+        self.paint("story", "green")
+        self.assertEqual([item["operation"] for item in self.items("history cm story")],
+                         ["created", "deleted", "updated", "created"])
+
+    def test_diff_between_revisions_and_times(self):
+        first = self.paint("wall", "red")
+        time = datetime.datetime.now(datetime.timezone.utc).isoformat()
+        second = self.paint("wall", "blue")
+        self.paint("wall", "green")
+        self.assertIn("- data.colour: red\n  + data.colour: blue",
+                      self.martlet(f"diff --from {first} --to {second}").out)
+        self.assertIn("- data.colour: red\n  + data.colour: green",
+                      self.martlet(f"diff --from {time} -n default").out)
+        self.assertNotIn("wall", self.martlet(f"diff --from {first} -n kube-public").out)
+        self.assertIn("oldest time available is 20", self.martlet("diff --from 9d -n default").out)
+        self.refused(f"diff --from {second} --to {first}", "later than")
+
+    def test_undo_asks_reverts_and_restores(self):
+        first = self.paint("door", "red")
+        self.refused("undo cm/door --yes", "nothing to undo")
+        self.paint("door", "blue")
+        self.paint("door", "green")
+        for answer in ("n\n", ""):
+            self.refused("undo cm/door", "nothing was changed", input=answer)
+        self.assertIn("+ data.colour: blue", self.martlet("undo cm/door", input="y\n").out)
+        self.assertEqual(self.get("cm door")["data"], {"colour": "blue"})
+        self.martlet(f"undo cm/door --yes --to-revision {first}")
+        self.kubectl("delete cm door")
+        self.martlet("undo cm/door --yes")
+        self.assertEqual(self.get("cm door")["data"], {"colour": "red"})
+
+    def test_undo_of_a_namespace(self):
+        self.kubectl("create ns shop")
+        for line in ["deployment web --image=web --replicas=2", "service nodeport web --tcp=80",
+                     "secret generic key --from-literal=k=v", "quota q --hard=pods=9", "sa robot",
+                     "job once --image=web", "cm earlier"]:
+            self.kubectl("-n shop create " + line)
+        self.kubectl("apply -f -", input=manifest("PersistentVolumeClaim", "disk", "shop", spec={
+            "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}))
+        address = self.get("-n shop svc web")["spec"]["clusterIP"]
+        self.kubectl("-n shop delete cm earlier")
+        self.kubectl("delete ns shop")
+        self.refused("undo secret/key -n shop --yes", "namespace/shop was deleted too")
+        out = self.martlet("undo namespace/shop --yes").out
+        self.assertIn("data of a deleted volume cannot be restored", out)
+        self.assertNotIn("earlier", out)
+        self.assertEqual(self.get("-n shop secret key")["data"], {"k": "dg=="})
+        self.assertEqual(self.get("-n shop svc web")["spec"]["clusterIP"], address)
+        wait_for("pods", lambda: len(self.get("-n shop pods -l app=web")["items"]) == 2)
+        [replicas] = self.get("-n shop rs")["items"]
+        self.assertEqual(replicas["metadata"]["ownerReferences"][0]["uid"],
+                         self.get("-n shop deploy web")["metadata"]["uid"])
+
+    def test_zz_compacted_history(self):
+        first = self.paint("old", "red")
+        second = self.paint("old", "blue")
+        self.cluster.etcdctl("compact", self.paint("marker", "any"))
+        self.assertIn("oldest time available", self.martlet("history cm/old").out)
+        self.refused(f"undo cm/old -y --to-revision {first}", "oldest time available is 20")
+        self.paint("old", "green")
+        self.assertIn("- data.colour: blue", self.martlet(f"diff --from {first}").out)
+        self.martlet(f"undo cm/old -y --to-revision {second}")
+        self.assertEqual(self.get("cm old")["data"], {"colour": "blue"})
+
+
+class OnEtcd(OnAnyStore, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        etcd = Etcd(members=1)
+        cls.addClassCleanup(etcd.close)
+        etcd.start()
+        cls.cluster = Cluster(replicas=1, nodes=0, etcd=etcd)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up()
+
+    def test_atomic_apply_is_refused(self):
+        self.refused("apply --atomic -f -", "external etcd",
+                     input=manifest("ConfigMap", "one") + manifest("ConfigMap", "two"))
+        self.assertEqual(self.kubectl("get cm one two --ignore-not-found").out, "")
+
+
+class OnOwnStore(OnAnyStore, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(replicas=1, nodes=0)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up()
+
+    def test_apply_is_all_or_nothing(self):
+        pod = {"serviceAccountName": "robot", "containers": [{"name": "a", "image": "a"}]}
+        port = {"type": "NodePort", "ports": [{"port": 80, "nodePort": 30007}]}
+        good = (manifest("Pod", "a", "new", spec=pod) + manifest("Service", "a", "new", spec=port)
+                + manifest("ResourceQuota", "q", "new", spec={"hard": {"pods": "1"}})
+                + manifest("ServiceAccount", "robot", "new") + manifest("Namespace", "new"))
+        for bad, message in [
+            (manifest("ConfigMap", "Bad_Name", "new"), "Bad_Name"),
+            (manifest("Pod", "b", "new", spec=pod), "exceeded quota"),
+            (manifest("Service", "b", "new", spec=port), "already allocated"),
+            (manifest("ConfigMap", "c", "new", dta={}), "dta"),
+            (manifest("Namespace", "new"), "more than once"),
+            (manifest("Gadget", "g"), "no matches for kind"),
+            ("---\na: b: c\n", "line 12"),
+        ]:
+            self.refused("apply --atomic -f -", message, input=good + bad)
+        self.martlet("apply --atomic --dry-run -f -", input=good)
+        self.refused("history ns/new", "not found")
+        self.assertEqual(self.martlet("apply --atomic -f -", input=good).out.count("created"), 5)
+        first = self.get("ns new")["metadata"]["resourceVersion"]
+        self.assertIn("new/a", self.cluster.etcdctl(
+            "get", "/registry/pods/new/a", "--keys-only", "--rev", first).out)
+        self.assertEqual(self.martlet("apply --atomic -f -", input=good).out.count("unchanged"), 5)
+
+    def test_apply_continues_from_kubectl_apply(self):
+        self.paint("shared", "red")
+        self.martlet("apply --atomic -f -", input=manifest("ConfigMap", "shared", data={"a": "b"}))
+        self.assertEqual(self.get("cm shared")["data"], {"a": "b"})
+        self.paint("shared", "blue")
+        self.assertEqual(self.get("cm shared")["data"], {"colour": "blue"})
+
+    def test_undo_passes_over_controllers(self):
+        self.kubectl("create deployment app --image=one")
+        self.kubectl("set image deploy/app one=two")
+        self.kubectl("wait deploy/app --for=jsonpath={.status.observedGeneration}=2")
+        self.assertIn("deployment-controller", self.martlet("history deployments.apps/app").out)
+        self.martlet("undo deploy/app --yes")
+        [container] = self.get("deploy app")["spec"]["template"]["spec"]["containers"]
+        self.assertEqual(container["image"], "one")
+
+    def test_undo_goes_through_admission(self):
+        for line in ["create ns tight", "-n tight create secret generic s",
+                     "-n tight delete secret s", "-n tight create quota q --hard=secrets=0"]:
+            self.kubectl(line)
+        self.refused("undo secret/s -n tight --yes", "exceeded quota")
+
+    def test_a_stale_preview_is_refused(self):
+        self.paint("race", "red")
+        self.paint("race", "blue")
+        plan = json.loads(self.martlet("undo cm/race --dry-run -o json").out)["plan"]
+        self.paint("race", "green")
+        done = self.kubectl(f"create -f - --raw /martlet/v1/undo?resource=cm&name=race&plan={plan}",
+                            input="", check=False)
+        self.assertIn("changed since the preview", done.err)
+
+    def test_secrets_and_permissions(self):
+        for word in ("hunter1", "hunter2"):
+            self.kubectl("apply -f -", input=manifest("Secret", "vault", stringData={"k": word}))
+            self.paint("open", word[-1])
+        for line in ["history secret/vault --diff", "diff --from 1 -n default",
+                     "undo secret/vault --dry-run"]:
+            self.assertNotRegex(self.martlet(line + " -o json").out, "hunter|aHVudGVy")
+            self.assertIn("data.k: hunter2", self.martlet(line + " --show-secrets").out)
+        self.kubectl("create role reader --verb=get,list --resource=configmaps")
+        self.kubectl("create rolebinding reader --role=reader --user=bob")
+        self.assertIn("data.colour", self.martlet("history cm/open --as bob").out)
+        self.assertEqual({item["kind"] for item in self.items("diff --from 1 -n default --as bob")},
+                         {"ConfigMap"})
+        for line in ["history secret/vault", "undo cm/open -y", "diff --from 1 -A",
+                     "history cm/open -n kube-system", "apply --atomic -f -"]:
+            self.refused(line + " --as bob", "forbidden", input=manifest("ConfigMap", "bobs"))
+
+    def test_custom_resources(self):
+        schema = {"type": "object", "properties": {"size": {"type": "integer"}}}
+        self.kubectl("create -f -", input=manifest(
+            "CustomResourceDefinition", "hats.example.com", version="apiextensions.k8s.io/v1", spec={
+                "group": "example.com", "scope": "Namespaced",
+                "names": {"kind": "Hat", "plural": "hats"},
+                "versions": [{"name": "v1", "served": True, "storage": True,
+                              "schema": {"openAPIV3Schema": schema}}]}))
+        wait_for("the kind", lambda: self.kubectl("get hats"))
+        for size in (1, 2):
+            self.martlet("apply --atomic -f -",
+                         input=manifest("Hat", "top", version="example.com/v1", size=size))
+        self.assertRegex(self.martlet("history hat/top").out, "updated +size")
+        self.martlet("undo hat/top -y")
+        self.kubectl("delete hat top")
+        self.martlet("undo hat/top -y")
+        self.assertEqual(self.get("hat top")["size"], 1)
+
+    def test_bad_arguments(self):
+        for line, message in [
+            ("history configmap", "KIND/NAME"), ("history gadget/a", 'resource type "gadget"'),
+            ("history cm/absent", "not found"), ("history cm/a --context x", 'context "x"'),
+            ("history cm/a --token x", "token"), ("diff --from soon", "is not a revision"),
+            ("diff --from 9223372036854775807", "after the newest"),
+            ("undo cm/a --to-revision 0", "positive"), ("apply --atomic -f -", "no objects"),
+            ("apply --atomic -f /absent.yaml", "/absent.yaml"),
+        ]:
+            self.refused(line, message)

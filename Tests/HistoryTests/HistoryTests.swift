@@ -1,0 +1,70 @@
+import Admission
+import Basics
+import Documents
+import History
+import Keyspace
+import Objects
+import Testing
+
+struct HistoryTests {
+    @Test func fieldPathsLeaveOutBookkeeping() {
+        let before: JSON = ["metadata": ["generation": 1], "ports": [["port": 80]]]
+        let after: JSON = [
+            "metadata": ["generation": 2], "ports": [["port": 81]], "data": ["colour": "red"],
+        ]
+        #expect(FieldChange.between(before, after).map(\.path) == ["ports[0].port", "data.colour"])
+    }
+
+    @Test func revertKeepsLaterChanges() {
+        let before: JSON = ["list": [["name": "a", "image": "one"]], "gone": 1]
+        let after: JSON = ["list": [["name": "a", "image": "two"]], "labels": ["x": "1"]]
+        let current: JSON = [
+            "list": [["name": "a", "image": "two", "tty": true]], "labels": ["x": "1", "y": "2"],
+        ]
+        let expected: JSON = [
+            "list": [["name": "a", "image": "one", "tty": true]], "labels": ["y": "2"], "gone": 1,
+        ]
+        #expect(FieldChange.revert(current, before: before, after: after) == expected)
+    }
+
+    @Test func moments() {
+        let now = WallTime(seconds: 10_000)
+        #expect(Moment("42", now: now) == .revision(42))
+        #expect(Moment("1h30m", now: now) == .time(WallTime(seconds: 4600)))
+        #expect(Moment("1970-01-01T01:00:10+01:00", now: now) == .time(WallTime(seconds: 10)))
+        #expect(Moment("99999999999999999999999d", now: now) == .time(WallTime(seconds: 0)))
+        for text in ["", "-1", "m", "10x", "1h30", "-5m", "yesterday"] {
+            #expect(Moment(text, now: now) == nil)
+        }
+    }
+
+    @Test func manifestsInTheirUsualSpellings() throws {
+        let yaml = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"
+        let json = #"{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"}}"#
+        let object = try JSON.parse(json)
+        let texts: [String] = [
+            "\u{feff}---\r\n\(yaml)--- # next\n\(yaml)---\n# empty\n", "\(json)\n\(json)\n",
+            "%YAML 1.1\n---\n\(yaml)...\n\(yaml)", "kind: List\nitems: [\(json), \(json)]",
+        ]
+        for text in texts { #expect(try Manifests.parse(Bytes(text.utf8)) == [object, object]) }
+        let wide: Bytes = yaml.utf8.flatMap { [$0, 0] }
+        #expect(try Manifests.parse([0xff, 0xfe] + wide) == [object])
+        let error = #expect(throws: APIError.self) {
+            try Manifests.parse(Bytes("\(yaml)---\na: b\nc: d: e\n".utf8))
+        }
+        #expect(error?.message.hasPrefix("yaml: line 6:") == true)
+    }
+
+    @Test func journalNamesAuthorsAndSkipsHeartbeats() throws {
+        let options = WriteOptions(user: UserInfo(name: "ada", groups: []), fieldManager: "helm")
+        let lease = Bytes("/registry/leases/kube-node-lease/n".utf8)
+        let heartbeat = CommitRequest(mutations: [.put(key: lease, value: [], lease: 0)])
+        #expect(heartbeat.journaled(options) == heartbeat)
+        let pod = Bytes("/registry/pods/default/a".utf8)
+        let commit = CommitRequest(mutations: [.delete(key: pod)]).journaled(options)
+        var entry: JournalEntry?
+        if case .put(_, let value, _) = commit.mutations[0] { entry = JournalEntry(value) }
+        #expect(entry?.author(of: pod)?.user == "ada")
+        #expect(entry?.author(of: lease) == nil)
+    }
+}
