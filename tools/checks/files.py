@@ -3,7 +3,8 @@
 import subprocess
 from pathlib import Path
 
-SUFFIXES = {".py": "python", ".sh": "shell", ".c": "c", ".swift": "swift", ".md": "markdown"}
+SUFFIXES = {".py": "python", ".sh": "shell", ".c": "c", ".swift": "swift", ".md": "markdown",
+            ".js": "javascript"}
 
 
 def project_files() -> list[Path]:

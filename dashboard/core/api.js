@@ -1,0 +1,114 @@
+// The token is kept per tab and sent explicitly. There is no cookie that another page could use.
+
+export class ApiError extends Error {
+  /** @param {number} code 0 if the server did not respond. @param {string} message */
+  constructor(code, message) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** @param {unknown} error */
+export const codeOf = error => error instanceof ApiError ? error.code : -1;
+/** @param {unknown} error */
+export const isTransient = error => [0, 429, 503, 504].includes(codeOf(error));
+/** @param {number} milliseconds */
+export const sleep = milliseconds => new Promise(done => setTimeout(done, milliseconds));
+export const token = () => sessionStorage.getItem('token') ?? '';
+
+/** Emits `offline`, `online` and `expired`. */
+export const connection = new EventTarget();
+/** @type {Promise<void> | undefined} */
+let probing;
+
+/** Resolves once the server is ready. */
+export function whenOnline() {
+  return probing ??= (async () => {
+    for (;;) {
+      const limit = new AbortController();
+      setTimeout(() => limit.abort(), 4000);
+      if (await fetch('/readyz', { signal: limit.signal }).then(one => one.ok, () => false)) break;
+      connection.dispatchEvent(new Event('offline'));
+      await sleep(500);
+    }
+    probing = undefined;
+    connection.dispatchEvent(new Event('online'));
+  })();
+}
+
+/** @param {Query} query */
+export function search(query) {
+  const result = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) {
+    if (value !== undefined && value !== '' && value !== false) result.set(name, String(value));
+  }
+  return String(result) && `?${result}`;
+}
+
+/**
+ * @typedef {{method?: string, query?: Query, body?: Json, accept?: string, signal?: AbortSignal}} Options
+ * @param {string} path @param {Options} options
+ */
+export async function send(path, { method = 'GET', query = {}, body, accept, signal } = {}) {
+  const headers = new Headers({ accept: accept ?? 'application/json' });
+  if (token()) headers.set('authorization', `Bearer ${token()}`);
+  const patchType = Array.isArray(body) ? 'json-patch+json' : 'merge-patch+json';
+  if (body) headers.set('content-type', `application/${method === 'PATCH' ? patchType : 'json'}`);
+  const fieldManager = method === 'GET' ? undefined : 'martlet-dashboard';
+  const response = await fetch(path + search({ ...query, fieldManager }), {
+    method, headers, signal, credentials: 'omit', cache: 'no-store',
+    body: typeof body === 'object' ? JSON.stringify(body) : body,
+  }).catch(() => { throw lost(signal); });
+  if (response.ok) return response;
+  if (response.status === 401) connection.dispatchEvent(new Event('expired'));
+  const status = await response.json().catch(() => ({}));
+  throw new ApiError(response.status, status.message ?? `HTTP status ${response.status}`);
+}
+
+/** @param {AbortSignal} [signal] */
+function lost(signal) {
+  if (!signal?.aborted) whenOnline();
+  return new ApiError(0, 'The server cannot be reached.');
+}
+
+/** @param {string} path @param {Options} [options] @returns {Promise<Json>} */
+export async function call(path, options) {
+  return (await send(path, options)).json().catch(() => { throw lost(options?.signal); });
+}
+
+/**
+ * The lines of a stream, in batches.
+ * @param {Response} response @param {AbortSignal} signal
+ */
+export async function* lines(response, signal) {
+  const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
+  let rest = '';
+  while (reader) {
+    const { value } = await reader.read().catch(() => { throw lost(signal); });
+    if (value === undefined) break;
+    const batch = (rest + value).split('\n');
+    rest = batch.pop() ?? '';
+    if (rest.length > 16 << 20) [batch[batch.length], rest] = [rest, ''];
+    yield batch;
+  }
+  if (rest) yield [rest];
+}
+
+/** @param {Place} place */
+export function pathOf({ kind, namespace, name }, subresource = '') {
+  const scope = kind.namespaced && namespace ? ['namespaces', namespace] : [];
+  const parts = [...scope, kind.plural, name ?? '', subresource].filter(Boolean);
+  return `/${kind.group ? 'apis' : 'api'}/${kind.apiVersion}/`
+    + parts.map(encodeURIComponent).join('/');
+}
+
+/**
+ * Repeats an action while the tab is visible.
+ * @param {AbortSignal} signal @param {number} seconds @param {() => Promise<unknown>} action
+ */
+export async function poll(signal, seconds, action) {
+  for (let isFirst = true; !signal.aborted; isFirst = false) {
+    if (isFirst || !document.hidden) await action();
+    await sleep(seconds * 1000);
+  }
+}

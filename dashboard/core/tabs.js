@@ -1,0 +1,31 @@
+// Tabs share a sign-in without storing it for good, so that a link also works in a new tab.
+import { token } from './api.js';
+
+const channel = new BroadcastChannel('session');
+/** @type {(token: string) => void} */
+let receive = () => {};
+
+channel.onmessage = ({ data }) => {
+  if (data.type === 'offer') receive(data.token);
+  else if (data.type === 'ask' && token()) channel.postMessage({ type: 'offer', token: token() });
+  else if (data.type === 'leave' && data.token === token()) leave();
+};
+
+export async function borrowToken() {
+  channel.postMessage({ type: 'ask' });
+  const offered = await new Promise(resolve => {
+    receive = resolve;
+    setTimeout(resolve, 400);
+  });
+  if (offered) sessionStorage.setItem('token', offered);
+}
+
+function leave() {
+  sessionStorage.clear();
+  location.reload();
+}
+
+export function leaveAllTabs() {
+  channel.postMessage({ type: 'leave', token: token() });
+  leave();
+}

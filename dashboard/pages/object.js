@@ -1,0 +1,63 @@
+import { codeOf } from '../core/api.js';
+import { fill, h, refresh } from '../core/dom.js';
+import { cellOf, live } from '../core/live.js';
+import { draft, href, objectHref } from '../core/route.js';
+import { actions } from '../object/actions.js';
+import { editTab } from '../object/edit.js';
+import { logsTab } from '../object/logs.js';
+import { summaryTab } from '../object/summary.js';
+import { terminalTab } from '../object/terminal.js';
+import { timelineTab } from '../object/timeline.js';
+import { badge, card, deferred, empty, failure, heading, loading, notice, objectLink, tabs } from '../widgets/basics.js';
+
+/** @param {Page} page @param {Place & {name: string}} place */
+export function objectPage(page, place, tab = '') {
+  const { kind, namespace, name } = place;
+  /** @type {Record<string, (page: Page, subject: Subject) => Child | Promise<Child>>} */
+  const views = { Summary: summaryTab, YAML: editTab };
+  if (kind.verbs.includes('watch')) views.Timeline = timelineTab;
+  if (kind.id === 'pods' && !page.revision) Object.assign(views, { Logs: logsTab, Terminal: terminalTab });
+  const title = Object.keys(views).find(one => one.toLowerCase() === tab) ?? 'Summary';
+  const [status, buttons, body] = [h('span'), h('div', 'toolbar'), h('div', 'stack', loading())];
+
+  /** @type {(() => void)[]} */
+  let listeners = [];
+  /** @type {Subject} */
+  const subject = { ...place, object: undefined, observe: listener => { listeners.push(listener); listener(); } };
+  let shown = 'nothing';
+  let view = new AbortController();
+  page.signal.addEventListener('abort', () => view.abort());
+
+  live(page, { ...place, whole: true }, list => {
+    const row = [...list.rows.values()].find(one => one.object.metadata.name === name);
+    const error = codeOf(list.error) === 404 ? undefined : list.error;
+    // Unsaved text and a pod's last output outlive the object.
+    const keepsView = draft.isDirty || (title === 'Logs' && subject.object && !row);
+    if (row || !keepsView) subject.object = row?.object;
+    refresh(status, row ? statusBadge(list, row) : !error && badge('Absent'));
+    refresh(buttons, row && !page.revision && actions(subject));
+    const identity = error ? 'error' : row ? row.object.metadata.uid : 'absent';
+    if (identity === shown || keepsView) return listeners.forEach(listener => listener());
+    view.abort();
+    [shown, listeners, view] = [identity, [], new AbortController()];
+    const inner = { ...page, signal: view.signal };
+    if (error) fill(body, card('', failure(error)));
+    else if (row) fill(body, deferred(inner, async () => views[title](inner, subject)));
+    else if (page.revision) fill(body, card('', empty(`This ${kind.kind} did not exist at that time`, '', 'clock')));
+    else fill(body, notice(`This ${kind.kind} does not exist now.`), timelineTab(inner, subject));
+  });
+  return [
+    heading([h('span', '', name), status], [h('a', { href: href(`/r/${kind.id}`) }, kind.kind),
+      namespace && [' in ', objectLink('namespaces', { name: namespace })]], buttons),
+    tabs(Object.keys(views).map(one => [one, objectHref(kind.id, place, one === 'Summary' ? '' : one.toLowerCase())]), title),
+    body,
+  ];
+}
+
+/** @param {LiveList} list @param {Row} row */
+function statusBadge(list, row) {
+  if (row.object.metadata.deletionTimestamp) return badge('Terminating');
+  const [status, ready] = [cellOf(list, row, 'Status'), cellOf(list, row, 'Ready')];
+  if (status) return badge(status);
+  return ready.includes('/') && badge(`${ready} ready`, /^(\d+)\/\1$/.test(ready) ? 'good' : 'warn');
+}

@@ -1,0 +1,67 @@
+/** A document from the API. Kinds are discovered at run time, so their fields have no types. */
+type Json = any;
+type Child = Node | string | number | false | null | undefined | Child[];
+type Query = Record<string, string | number | boolean | undefined>;
+type Tone = 'good' | 'warn' | 'bad' | 'info' | 'plain';
+
+interface Kind {
+  /** `pods` or `deployments.apps`. */
+  id: string;
+  kind: string;
+  title: string;
+  plural: string;
+  group: string;
+  apiVersion: string;
+  namespaced: boolean;
+  verbs: string[];
+  shortNames: string[];
+  subresources: string[];
+}
+
+interface Place { kind: Kind; namespace?: string; name?: string }
+
+interface Page {
+  /** Aborted when the user leaves the page. */
+  signal: AbortSignal;
+  query: URLSearchParams;
+  /** Empty for all namespaces. */
+  namespace: string;
+  /** Set while the user looks at the past. */
+  revision?: number;
+}
+
+interface Row { object: Json; cells: Json[] }
+
+interface LiveList {
+  rows: Map<string, Row>;
+  columns: { name: string; priority?: number }[];
+  state: 'loading' | 'partial' | 'ready';
+  error?: unknown;
+}
+
+/** The object of a detail page. */
+interface Subject extends Place {
+  name: string;
+  /** Always the latest version. */
+  object: Json;
+  /** Calls the listener now and after each change. */
+  observe(listener: () => void): void;
+}
+
+interface Change {
+  kind: string;
+  resource: string;
+  namespace: string;
+  name: string;
+  operation: string;
+  revision?: number;
+  time?: string;
+  user?: string;
+  manager?: string;
+  controller?: boolean;
+  fields: { path: string; before?: Json; after?: Json; hidden?: boolean }[];
+}
+
+declare const CodeMirror: any;
+declare const xtermModules: Record<
+  string, (require: (path: string) => any, exports: object, module: { exports: any }) => void>;
