@@ -10,16 +10,26 @@ from service_load import SLICES, Client, cluster_ip, cluster_with_services
 BACKEND = "10.244.0.1"
 
 
+def redirect(client: Client, number: int) -> None:
+    client.send("PATCH", f"{SLICES}/s{number}", {"endpoints": [{"addresses": [BACKEND]}]})
+
+
 def change(client: Client, number: int, listener: socket.socket) -> float:
     """Milliseconds until Service `number` leads to the listener."""
     start = time.monotonic()
-    client.send("PATCH", f"{SLICES}/s{number}", {"endpoints": [{"addresses": [BACKEND]}]})
-    while time.monotonic() < start + 30:
+    redirect(client, number)
+    wait_for_route(number, listener)
+    return (time.monotonic() - start) * 1000
+
+
+def wait_for_route(number: int, listener: socket.socket) -> None:
+    end = time.monotonic() + 300
+    while time.monotonic() < end:
         with socket.socket() as probe:
             probe.settimeout(0.001)
             if probe.connect_ex((cluster_ip(number), 80)) == 0:
                 listener.accept()[0].close()
-                return (time.monotonic() - start) * 1000
+                return
     raise RuntimeError(f"the rules of s{number} did not change")
 
 

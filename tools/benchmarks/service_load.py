@@ -40,23 +40,27 @@ def cluster_ip(number: int) -> str:
     return f"10.96.{1 + number // 250}.{1 + number % 250}"
 
 
+def add_services(client: Client, count: int) -> None:
+    """Services s0, s1, ... on port 80, each with a slice of three endpoints on port 9000."""
+    for number in range(count):
+        name = f"s{number}"
+        client.send("POST", SERVICES, {
+            "apiVersion": "v1", "kind": "Service", "metadata": {"name": name},
+            "spec": {"clusterIP": cluster_ip(number), "ports": [{"name": "web", "port": 80}]}})
+        addresses = [f"10.244.{base + number // 250}.{1 + number % 250}"
+                     for base in (100, 150, 200)]
+        client.send("POST", SLICES, {
+            "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
+            "metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}},
+            "addressType": "IPv4", "ports": [{"name": "web", "port": 9000}],
+            "endpoints": [{"addresses": [address]} for address in addresses]})
+
+
 @contextlib.contextmanager
 def cluster_with_services(count: int) -> Iterator[Client]:
-    """Services s0, s1, ... on port 80, each with a slice of three endpoints on port 9000."""
     with contextlib.closing(NetworkCluster()) as cluster:
         cluster.up()
         client = Client(pathlib.Path(cluster.directory), cluster.api_port)
-        for number in range(count):
-            name = f"s{number}"
-            client.send("POST", SERVICES, {
-                "apiVersion": "v1", "kind": "Service", "metadata": {"name": name},
-                "spec": {"clusterIP": cluster_ip(number), "ports": [{"name": "web", "port": 80}]}})
-            addresses = [f"10.244.{base + number // 250}.{1 + number % 250}"
-                         for base in (100, 150, 200)]
-            client.send("POST", SLICES, {
-                "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
-                "metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}},
-                "addressType": "IPv4", "ports": [{"name": "web", "port": 9000}],
-                "endpoints": [{"addresses": [address]} for address in addresses]})
+        add_services(client, count)
         with contextlib.closing(client.connection):
             yield client

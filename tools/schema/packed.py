@@ -12,7 +12,8 @@ OPTIONS = [META + name for name in (
 
 def source(table: Table) -> str:
     kinds = [name for name in table.kinds
-             if name.startswith(("api.", *EXTENSION_KINDS)) and not name.startswith("api.admission.")]
+             if name.startswith(("api.", *EXTENSION_KINDS))
+             and not name.startswith("api.admission.")]
     lines: list[str] = []
     current = ""
     for name in table.reachable([*kinds, *OPTIONS, "api.core.v1.PodLogOptions"]):

@@ -53,7 +53,7 @@ struct PolicyScript: Sendable {
         if !isolation.isolated.isEmpty {
             lines.append("\(pod) \(Self.set(isolation.isolated)) drop")
         }
-        // A container starts before its address is in the API. Until then any new address may be it.
+        // A pod starts before its address is in the API, so any new address may be isolated.
         for node in host.nodes where isolation.awaitsAddress {
             lines.append("\(pod) \(node.podRange) \(pod) != \(Self.set(known)) drop")
         }
