@@ -195,7 +195,7 @@ let package = Package(
                 "History",
             ]),
         floor("Plugins/Controllers", plugin + ["Access", "PKI"]),
-        floor("Plugins/Scheduler", plugin + network),
+        floor("Plugins/Scheduler", plugin + network + ["Streams"]),
         .target(name: "CNode", path: "Sources/Support/CNode"),
         .target(
             name: "CRI", dependencies: ["Basics", "HTTP", nioCore, protobuf],
@@ -227,7 +227,7 @@ let package = Package(
             ]),
         floor(
             "Programs/CLI",
-            objects + network + ["History", "Host"]
+            objects + network + ["History", "Host", "Scheduler"]
                 + ["Cluster", "Backup", "EtcdAPI", "Replica", "NodeAgent", arguments]),
         .executableTarget(
             name: "martlet", dependencies: ["CLI", "CJemalloc"], path: "Sources/Programs/martlet",

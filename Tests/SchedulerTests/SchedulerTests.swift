@@ -10,8 +10,8 @@ import Testing
 /// The scheduler over a view, without a store.
 struct SchedulerTests {
     /// Objects by key, and the scheduler that sees them.
-    private struct Bench {
-        var view = ClusterView(kinds: [.namespace, .node, .pod])
+    struct Bench {
+        var view = ClusterView(kinds: Scheduler.kinds)
         var scheduler = Scheduler()
         var revision: Int64 = 1
         var events: [String] = []
@@ -88,7 +88,7 @@ struct SchedulerTests {
         func count(on node: String) -> Int { view.pods(onNode: node).count }
     }
 
-    private func node(
+    func node(
         _ name: String, cpu: String = "4", memory: String = "8Gi", pods: String = "110",
         labels: JSON = [:], spec: JSON = [:]
     ) -> JSON {
@@ -103,7 +103,7 @@ struct SchedulerTests {
         ]
     }
 
-    private func pod(
+    func pod(
         _ name: String, cpu: String? = nil, owner: String? = nil, created: Int64 = 0,
         spec: JSON = [:]
     ) -> JSON {

@@ -9,6 +9,9 @@ public import Objects
 /// Every object that is written is guarded by the revision at which it was read, so a plan made
 /// on a view that has fallen behind is refused by the store instead of overwriting.
 public struct Plan: Sendable {
+    public typealias Job = @Sendable () async -> Void
+
+    public private(set) var jobs: [Job] = []
     public private(set) var guards: [CommitRequest.Guard] = []
     public private(set) var mutations: [CommitRequest.Mutation] = []
     public private(set) var events: [EventRecord] = []
@@ -104,6 +107,12 @@ public struct Plan: Sendable {
 
     // MARK: The rest
 
+    /// Has the host run slow IO in the background, whether or not the plan commits. The key is
+    /// reconciled again when the job ends. The reconciler must bound the number of its jobs.
+    public mutating func start(_ job: @escaping Job) {
+        jobs.append(job)
+    }
+
     public mutating func record(_ event: EventRecord) {
         events.append(event)
     }
@@ -137,6 +146,7 @@ public struct Plan: Sendable {
         mutations += other.mutations
         writes += other.writes
         events += other.events
+        jobs += other.jobs
         byteCount += other.byteCount
         if let delay = other.requeueAfterMilliseconds { requeue(afterMilliseconds: delay) }
         if let failure = other.failure { fail(failure) }

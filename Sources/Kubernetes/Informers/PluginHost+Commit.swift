@@ -83,6 +83,7 @@ extension PluginHost {
             batch.mutationCount < Limits.commitMutationsMax / 2, let key = queue.take()
         {
             let plan: Plan = await guardedPlan(key, &context)
+            for job in plan.jobs { jobs?.start(job, for: key) }
             if let delay = plan.requeueAfterMilliseconds {
                 queue.add(key, at: monotonic.advanced(milliseconds: delay))
             }

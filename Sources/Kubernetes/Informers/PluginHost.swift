@@ -52,6 +52,7 @@ public final class PluginHost {
     var eventLease: (id: Int64, until: MonotonicTime)?
     /// Plans to commit one by one, after a commit of several was refused as a whole.
     var soloPlans = 0
+    var jobs: BackgroundJobs?
 
     public init(
         store: any Store, configuration: Configuration, seed: UInt64,
@@ -125,6 +126,7 @@ public final class PluginHost {
         let updates = CacheSubscription(cache, kinds: configuration.kinds, wakeup: renewal.wakeup)
         reconcilers = makeReconcilers() + [SkipReporter(crashGuard: crashGuard)]
         defer { forget() }
+        jobs = BackgroundJobs(wakeup: renewal.wakeup)
         for reconciler in reconcilers { view.register(reconciler.indexes) }
         // A shared cache may not show the last commits of the previous leader or attempt yet.
         try await cache.synchronize(configuration.kinds, .current)
@@ -136,6 +138,7 @@ public final class PluginHost {
         }
         while true {
             try catchUp(updates, renewal)
+            for key in jobs?.takeFinished() ?? [] { queue.add(key) }
             queue.advance(to: .now())
             if queue.isEmpty {
                 await updates.wakeup.wait(until: queue.nextTime())
@@ -177,6 +180,7 @@ public final class PluginHost {
         view = ClusterView(kinds: configuration.kinds, namesOnly: configuration.namesOnly)
         queue.removeAll()
         reconcilers = []
+        jobs = nil
         soloPlans = 0
     }
 

@@ -22,6 +22,8 @@ public struct ControllerService: Sendable {
         public var servesLoadBalancers: Bool = false
         /// Without it, autoscalers report that they have no metrics.
         public var podMetrics: PodMetricsSource?
+        /// Whether the default StorageClass and its provisioner exist.
+        public var providesLocalStorage: Bool = false
         public var leaseSeconds: Int64 = 3
         public var log: @Sendable (String) -> Void = { _ in }
 
@@ -49,6 +51,8 @@ public struct ControllerService: Sendable {
             reconcilers: {
                 Self.reconcilers(rootCertificatePEM: certificate) + configuredReconcilers
                     + identityReconcilers
+                    + StorageControllers.reconcilers(
+                        localStorage: configuration.providesLocalStorage)
             }
         ).run()
     }

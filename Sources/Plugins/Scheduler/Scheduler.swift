@@ -2,38 +2,47 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+public import ObjectCache
+public import Objects
+import Views
 
-/// Gives pods to nodes, many in one commit.
+/// Assigns pods to nodes, many in one commit.
 ///
-/// The state mirrors the view and nothing else: what a plan binds counts within that plan and
-/// then again only when the view shows it, so a commit that fails leaves nothing to undo.
+/// `cluster` mirrors the view. A pod that a plan binds counts during that round, and again only
+/// when the view shows it, so a failed commit leaves nothing to undo.
 public struct Scheduler: Reconciler {
-    public static let name = "default-scheduler"
-    /// Pods bound by one plan, and bytes of them, about.
-    static let burst = 500
-    static let burstBytesMax = 1 << 20
-    /// Pods that one plan may find no node for; each costs a look at every node.
-    static let failuresMax = 200
+    public static let name: String = "default-scheduler"
+    public static let kinds: [ResourceKind] = [
+        .namespace, .node, .pod, .persistentVolume, .persistentVolumeClaim, .storageClass,
+        .podDisruptionBudget,
+    ]
+    /// All pending pods are reconciled under one key.
+    static let key: ObjectReference = ObjectReference(.pod, namespace: "", name: "pending")
+    /// How many different needs are remembered for sharing.
+    static let templatesMax: Int = 128
 
-    public let component = Scheduler.name
-    /// The one key: all pending pods are looked at together.
-    static let key = ObjectReference(.pod, namespace: "", name: "pending")
+    public let component: String = Scheduler.name
+    /// If false, everything is counted again for each pod. The decisions are the same.
+    package var sharesResults: Bool = true
+    let configuration: SchedulerConfiguration
+    var cluster: ClusterState = ClusterState()
+    var pending: PendingPods = PendingPods()
+    var extenders: ExtenderCalls
+    var searches: [PodNeeds: NodeSearch] = [:]
+    var cursor: Int = 0
+    /// The pods that the last plan wrote: with their new message, or nil if it bound them.
+    var written: [(pod: ObjectReference, message: String?)] = []
+    private var nominations: [ObjectReference: String] = [:]
+    private var templates: Set<PodNeeds> = []
 
-    private struct Pending: Sendable {
-        var needs: PodNeeds
-        /// The `epoch` in which no node could take the pod.
-        var failedIn: UInt64?
+    public init(_ configuration: SchedulerConfiguration = SchedulerConfiguration()) {
+        self.configuration = configuration
+        extenders = ExtenderCalls(configuration.extenders)
     }
 
-    private var nodes: [NodeState] = []
-    private var nodeIndex: [String: Int] = [:]
-    private var pending: [ObjectReference: Pending] = [:]
-    private var placed: [ObjectReference: (node: String, needs: PodNeeds)] = [:]
-    /// Counts the changes that may let a refused pod in.
-    private var epoch: UInt64 = 0
-
-    public init() {}
+    public var indexes: [ResourceKind: [ObjectIndex]] {
+        [.persistentVolume: [VolumeRules.volumeIndex]]
+    }
 
     // MARK: Following the view
 
@@ -42,182 +51,164 @@ public struct Scheduler: Reconciler {
     ) {
         switch change.kind {
         case .node:
-            guard NodeState.differs(change.old, change.new) else { return }
-            let index = indexOfNode(change.reference.name)
-            nodes[index].update(change.new)
-            epoch += 1
-        case .pod: observePod(change)
+            let name: String = change.latest.name
+            if cluster.updateNode(name, from: change.old, to: change.new) { pending.fire(.room) }
+        case .namespace:
+            let name: String = change.latest.name
+            if cluster.updateNamespace(name, labels: change.new?.labels) { pending.fire(.room) }
+        case .pod:
+            observePlaced(change)
+            observePending(change)
+        case .persistentVolume, .persistentVolumeClaim, .storageClass: pending.fire(.storage)
         default: return
         }
-        if !pending.isEmpty { dirty.mark(Self.key) }
+        if pending.hasWork { dirty.mark(Self.key) }
     }
 
-    private mutating func observePod(_ change: Change) {
-        let reference = change.reference
-        let pod = change.new
-        let node = pod?.json.path("spec", "nodeName")?.stringValue ?? ""
-        let phase = pod?.json.path("status", "phase")?.stringValue
-        let hasEnded = phase == "Succeeded" || phase == "Failed"
-        if let old = placed[reference], pod == nil || hasEnded || old.node != node {
-            nodes[indexOfNode(old.node)].remove(old.needs)
-            placed[reference] = nil
-            epoch += 1
+    private mutating func observePlaced(_ change: Change) {
+        func placement(_ object: Object?) -> (node: String, footprint: Footprint)? {
+            guard let object else { return nil }
+            let pod = CoreV1.Pod(object)
+            if pod.spec.nodeName.isEmpty || pod.hasEnded { return nil }
+            return (pod.spec.nodeName, Footprint(object))
         }
-        guard let pod, !hasEnded else {
-            pending[reference] = nil
+        let (old, new) = (placement(change.old), placement(change.new))
+        if let old, let new, old == new { return }
+        if let new {
+            cluster.add(new.footprint, to: new.node)
+            pending.fire(.neighbours)
+        }
+        if let old {
+            cluster.remove(old.footprint, from: old.node)
+            pending.fire(.room)
+        }
+    }
+
+    private mutating func observePending(_ change: Change) {
+        let reference: ObjectReference = change.reference
+        let pod = CoreV1.Pod(change.new?.json ?? .null)
+        let profile: String = pod.spec.schedulerName.isEmpty ? Self.name : pod.spec.schedulerName
+        let isOurs: Bool =
+            change.new?.isBeingDeleted == false && pod.spec.nodeName.isEmpty && !pod.hasEnded
+            && configuration.profiles[profile] != nil
+        let nominated: String = isOurs ? pod.status.nominatedNodeName : ""
+        if let previous: String = nominations[reference], previous != nominated {
+            pending.fire(.room)
+        }
+        nominations[reference] = nominated.isEmpty ? nil : nominated
+        if let entry = pending.entries[reference], !isOurs || entry.uid != pod.metadata.uid {
+            pending.remove(reference)
+            extenders.forget(reference)
+            // Others may have been refused the room that was planned for this pod.
+            if pod.spec.nodeName.isEmpty { pending.fire(.room) }
+        }
+        guard isOurs, let object: Object = change.new else { return }
+        if pending.entries[reference] != nil, change.old?.spec == object.spec,
+            change.old?.labels == object.labels
+        {
             return
         }
-        if !node.isEmpty {
-            let known = pending.removeValue(forKey: reference)
-            if placed[reference] == nil {
-                let needs = known?.needs ?? PodNeeds(pod)
-                nodes[indexOfNode(node)].add(needs)
-                placed[reference] = (node, needs)
+        if templates.count >= Self.templatesMax { templates = [] }
+        pending.entries[reference] = PendingPods.Entry(
+            uid: object.uid, created: object.creationTimestamp ?? WallTime(seconds: 0),
+            needs: templates.insert(PodNeeds(object, profile: profile)).memberAfterInsert)
+        pending.enqueue(reference)
+    }
+
+    // MARK: Rounds
+
+    public mutating func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext)
+        -> Plan
+    {
+        var round = Round(context)
+        retryFailedWrites(round)
+        collectAnswers(&round)
+        pending.wake(now: round.now)
+        reserveRoom(&round)
+        while !round.isFull, let (reference, needs) = pending.take() {
+            // A nominated pod keeps its room from pods of equal or lower priority.
+            while let next = round.nominees.last,
+                next.footprint.priority >= needs.footprint.priority
+            {
+                round.nominees.removeLast()
+                assume(next.pod, next.footprint, on: next.node, &round)
             }
-        } else if isOurs(pod) {
-            if change.old?.spec != pod.spec || pending[reference] == nil {
-                pending[reference] = Pending(needs: PodNeeds(pod))
-            }
-        } else {
-            pending[reference] = nil
+            if let pod: Object = round.view[reference] { schedule(pod, needs, &round) }
         }
+        for entry in round.assumed.values { cluster.count(entry.footprint, -1, on: entry.node) }
+        round.writeBudgets()
+        for pod in round.deferred + extenders.takeNextInLine() { pending.enqueue(pod) }
+        if pending.hasQueued { round.plan.requeue(afterMilliseconds: 0) }
+        if let time: WallTime = pending.nextRetry { round.plan.requeue(at: time, now: round.now) }
+        context.random = round.random
+        return round.plan
     }
 
-    private func isOurs(_ pod: Object) -> Bool {
-        let scheduler = pod.spec["schedulerName"]?.stringValue ?? ""
-        return !pod.isBeingDeleted && (scheduler.isEmpty || scheduler == Self.name)
-    }
-
-    private mutating func indexOfNode(_ name: String) -> Int {
-        if let index = nodeIndex[name] { return index }
-        nodeIndex[name] = nodes.count
-        nodes.append(NodeState(name: name))
-        return nodes.count - 1
-    }
-
-    // MARK: Deciding
-
-    public mutating func reconcile(
-        _ key: ObjectReference, _ context: inout ReconcileContext
-    ) -> Plan {
-        var plan = Plan()
-        var loads = nodes.map(\.load)
-        var bound = 0
-        var failed = 0
-        for reference in order() {
-            guard let pod = context.view[reference], let waiting = pending[reference] else {
-                continue
-            }
-            guard bound < Self.burst, failed < Self.failuresMax,
-                plan.byteCount < Self.burstBytesMax
-            else {
-                plan.requeue(afterMilliseconds: 1)
-                break
-            }
-            if let gates = pod.spec["schedulingGates"]?.elements, !gates.isEmpty {
-                pending[reference]?.failedIn = epoch
-                refuse(
-                    pod, reason: "SchedulingGated",
-                    message: "Scheduling is blocked due to non-empty scheduling gates",
-                    recording: false, &plan, now: context.now)
-                continue
-            }
-            var diagnosis = Diagnosis()
-            if let index = choose(waiting.needs, loads, &diagnosis) {
-                loads[index].add(waiting.needs)
-                bind(pod, to: nodes[index].name, &plan, now: context.now)
-                bound += 1
+    /// The view now shows whether the last plan was admitted and committed.
+    private mutating func retryFailedWrites(_ round: Round) {
+        for (reference, message) in written {
+            guard let entry = pending.entries[reference], let pod: Object = round.view[reference]
+            else { continue }
+            if let message, CoreV1.Pod(pod).scheduledCondition?.message == message { continue }
+            pending.fire(.room)
+            if entry.isQueued { continue }
+            if entry.errors < 3 {
+                pending.entries[reference]?.errors += 1
+                pending.enqueue(reference)
             } else {
-                pending[reference]?.failedIn = epoch
-                failed += 1
-                refuse(
-                    pod, reason: "Unschedulable", message: diagnosis.message, recording: true,
-                    &plan, now: context.now)
+                backOff(reference, now: round.now)
             }
         }
-        return plan
+        written = []
     }
 
-    /// Pods not yet refused in this epoch: by priority, then first come first served.
-    private func order() -> [ObjectReference] {
-        let waiting = pending.filter { $0.value.failedIn != epoch }
-        return waiting.sorted { left, right in
-            let (one, other) = (left.value.needs, right.value.needs)
-            if one.priority != other.priority { return one.priority > other.priority }
-            if one.created != other.created { return one.created < other.created }
-            return left.key < right.key
-        }.map(\.key)
-    }
-
-    private func choose(
-        _ pod: PodNeeds, _ loads: [NodeState.Load], _ diagnosis: inout Diagnosis
-    ) -> Int? {
-        var candidates: [Scores.Candidate] = []
-        for index in nodes.indices where nodes[index].exists {
-            if let refusal = Filters.refusal(pod, nodes[index], loads[index]) {
-                diagnosis.add(refusal)
+    private mutating func reserveRoom(_ round: inout Round) {
+        for (pod, name) in nominations.merging(extenders.binding, uniquingKeysWith: { $1 }) {
+            guard let node: Int = cluster.index(of: name),
+                let footprint: Footprint = pending.entries[pod]?.needs.footprint.nominated
+            else { continue }
+            if extenders.binding[pod] != nil {
+                assume(pod, footprint, on: node, &round)
             } else {
-                candidates.append(
-                    Scores.candidate(pod, nodes[index], loads[index], index: index))
+                round.nominees.append(Round.Assumption(pod: pod, footprint: footprint, node: node))
             }
         }
-        return Scores.best(candidates)?.index
+        round.nominees.sort { $0.footprint.priority < $1.footprint.priority }
     }
 
-    private func bind(_ pod: Object, to node: String, _ plan: inout Plan, now: WallTime) {
-        var changed = pod.json
-        changed.set(.string(node), at: "spec", "nodeName")
-        Self.setScheduled(
-            &changed,
-            [
-                "type": "PodScheduled", "status": "True", "lastProbeTime": .null,
-                "lastTransitionTime": .string(now.rfc3339),
-            ])
-        plan.update(pod, to: changed)
-        plan.record(
-            EventRecord(
-                .normal, "Scheduled",
-                "Successfully assigned \(pod.namespace)/\(pod.name) to \(node)", about: pod))
-    }
-
-    /// Says why, once for each different answer.
-    private func refuse(
-        _ pod: Object, reason: String, message: String, recording: Bool, _ plan: inout Plan,
-        now: WallTime
+    mutating func assume(
+        _ pod: ObjectReference, _ footprint: Footprint, on node: Int, _ round: inout Round
     ) {
-        let old = (pod.status["conditions"]?.elements ?? []).first {
-            $0["type"]?.stringValue == "PodScheduled"
-        }
-        if old?["reason"]?.stringValue == reason, old?["message"]?.stringValue == message {
-            return
-        }
-        var transition: JSON = .string(now.rfc3339)
-        if old?["status"]?.stringValue == "False", let kept = old?["lastTransitionTime"] {
-            transition = kept
-        }
-        var changed = pod.json
-        Self.setScheduled(
-            &changed,
-            [
-                "type": "PodScheduled", "status": "False", "lastProbeTime": .null,
-                "lastTransitionTime": transition, "reason": .string(reason),
-                "message": .string(message),
-            ])
-        plan.update(pod, to: changed)
-        if recording {
-            plan.record(EventRecord(.warning, "FailedScheduling", message, about: pod))
-        }
+        cluster.count(footprint, 1, on: node)
+        round.assumed[pod] = Round.Assumption(pod: pod, footprint: footprint, node: node)
+        round.failures = [:]
     }
 
-    private static func setScheduled(_ pod: inout JSON, _ condition: JSON) {
-        var conditions = pod.path("status", "conditions")?.elements ?? []
-        if let index = conditions.firstIndex(where: {
-            $0["type"]?.stringValue == "PodScheduled"
-        }) {
-            conditions[index] = condition
-        } else {
-            conditions.append(condition)
+    mutating func backOff(_ pod: ObjectReference, now: WallTime) {
+        let doublings: Int = min(pending.entries[pod]?.errors ?? 0, 30)
+        let limits: ClosedRange<Int> = configuration.backoffSeconds
+        let seconds: Int = min(limits.lowerBound << doublings, limits.upperBound)
+        pending.entries[pod]?.errors += 1
+        pending.delay(pod, until: now.adding(seconds: Int64(seconds)))
+    }
+
+    private mutating func collectAnswers(_ round: inout Round) {
+        for result in extenders.takeResults() {
+            let reference = ObjectReference(result.pod)
+            for warning in result.answer.warnings {
+                round.plan.record(
+                    EventRecord(.warning, "ExtenderSkipped", warning, about: result.pod))
+            }
+            if let node: String = result.answer.boundTo {
+                round.recordBinding(result.pod, to: node)
+                // The extender may not have bound the pod after all.
+                pending.delay(reference, until: round.now.adding(seconds: 30))
+            } else {
+                if pending.entries[reference]?.uid == result.pod.uid {
+                    extenders.answers[reference] = result.answer
+                }
+                pending.enqueue(reference)
+            }
         }
-        pod.set(.array(conditions), at: "status", "conditions")
     }
 }

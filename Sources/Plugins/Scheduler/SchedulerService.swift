@@ -7,6 +7,8 @@ public import Store
 public struct SchedulerService: Sendable {
     public struct Configuration: Sendable {
         public var environment = PluginEnvironment()
+        /// The path of a KubeSchedulerConfiguration.
+        public var file: String?
         public var leaseSeconds: Int64 = 3
         public var log: @Sendable (String) -> Void = { _ in }
 
@@ -23,14 +25,35 @@ public struct SchedulerService: Sendable {
 
     /// Runs until the task is cancelled.
     public func run() async {
+        guard let settings: SchedulerConfiguration = await readSettings() else { return }
         var host = PluginHost.Configuration(
-            plugin: "scheduler", kinds: [.namespace, .node, .pod])
+            plugin: "scheduler", kinds: Scheduler.kinds)
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
         host.log = configuration.log
         await PluginHost(
             store: store, configuration: host, seed: .random(in: .min ... .max),
-            reconcilers: { [Scheduler()] }
+            reconcilers: { [Scheduler(settings)] }
         ).run()
+    }
+
+    /// Waits for a broken file to be fixed: the defaults could put pods where it forbids them.
+    private func readSettings() async -> SchedulerConfiguration? {
+        guard let path: String = configuration.file else { return SchedulerConfiguration() }
+        var reported: String = ""
+        while !Task.isCancelled {
+            do {
+                let settings = try SchedulerConfiguration(file: path)
+                for warning in settings.warnings {
+                    configuration.log("scheduler: \(path): \(warning)")
+                }
+                return settings
+            } catch {
+                if error.description != reported { configuration.log("scheduler: \(error)") }
+                reported = error.description
+            }
+            try? await Task.sleep(for: .seconds(1))
+        }
+        return nil
     }
 }

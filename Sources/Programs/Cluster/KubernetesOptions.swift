@@ -4,12 +4,14 @@ package struct KubernetesOptions: Sendable {
     package enum Component: String, Sendable, CaseIterable {
         case scheduler, controllers, proxy, dns, ingress, dashboard
         case networkPolicy = "network-policy"
+        case localStorage = "local-storage"
     }
 
     package var disabled: Set<Component> = []
     package var access: AccessOptions = AccessOptions()
     /// Nil for the default; 0 keeps all history.
     package var historyRetentionSeconds: UInt64?
+    package var schedulerFile: String?
     /// The flags that give a child process these options.
     package var arguments: [String] = []
     package var network: NetworkOptions = NetworkOptions()

@@ -36,7 +36,7 @@ public struct AdmissionChain: Sendable {
         var chain = AdmissionChain()
         chain.mutators = [
             NamespaceLifecycle(), LimitRanger(), ServiceAccountAdmission(), PodPriority(),
-            DefaultTolerations(), RuntimeClassAdmission(), DefaultClasses(),
+            DefaultTolerations(), RuntimeClassAdmission(), DefaultClasses(), StorageProtection(),
         ]
         chain.validators = [
             NodeRestriction(), LimitRanger(), PodSecurity(), SingleDefaultPriority(), ClaimResize(),

@@ -3,6 +3,21 @@ import Kinds
 import Objects
 import Views
 
+/// Adds the finalizer that keeps a volume or claim while it is in use.
+struct StorageProtection: MutatingAdmission {
+    func handles(_ request: AdmissionRequest) -> Bool {
+        request.creates(.persistentVolumeClaim) || request.creates(.persistentVolume)
+    }
+
+    func mutate(_ request: inout AdmissionRequest, _ session: AdmissionSession) {
+        let isVolume: Bool = request.kind == .persistentVolume
+        let finalizer = isVolume ? "kubernetes.io/pv-protection" : "kubernetes.io/pvc-protection"
+        var object = Object(kind: request.kind, json: request.object)
+        if !object.finalizers.contains(finalizer) { object.finalizers.append(finalizer) }
+        request.object = object.json
+    }
+}
+
 /// A claim grows only if its StorageClass allows expansion.
 struct ClaimResize: ValidatingAdmission {
     func handles(_ request: AdmissionRequest) -> Bool { request.writes(.persistentVolumeClaim) }

@@ -31,7 +31,6 @@ extension ResourceKind {
             }
         }
         rules.table = TablePrinter(columns)
-        rules.warnStoredOnly("volume binding")
     }
 }
 

@@ -15,7 +15,6 @@ extension ResourceKind {
             storage.immutable(["volumeBindingMode"], update.old)
         }
         rules.table = TablePrinter(columns)
-        rules.warnStoredOnly("volume provisioning")
     }
 }
 

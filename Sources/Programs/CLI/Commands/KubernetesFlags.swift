@@ -8,6 +8,7 @@ struct KubernetesFlags: ParsableArguments {
     var disable: [String] = []
 
     @OptionGroup var access: AccessFlags
+    @OptionGroup var scheduler: SchedulerFlags
     @OptionGroup var retention: RetentionFlags
     @OptionGroup var network: NetworkFlags
 
@@ -29,6 +30,7 @@ struct KubernetesFlags: ParsableArguments {
         var options: KubernetesOptions = KubernetesOptions()
         options.disabled = Set(disabledNames.compactMap(KubernetesOptions.Component.init))
         options.access = access.options
+        options.schedulerFile = scheduler.path
         options.historyRetentionSeconds = retention.seconds
         options.arguments = arguments
         options.network = network.options
@@ -40,6 +42,7 @@ struct KubernetesFlags: ParsableArguments {
         var arguments: [String] = []
         arguments += disabledNames.map { "--disable=\($0)" }
         arguments += access.arguments
+        arguments += scheduler.arguments
         arguments += retention.arguments
         arguments += network.arguments
         return arguments

@@ -85,8 +85,10 @@ package struct PluginsProcess: Sendable {
         }
         controllers.servesLoadBalancers =
             NetworkSettings.hasHostAddress && kubernetes.isEnabled(.proxy)
+        controllers.providesLocalStorage = kubernetes.isEnabled(.localStorage)
         var scheduler = SchedulerService.Configuration()
         scheduler.environment = environment
+        scheduler.file = kubernetes.schedulerFile
         scheduler.log = { log.line($0) }
         let controllerService = ControllerService(store: store, controllers)
         let schedulerService = SchedulerService(store: store, scheduler)

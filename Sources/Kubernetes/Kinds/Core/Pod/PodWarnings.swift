@@ -26,13 +26,6 @@ extension ValidatedField {
         for secret in self["imagePullSecrets"].items where secret["name"].isEmpty {
             secret["name"].warn("is empty")
         }
-        let unenforced: [ValidatedField] = [
-            self["affinity"]["podAffinity"], self["affinity"]["podAntiAffinity"],
-            self["topologySpreadConstraints"],
-        ]
-        for field in unenforced where !field.isEmpty {
-            field.warn("Martlet's scheduler does not enforce this")
-        }
         for constraint in self["topologySpreadConstraints"].items
         where !constraint["labelSelector"].exists {
             constraint["labelSelector"].warn("is absent, so the constraint matches no pod")

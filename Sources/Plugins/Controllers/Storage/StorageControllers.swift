@@ -1,0 +1,12 @@
+public import Informers
+
+public enum StorageControllers {
+    /// With `localStorage`, the default class exists and its claims are provisioned on nodes.
+    public static func reconcilers(localStorage: Bool) -> [any Reconciler] {
+        let always: [any Reconciler] = [
+            ClaimBinder(provisionsLocally: localStorage), VolumeLifecycle(), ClaimProtection(),
+            EphemeralVolumes(),
+        ]
+        return localStorage ? always + [LocalProvisioner()] : always
+    }
+}

@@ -1,0 +1,184 @@
+import Basics
+import Documents
+import Informers
+import Kinds
+import Objects
+import Views
+
+/// The attempt to schedule one pod.
+extension Scheduler {
+    private struct Attempt {
+        let pod: Object
+        let reference: ObjectReference
+        /// The node that an earlier attempt nominated, or the empty string.
+        let nominated: String
+        let volumes: PodVolumes
+        let chain: ExtenderChain
+        let answer: ExtenderAnswer?
+        var search: NodeSearch
+
+        /// Whether other pods with the same needs fail in the same way.
+        var isTypical: Bool { nominated.isEmpty && volumes.claims.isEmpty && chain.isEmpty }
+    }
+
+    mutating func schedule(_ pod: Object, _ needs: PodNeeds, _ round: inout Round) {
+        let reference = ObjectReference(pod)
+        let typed = CoreV1.Pod(pod)
+        guard let profile: Profile = configuration.profiles[needs.rules.profile] else { return }
+        guard typed.spec.schedulingGates.isEmpty else {
+            return explain(pod, .gated, "The pod has scheduling gates", &round)
+        }
+        let sharesClaim: Bool = needs.footprint.claims.contains {
+            round.taken.contains(.init(.persistentVolumeClaim, namespace: pod.namespace, name: $0))
+        }
+        if sharesClaim { return round.deferred.append(reference) }
+        let chain: ExtenderChain = extenders.chain(for: needs)
+        let answer: ExtenderAnswer? = extenders.answers.removeValue(forKey: reference)
+        if answer == nil, extenders.holdsBack(reference, chain) { return }
+        if extenders.binding.removeValue(forKey: reference) != nil { pending.fire(.room) }
+        if let own = round.assumed.removeValue(forKey: reference) {
+            cluster.count(own.footprint, -1, on: own.node)
+            round.failures = [:]
+        }
+        if let error: String = answer?.error {
+            backOff(reference, now: round.now)
+            return explain(pod, .error, error, &round)
+        }
+        let volumes: PodVolumes
+        do {
+            volumes = try PodVolumes(pod, profile, round.view, taken: round.taken)
+        } catch {
+            let diagnosis = Diagnosis(error, nodeCount: cluster.nodeCount)
+            return explain(pod, .unschedulable, diagnosis.message, &round)
+        }
+        if !sharesResults { cluster.dropCaches() }
+        if searches[needs]?.version != cluster.version { searches[needs] = nil }
+        var attempt = Attempt(
+            pod: pod, reference: reference, nominated: typed.status.nominatedNodeName,
+            volumes: volumes, chain: chain, answer: answer,
+            search: searches.removeValue(forKey: needs) ?? NodeSearch(needs, profile, &cluster))
+        if !volumes.claims.isEmpty { attempt.search.extraFilters = [{ volumes.refusal($0, $1) }] }
+        decide(&attempt, &round)
+        attempt.search.extraFilters = []
+        if searches.count >= Self.templatesMax { searches = [:] }
+        searches[needs] = attempt.search
+    }
+
+    private mutating func decide(_ attempt: inout Attempt, _ round: inout Round) {
+        if sharesResults, attempt.isTypical, let message = round.failures[attempt.search.needs] {
+            round.effort += 50
+            return explain(attempt.pod, .unschedulable, message, &round)
+        }
+        let verdict: Filter? = attempt.answer?.filter
+        if let verdict { attempt.search.extraFilters.append(verdict) }
+        let preferred: Int? = cluster.index(of: attempt.nominated).flatMap {
+            attempt.search.refusal($0, cluster) == nil ? $0 : nil
+        }
+        let nodes: [Int] =
+            preferred.map { [$0] } ?? attempt.search.feasibleNodes(&cluster, cursor: &cursor)
+        if !nodes.isEmpty, verdict == nil, attempt.chain.ranksNodes {
+            let offered: [Object] = nodes.compactMap {
+                round.view.object(.node, "", cluster.nodes[$0].name)
+            }
+            if let preferred { hold(preferred, attempt, &round) }
+            return extenders.ask(attempt.chain, .rank(offered), about: attempt.pod, &round.plan)
+        }
+        if let node = attempt.search.best(of: nodes, bonus: attempt.answer?.scores ?? [:], &cluster)
+        {
+            return place(attempt, on: node, &round)
+        }
+        round.effort += 2 * cluster.nodeCount
+        let diagnosis = Diagnosis(&attempt.search, &cluster)
+        if verdict != nil { attempt.search.extraFilters.removeLast() }
+        guard let message: String = preempt(&attempt, diagnosis, &round) else { return }
+        if attempt.isTypical { round.failures[attempt.search.needs] = message }
+        // An extender can change its mind without any change in the cluster.
+        if attempt.answer != nil { backOff(attempt.reference, now: round.now) }
+        explain(attempt.pod, .unschedulable, message, &round)
+    }
+
+    private mutating func place(_ attempt: Attempt, on node: Int, _ round: inout Round) {
+        let name: String = cluster.nodes[node].name
+        for claim in attempt.volumes.claims { round.plan.require(claim) }
+        if let claim: String = attempt.volumes.awaited {
+            for (old, new) in attempt.volumes.reservations(on: cluster.nodes[node])
+            where old.json != new {
+                round.plan.update(old, to: new)
+                round.taken.formUnion(([old] + attempt.volumes.claims).map { ObjectReference($0) })
+                written.append((attempt.reference, nil))
+            }
+            hold(node, attempt, &round)
+            let message: String = "Waiting for persistentvolumeclaim \"\(claim)\" to be bound"
+            explain(attempt.pod, .volumes, message, node: name, &round)
+        } else if attempt.chain.binds {
+            hold(node, attempt, &round)
+            extenders.binding[attempt.reference] = name
+            extenders.ask(attempt.chain, .bind(name), about: attempt.pod, &round.plan)
+        } else {
+            assume(attempt.reference, attempt.search.needs.footprint, on: node, &round)
+            round.bind(attempt.pod, to: name)
+            written.append((attempt.reference, nil))
+        }
+    }
+
+    /// Returns the pod's message if no room is being made for it.
+    private mutating func preempt(
+        _ attempt: inout Attempt, _ diagnosis: Diagnosis, _ round: inout Round
+    ) -> String? {
+        guard let plugin = attempt.search.profile.preemption else { return diagnosis.message }
+        guard attempt.search.needs.rules.preempts else {
+            return diagnosis.message + " preemption: not eligible due to preemptionPolicy=Never."
+        }
+        let priority: Int64 = attempt.search.needs.footprint.priority
+        let waiting: String = diagnosis.message + " preemption: waiting for pods to terminate."
+        if let node = cluster.index(of: attempt.nominated), diagnosis.contested.contains(node),
+            round.occupants(of: attempt.nominated).contains(where: {
+                $0.footprint.priority < priority && $0.pod.isPreempted
+            })
+        {
+            hold(node, attempt, &round)
+            explain(attempt.pod, .unschedulable, waiting, node: attempt.nominated, &round)
+            return nil
+        }
+        let approved: [String: [String]]? = attempt.answer?.victims
+        let candidates: [DefaultPreemption.Candidate] = plugin.candidates(
+            among: diagnosis.contested, approved: approved, &attempt.search, &cluster, &round)
+        guard let best = candidates.min(by: { $0.cost < $1.cost }) else {
+            return diagnosis.messageWithoutVictims
+        }
+        if approved == nil, attempt.chain.reviewsVictims {
+            let byNode = Dictionary(
+                uniqueKeysWithValues: candidates.map { (cluster.nodes[$0.node].name, $0) })
+            let question: ExtenderChain.Question = .preempt(byNode, after: attempt.answer)
+            extenders.ask(attempt.chain, question, about: attempt.pod, &round.plan)
+            return nil
+        }
+        for victim in best.victims where !round.isLeaving(victim.pod) {
+            round.evict(victim.pod, for: attempt.pod)
+            written.append((attempt.reference, nil))
+        }
+        hold(best.node, attempt, &round)
+        explain(attempt.pod, .unschedulable, waiting, node: cluster.nodes[best.node].name, &round)
+        return nil
+    }
+
+    private mutating func hold(_ node: Int, _ attempt: Attempt, _ round: inout Round) {
+        assume(attempt.reference, attempt.search.needs.footprint.nominated, on: node, &round)
+    }
+
+    private mutating func explain(
+        _ pod: Object, _ reason: WaitReason, _ message: String, node: String = "",
+        _ round: inout Round
+    ) {
+        let reference = ObjectReference(pod)
+        if reason == .unschedulable || reason == .volumes { pending.park(reference) }
+        if round.explain(pod, reason, message, node: node) { written.append((reference, message)) }
+    }
+}
+
+extension Object {
+    fileprivate var isPreempted: Bool {
+        isBeingDeleted
+            && CoreV1.Pod(self).status.conditions.contains { $0.reason == "PreemptionByScheduler" }
+    }
+}

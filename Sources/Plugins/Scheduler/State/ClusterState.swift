@@ -1,0 +1,182 @@
+import Objects
+import Views
+
+/// The nodes and their pods. A node is known by its index; pods are only counted, by footprint.
+struct ClusterState: Sendable {
+    /// Every pod event visits each tally.
+    private static let talliesMax: Int = 64
+
+    private struct TallyKey: Sendable, Hashable {
+        let subject: Tally.Subject
+        let scope: Topology.Scope
+    }
+
+    private(set) var nodes: [NodeState] = []
+    private(set) var loads: [NodeLoad] = []
+    private(set) var nodeCount: Int = 0
+    private(set) var softTaintCount: Int = 0
+    private(set) var namespaces: [String: [String: String]] = [:]
+    /// Each image's size by node.
+    private(set) var images: [String: [Int: Int64]] = [:]
+    /// How many pods on each node have the term.
+    private(set) var carriers: [AffinityTerm: [Int: Int]] = [:]
+    /// Pods by the `namespace/name` of their claims.
+    private(set) var claimUsers: [String: Int] = [:]
+    private(set) var tallies: [Tally] = []
+    /// Changes when filters and scorers must be prepared again.
+    private(set) var version: Int = 0
+    private var indexes: [String: Int] = [:]
+    private var vacancies: [Int] = []
+    /// Pods by namespace, footprint and node.
+    private var groups: [String: [Footprint: [Int: Int]]] = [:]
+    private var tallyIndexes: [TallyKey: Int] = [:]
+    private var topologies: [Topology.Scope: Topology] = [:]
+    private var order: [Int]?
+
+    // MARK: Nodes and namespaces
+
+    func index(of name: String) -> Int? {
+        indexes[name].flatMap { nodes[$0].exists ? $0 : nil }
+    }
+
+    /// Returns whether anything changed that filters read.
+    mutating func updateNode(_ name: String, from old: Object?, to new: Object?) -> Bool {
+        let index: Int = reserve(name)
+        defer { releaseIfUnused(index) }
+        for image in old.map({ CoreV1.Node($0).status.images }) ?? [] {
+            for name in image.names {
+                images[name]?[index] = nil
+                if images[name]?.isEmpty == true { images[name] = nil }
+            }
+        }
+        for image in new.map({ CoreV1.Node($0).status.images }) ?? [] {
+            for name in image.names { images[name, default: [:]][index] = image.sizeBytes }
+        }
+        let state = NodeState(name: name, new)
+        guard state != nodes[index] else { return false }
+        if state.exists != nodes[index].exists { nodeCount += state.exists ? 1 : -1 }
+        softTaintCount += state.softTaints.count - nodes[index].softTaints.count
+        nodes[index] = state
+        dropCaches()
+        return true
+    }
+
+    mutating func updateNamespace(_ name: String, labels: [String: String]?) -> Bool {
+        guard namespaces[name] != labels else { return false }
+        namespaces[name] = labels
+        dropTallies()
+        return true
+    }
+
+    /// The existing nodes with their zones interleaved, so that any run is a fair sample.
+    mutating func searchOrder() -> [Int] {
+        if let order { return order }
+        var sizes: [String: Int] = [:]
+        var ranked: [(rank: Int, node: Int)] = []
+        for index in nodes.indices where nodes[index].exists {
+            let zone: String = nodes[index].labels[Topology.zone] ?? ""
+            sizes.adjust(zone, by: 1)
+            ranked.append((sizes[zone, default: 0], index))
+        }
+        let made: [Int] = ranked.sorted { $0 < $1 }.map(\.node)
+        order = made
+        return made
+    }
+
+    private mutating func reserve(_ name: String) -> Int {
+        if let index: Int = indexes[name] { return index }
+        let index: Int = vacancies.popLast() ?? nodes.count
+        indexes[name] = index
+        if index < nodes.count {
+            nodes[index] = NodeState(name: name, nil)
+        } else {
+            nodes.append(NodeState(name: name, nil))
+            loads.append(NodeLoad())
+            dropCaches()
+        }
+        return index
+    }
+
+    private mutating func releaseIfUnused(_ index: Int) {
+        guard !nodes[index].exists, loads[index].pods == 0 else { return }
+        indexes[nodes[index].name] = nil
+        vacancies.append(index)
+    }
+
+    // MARK: Pods
+
+    mutating func add(_ pod: Footprint, to name: String) {
+        count(pod, 1, on: reserve(name))
+    }
+
+    mutating func remove(_ pod: Footprint, from name: String) {
+        guard let index: Int = indexes[name], holds(pod, on: index) else { return }
+        count(pod, -1, on: index)
+        releaseIfUnused(index)
+    }
+
+    func holds(_ pod: Footprint, on node: Int) -> Bool {
+        groups[pod.namespace]?[pod]?[node] != nil
+    }
+
+    /// `sign` is 1 to add the pod and -1 to remove it.
+    mutating func count(_ pod: Footprint, _ sign: Int, on node: Int) {
+        loads[node].count(pod, sign)
+        if groups[pod.namespace, default: [:]][pod, default: [:]].adjust(node, by: sign) {
+            groups[pod.namespace]?[pod] = nil
+            if groups[pod.namespace]?.isEmpty == true { groups[pod.namespace] = nil }
+        }
+        for term in pod.terms {
+            let known: Int = carriers.count
+            if carriers[term, default: [:]].adjust(node, by: sign) { carriers[term] = nil }
+            if carriers.count > known { version += 1 }
+        }
+        for claim in pod.claims { claimUsers.adjust("\(pod.namespace)/\(claim)", by: sign) }
+        for index in tallies.indices {
+            let weight: Int = tallies[index].weight(of: pod, namespaces)
+            tallies[index].add(sign * weight, at: node)
+        }
+    }
+
+    // MARK: Tallies
+
+    /// An index into `tallies`. The pods are counted on first use only.
+    mutating func tally(_ subject: Tally.Subject, over scope: Topology.Scope) -> Int {
+        let key = TallyKey(subject: subject, scope: scope)
+        if let index: Int = tallyIndexes[key] { return index }
+        let topology: Topology = topologies[scope] ?? Topology(scope, nodes)
+        topologies[scope] = topology
+        var tally = Tally(subject, topology)
+        switch subject {
+        case .carriers(let term):
+            for (node, count) in carriers[term] ?? [:] { tally.add(count, at: node) }
+        case .pods(let selectors, _):
+            for (namespace, members) in groups
+            where selectors.allSatisfy({ $0.covers(namespace, namespaces) }) {
+                for (pod, places) in members where tally.weight(of: pod, namespaces) > 0 {
+                    for (node, count) in places { tally.add(count, at: node) }
+                }
+            }
+        }
+        tallyIndexes[key] = tallies.count
+        tallies.append(tally)
+        return tallies.count - 1
+    }
+
+    mutating func trimCaches() {
+        if topologies.count > Self.talliesMax { topologies = [:] }
+        if tallies.count > Self.talliesMax { dropTallies() }
+    }
+
+    mutating func dropCaches() {
+        topologies = [:]
+        order = nil
+        dropTallies()
+    }
+
+    private mutating func dropTallies() {
+        tallies = []
+        tallyIndexes = [:]
+        version += 1
+    }
+}

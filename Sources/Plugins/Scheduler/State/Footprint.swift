@@ -1,0 +1,97 @@
+import Documents
+import Informers
+import Objects
+import Views
+
+/// How a pod affects the placement of other pods. The replicas of a template have equal values.
+struct Footprint: Sendable, Hashable {
+    enum Presence: Sendable { case running, terminating, nominated }
+
+    struct HostPort: Sendable, Hashable {
+        var address: String
+        var transport: String
+        var port: Int64
+
+        func conflicts(with other: HostPort) -> Bool {
+            port == other.port && transport == other.transport
+                && (address == other.address || address == "0.0.0.0" || other.address == "0.0.0.0")
+        }
+    }
+
+    let namespace: String
+    let labels: [String: String]
+    let ownerUID: String?
+    let priority: Int64
+    let requests: Resources
+    /// With a default for containers that request nothing, so that they spread too.
+    let scored: Resources
+    let hostPorts: [HostPort]
+    let terms: [AffinityTerm]
+    let claims: [String]
+    var presence: Presence
+
+    init(_ object: Object) {
+        let pod = CoreV1.Pod(object)
+        namespace = object.namespace
+        labels = object.labels
+        ownerUID = object.controllerOwner?.uid
+        priority = pod.spec.priority ?? 0
+        requests = Resources(requestsOf: pod, withDefaults: false)
+        scored = Resources(requestsOf: pod, withDefaults: true)
+        let sidecars = pod.spec.initContainers.filter { $0.restartPolicy == "Always" }
+        let ports: [CoreV1.ContainerPort] = (pod.spec.containers + sidecars).flatMap(\.ports)
+        hostPorts = ports.filter { $0.hostPort > 0 }.map {
+            HostPort(
+                address: $0.hostIP.isEmpty ? "0.0.0.0" : $0.hostIP,
+                transport: $0.protocol.isEmpty ? "TCP" : $0.protocol, port: $0.hostPort)
+        }
+        terms = AffinityTerm.all(in: pod.spec.affinity, namespace: namespace)
+        claims = VolumeRules.claims(of: object).map(\.name)
+        presence = object.isBeingDeleted ? .terminating : .running
+    }
+
+    var nominated: Footprint {
+        var copy: Footprint = self
+        copy.presence = .nominated
+        return copy
+    }
+}
+
+extension Resources {
+    /// The peak over the pod's life. Each init container runs beside the sidecars before it.
+    fileprivate init(requestsOf pod: CoreV1.Pod, withDefaults: Bool) {
+        let statuses = pod.status.containerStatuses + pod.status.initContainerStatuses
+        let isInfeasible: Bool = pod.status.conditions.contains {
+            $0.type == "PodResizePending" && $0.reason == "Infeasible"
+        }
+        func requests(of container: CoreV1.Container) -> Resources {
+            let listed: JSONObject = container.resources.requests
+            var result = Resources(.object(listed))
+            // During a resize the container may still hold its previous amounts.
+            if let status = statuses.first(where: { $0.name == container.name }) {
+                if isInfeasible, status.resources.exists { result = Resources() }
+                result.formMaximum(with: Resources(.object(status.resources.requests)))
+                result.formMaximum(with: Resources(.object(status.allocatedResources)))
+            }
+            if withDefaults, !listed.contains("cpu") { result.milliCPU = 100 }
+            if withDefaults, !listed.contains("memory") { result.memoryBytes = 200 << 20 }
+            return result
+        }
+        self.init()
+        var running = Resources()
+        for container in pod.spec.initContainers {
+            var step: Resources = running
+            step += requests(of: container)
+            if container.restartPolicy == "Always" { running = step }
+            formMaximum(with: step)
+        }
+        for container in pod.spec.containers { running += requests(of: container) }
+        formMaximum(with: running)
+        let podLevel: JSONObject = pod.spec.resources.requests
+        if podLevel.contains("cpu") { milliCPU = 0 }
+        if podLevel.contains("memory") { memoryBytes = 0 }
+        extended.removeAll { podLevel.contains($0.name) }
+        self += Resources(.object(podLevel))
+        self += Resources(.object(pod.spec.overhead))
+    }
+}

@@ -1,0 +1,107 @@
+import Controllers
+import Documents
+import Informers
+import Kinds
+import Objects
+import Scheduler
+import Testing
+
+extension TestCluster {
+    fileprivate static func storage(local: Bool) -> TestCluster {
+        var cluster = TestCluster(
+            StorageControllers.reconcilers(localStorage: local) + [Scheduler()])
+        for name: JSON in ["n1", "n2"] {
+            let metadata: JSON = [
+                "name": name, "labels": ["kubernetes.io/hostname": name],
+                "annotations": [VolumeRules.localPath: "/data"],
+            ]
+            let status: JSON = ["allocatable": ["pods": "9"]]
+            cluster.put(Object(kind: .node, json: ["metadata": metadata, "status": status]))
+        }
+        return cluster
+    }
+
+    fileprivate mutating func addVolume(_ name: JSON, _ size: JSON, _ fields: JSON = [:]) {
+        var spec = fields
+        spec["capacity"] = ["storage": size]
+        spec["accessModes"] = ["ReadWriteOnce"]
+        spec["hostPath"] = ["path": "/data"]
+        create(.persistentVolume, ["metadata": ["name": name], "spec": spec], in: "")
+    }
+
+    fileprivate mutating func addClaim(_ name: JSON, _ fields: JSON = [:]) {
+        var spec = fields
+        spec["resources"] = ["requests": ["storage": "2Gi"]]
+        spec["accessModes"] = spec["accessModes"] ?? ["ReadWriteOnce"]
+        create(.persistentVolumeClaim, ["metadata": ["name": name], "spec": spec])
+    }
+
+    fileprivate mutating func addUser(_ name: JSON, of claim: JSON) {
+        let volume: JSON = ["name": "d", "persistentVolumeClaim": ["claimName": claim]]
+        let spec: JSON = ["containers": [["name": "c", "image": "i"]], "volumes": [volume]]
+        create(.pod, ["metadata": ["name": name], "spec": spec])
+    }
+
+    fileprivate func storagePhases(_ kind: ResourceKind) -> [JSON?] {
+        all(kind).map { $0.status["phase"] }
+    }
+}
+
+struct StorageTests {
+    @Test func `The smallest volume that fits is bound, protected and never reused`() {
+        var cluster = TestCluster.storage(local: false)
+        cluster.addVolume("a", "1Gi")
+        cluster.addVolume("b", "9Gi")
+        cluster.addVolume("c", "3Gi")
+        cluster.addClaim("one")
+        cluster.settle()
+        #expect(cluster.storagePhases(.persistentVolume) == ["Available", "Available", "Bound"])
+        #expect(cluster.all(.storageClass).isEmpty)
+        cluster.delete(.persistentVolumeClaim, "one")
+        cluster.settle()
+        cluster.addClaim("one")
+        cluster.settle()
+        cluster.delete(.persistentVolume, "b")
+        cluster.settle()
+        #expect(cluster.storagePhases(.persistentVolume) == ["Available", "Bound", "Released"])
+        cluster.update(.persistentVolume, "b") { $0.set(nil, at: "metadata", "finalizers") }
+        cluster.settle()
+        #expect(cluster.storagePhases(.persistentVolumeClaim) == ["Lost"])
+    }
+
+    @Test func `Pods scheduled together get different volumes, on their node`() {
+        var cluster = TestCluster.storage(local: true)
+        let host: JSON = ["key": "kubernetes.io/hostname", "operator": "In", "values": ["n1"]]
+        let affinity: JSON = ["required": ["nodeSelectorTerms": [["matchExpressions": [host]]]]]
+        cluster.addVolume(
+            "disk", "2Gi", ["storageClassName": "local-path", "nodeAffinity": affinity])
+        for name: JSON in ["a", "b", "c"] { cluster.addClaim(name) }
+        cluster.settle()
+        #expect(cluster.storagePhases(.persistentVolumeClaim) == ["Pending", "Pending", "Pending"])
+        for name: JSON in ["a", "b", "c"] { cluster.addUser(name, of: name) }
+        cluster.addUser("d", of: "a")
+        cluster.wait(seconds: 1)
+        #expect(cluster.storagePhases(.persistentVolume) == ["Bound", "Bound", "Bound"])
+        #expect(cluster.all(.pod).map { $0.spec["nodeName"] } == ["n1", "n2", "n1", "n1"])
+    }
+
+    @Test func `A ReadWriteOncePod claim serves one pod at a time`() {
+        var cluster = TestCluster.storage(local: true)
+        cluster.addClaim("solo", ["accessModes": ["ReadWriteOncePod"]])
+        for name: JSON in ["a", "b"] { cluster.addUser(name, of: "solo") }
+        cluster.wait(seconds: 1)
+        #expect(cluster.all(.pod).map { $0.spec["nodeName"] } == ["n1", nil])
+        cluster.delete(.pod, "a", grace: 0)
+        cluster.settle()
+        #expect(cluster.get(.pod, "b")?.spec["nodeName"] == "n1")
+    }
+
+    @Test func `What a directory cannot provide is reported`() {
+        var cluster = TestCluster.storage(local: true)
+        cluster.addClaim("shared", ["accessModes": ["ReadWriteMany"]])
+        cluster.addUser("a", of: "shared")
+        cluster.settle()
+        #expect(cluster.all(.persistentVolume).isEmpty)
+        #expect(cluster.events.contains { $0.hasSuffix("does not support ReadWriteMany") })
+    }
+}
