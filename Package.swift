@@ -191,8 +191,8 @@ let package = Package(
         floor(
             "Plugins/APIServer",
             objects + [
-                "Kinds", "ObjectCache", "Access", "Admission", "FieldManagement", "HTTP", nioCore,
-                "History",
+                "Kinds", "ObjectCache", "Access", "Admission", "FieldManagement", "HTTP", "Streams",
+                "History", nioPosix, nioCore,
             ]),
         floor("Plugins/Controllers", plugin + ["Access", "PKI"]),
         floor("Plugins/Scheduler", plugin + network + ["Streams"]),
@@ -203,7 +203,7 @@ let package = Package(
         floor("Plugins/NodeResources", objects + ["Host", "Kinds"]),
         floor(
             "Plugins/NodeAgent",
-            plugin + network + ["CMartlet", "CNode", "CRI", "NodeResources", crypto]),
+            plugin + network + ["CMartlet", "CNode", "CRI", "Streams", "NodeResources", crypto]),
         floor("Plugins/ServiceProxy", plugin + network + [crypto]),
         floor("Plugins/Ingress", plugin + network + ["PKI", "RE2", "CCrypt", crypto]),
         floor("Plugins/ClusterDNS", plugin + ["CLDNS", nioCore, nioPosix]),
@@ -289,6 +289,7 @@ let package = Package(
         tests("Basics", ["Basics"]),
         tests("RE2", ["RE2"]),
         tests("MartletStore", ["MartletStore", "Basics", "Host", "PKI"]),
+        tests("Streams", network + ["Streams", "Basics", "PKI"]),
         tests("Host", ["Host"]),
         tests("Raft", ["Raft", "Basics"]),
         tests("LMDB", ["LMDB", "Basics"]),

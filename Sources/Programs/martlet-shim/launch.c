@@ -13,7 +13,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -61,6 +63,35 @@ static void unblock_signals(void) {
     for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
 }
 
+// Room for one descriptor in a message.
+union control {
+    struct cmsghdr header;
+    char bytes[CMSG_SPACE(sizeof(int))];
+};
+
+// Makes the command's terminal or input pipe, inside the container and as its user, and sends the
+// other end to the parent.
+static void open_input(const struct config *config, int parent) {
+    int fds[2] = {-1, -1};
+    if (config->has_terminal) {
+        fds[1] = open("/dev/ptmx", O_RDWR | O_NOCTTY | O_CLOEXEC | O_NONBLOCK);
+        if (fds[1] >= 0 && unlockpt(fds[1]) == 0)
+            fds[0] = ioctl(fds[1], TIOCGPTPEER, O_RDWR | O_CLOEXEC);
+        if (fds[0] < 0 || ioctl(fds[0], TIOCSCTTY, 0) != 0 || dup2(fds[0], 1) < 0
+            || dup2(fds[0], 2) < 0)
+            report(parent, "opening a terminal", errno);
+    } else if (pipe2(fds, O_CLOEXEC) != 0) {
+        report(parent, "pipe", errno);
+    }
+    union control control = {.header = {CMSG_LEN(sizeof(int)), SOL_SOCKET, SCM_RIGHTS}};
+    memcpy(CMSG_DATA(&control.header), &fds[1], sizeof(int));
+    struct msghdr message = {
+        .msg_iov = &(struct iovec){"i", 1}, .msg_iovlen = 1,
+        .msg_control = &control, .msg_controllen = sizeof control};
+    if (dup2(fds[0], 0) < 0 || sendmsg(parent, &message, 0) < 0)
+        report(parent, "setting up standard input", errno);
+}
+
 // Becomes the command; does not return.
 static void run_command(const struct config *config, int failure, int out, int err) {
     setsid();
@@ -76,6 +107,7 @@ static void run_command(const struct config *config, int failure, int out, int e
     umask(022);
     int error = drop_privileges(config);
     if (error) report(failure, "dropping privileges", error);
+    if (config->has_stdin || config->has_terminal) open_input(config, failure);
     // A killed exec takes its command with it; a change of user would have cleared this before.
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     // Like close_range for what the caller left open beyond the failure pipe.
@@ -83,6 +115,7 @@ static void run_command(const struct config *config, int failure, int out, int e
     for (int fd = 3; fd < first_closed_fd; fd++)
         if (fd != failure) close(fd);
     environ = config->env;
+    if (config->has_terminal) setenv("TERM", "xterm", 0);
     execvp(config->args[0], config->args);
     char stage[120];
     snprintf(stage, sizeof stage, "exec: \"%.100s\"", config->args[0]);
@@ -96,6 +129,7 @@ static void forward(int number) {
 // The shim is gone: so is the container.
 static void shim_is_gone(int number) {
     (void)number;
+    if (command_pid > 0) kill(-command_pid, SIGKILL);
     if (!is_pid_one) kill_children(NULL, 0);
     _exit(128 + SIGKILL);
 }
@@ -165,16 +199,21 @@ static void take_descriptors(int failure, int out, int err) {
 }
 
 // Reads the child's failure; the pipe ends without one when the command has been executed.
-static pid_t await_start(pid_t child, int fd, struct failure *failure) {
-    size_t used = 0;
-    while (used < sizeof *failure) {
-        ssize_t got = read(fd, (char *)failure + used, sizeof *failure - used);
-        if (got < 0 && errno == EINTR) continue;
-        if (got <= 0) break;
-        used += (size_t)got;
-    }
+static pid_t await_start(pid_t child, int fd, int *input, struct failure *failure) {
+    ssize_t got;
+    *input = -1;
+    do {
+        union control control;
+        struct msghdr message = {
+            .msg_iov = &(struct iovec){failure, sizeof *failure}, .msg_iovlen = 1,
+            .msg_control = &control, .msg_controllen = sizeof control};
+        got = recvmsg(fd, &message, MSG_CMSG_CLOEXEC);
+        if (got == 1 && CMSG_FIRSTHDR(&message))
+            memcpy(input, CMSG_DATA(&control.header), sizeof *input);
+    } while (got == 1 || (got < 0 && errno == EINTR));
     close(fd);
-    if (used == 0) return child;
+    if (got <= 0) return child;
+    if (*input >= 0) close(*input);
     kill(child, SIGKILL);
     while (waitpid(child, NULL, 0) < 0 && errno == EINTR) {}
     return -1;
@@ -187,10 +226,11 @@ static pid_t fail(struct failure *failure, const char *stage) {
 }
 
 pid_t launch_container(
-    const struct config *config, const char *directory, int out, int err,
+    const struct config *config, const char *directory, int *input, int out, int err,
     struct failure *failure) {
     int pipe_fds[2];
-    if (pipe2(pipe_fds, O_CLOEXEC) != 0) return fail(failure, "pipe");
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pipe_fds) != 0)
+        return fail(failure, "socketpair");
     unsigned long flags = SIGCHLD;
     if (config->isolated) flags |= CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC;
     pid_t child = (pid_t)syscall(SYS_clone, flags, 0, 0, 0, 0);
@@ -205,7 +245,7 @@ pid_t launch_container(
         errno = error;
         return fail(failure, "clone");
     }
-    return await_start(child, pipe_fds[0], failure);
+    return await_start(child, pipe_fds[0], input, failure);
 }
 
 static void join_namespaces(pid_t container) {
@@ -223,12 +263,14 @@ static void join_namespaces(pid_t container) {
 }
 
 pid_t launch_exec(
-    const struct config *config, pid_t container, int out, struct failure *failure) {
+    const struct config *config, pid_t container, int *input, int out, int err,
+    struct failure *failure) {
     int pipe_fds[2];
-    if (pipe2(pipe_fds, O_CLOEXEC) != 0) return fail(failure, "pipe");
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pipe_fds) != 0)
+        return fail(failure, "socketpair");
     pid_t child = fork();
     if (child == 0) {
-        take_descriptors(pipe_fds[1], out, out);
+        take_descriptors(pipe_fds[1], out, err);
         prctl(PR_SET_PDEATHSIG, SIGRTMIN + 5);
         prctl(PR_SET_CHILD_SUBREAPER, 1);
         forward_signals();
@@ -248,7 +290,7 @@ pid_t launch_exec(
         errno = error;
         return fail(failure, "fork");
     }
-    return await_start(child, pipe_fds[0], failure);
+    return await_start(child, pipe_fds[0], input, failure);
 }
 
 // Children of a killed child become ours and show up in the next round; ends when none is left.

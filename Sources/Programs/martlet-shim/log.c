@@ -103,12 +103,12 @@ bool stream_drain(struct stream *stream, struct log *log) {
         ssize_t got = read(stream->fd, bytes, sizeof bytes);
         if (got > 0) {
             take(stream, log, bytes, (size_t)got);
+            taps_write(stream, bytes, (size_t)got);
+            if (taps_are_full(stream)) break;
             continue;
         }
         if (got < 0 && errno == EINTR) continue;
-        if (got < 0 && errno == EAGAIN) return true;
-        close(stream->fd);
-        stream->fd = -1;
+        return got < 0 && errno == EAGAIN;
     }
     return stream->fd >= 0;
 }

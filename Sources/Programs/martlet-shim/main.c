@@ -41,6 +41,7 @@ struct container {
     int code;
     char started[32], finished[32];
     struct config config;  // kept for execs: they run as the container does
+    int input;             // its standard input or terminal, or -1
     struct log log;
     struct stream out, err;
     struct source out_source, err_source;
@@ -71,11 +72,21 @@ static struct container *containers;
 static struct exec *execs;
 static struct client *clients;
 static bool is_quitting;
+static struct relay {
+    pid_t pid;
+    pid_t container;  // of an exec, which ends with it
+} relays[relays_max];
+static size_t relays_count;
 
 static void watch(struct source *source, int fd, enum kind kind, void *owner) {
     *source = (struct source){kind, fd, owner};
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = source};
     epoll_ctl(epoll, EPOLL_CTL_ADD, fd, &event);
+}
+
+// Closing is not enough while a relay or another descriptor refers to the same file.
+static void unwatch(int fd) {
+    epoll_ctl(epoll, EPOLL_CTL_DEL, fd, NULL);
 }
 
 static void now_text(char text[32]) {
@@ -155,7 +166,13 @@ static int open_pipe(int fds[2]) {
     return 0;
 }
 
-static void start_container(struct client *client, const char *name) {
+static void set_flags(struct config *config, const char *flags) {
+    config->has_stdin = strchr(flags, 'i');
+    config->has_terminal = strchr(flags, 't');
+    config->is_stdin_once = strchr(flags, 'o');
+}
+
+static void start_container(struct client *client, const char *name, const char *flags) {
     char path[400];
     struct config config;
     if (!is_plain_name(name) || find_container(name)) {
@@ -187,7 +204,9 @@ static void start_container(struct client *client, const char *name) {
         snprintf(failure.stage, sizeof failure.stage, "pipe");
         container->pid = -1;
     } else {
-        container->pid = launch_container(&config, path, out[1], err[1], &failure);
+        set_flags(&config, flags);
+        container->pid =
+            launch_container(&config, path, &container->input, out[1], err[1], &failure);
     }
     if (out[1] >= 0) close(out[1]);
     if (err[1] >= 0) close(err[1]);
@@ -202,6 +221,7 @@ static void start_container(struct client *client, const char *name) {
         answer(client, "failed %s %d %s", name, failure.error, failure.stage);
         return;
     }
+    if (config.has_terminal) dup3(container->input, out[0], O_CLOEXEC);
     container->out = (struct stream){.fd = out[0], .name = "stdout"};
     container->err = (struct stream){.fd = err[0], .name = "stderr"};
     watch(&container->out_source, out[0], kind_stream, container);
@@ -213,9 +233,32 @@ static void start_container(struct client *client, const char *name) {
     answer(client, "started %s %d %s", name, container->pid, container->started);
 }
 
+static void close_stream(struct container *container, struct stream *stream) {
+    if (stream->fd < 0) return;
+    unwatch(stream->fd);
+    close(stream->fd);
+    stream->fd = -1;
+    stream->is_paused = false;
+    stream_finish(stream, &container->log);
+}
+
 static void drain(struct container *container, struct stream *stream) {
     if (stream->fd < 0) return;
-    if (!stream_drain(stream, &container->log)) stream_finish(stream, &container->log);
+    if (!stream_drain(stream, &container->log)) {
+        close_stream(container, stream);
+    } else if (taps_are_full(stream)) {
+        stream->is_paused = true;
+        unwatch(stream->fd);
+    }
+}
+
+// Watches a paused stream again if its taps have room. Returns whether it stays paused.
+static bool stays_paused(struct stream *stream, struct source *source) {
+    if (stream->is_paused && !taps_are_full(stream)) {
+        stream->is_paused = false;
+        watch(source, stream->fd, kind_stream, source->owner);
+    }
+    return stream->is_paused;
 }
 
 static void end_container(struct container *container, int code) {
@@ -224,11 +267,14 @@ static void end_container(struct container *container, int code) {
         drain(container, &container->out);
         drain(container, &container->err);
     }
-    if (container->out.fd >= 0) close(container->out.fd);
-    if (container->err.fd >= 0) close(container->err.fd);
-    container->out.fd = container->err.fd = -1;
-    stream_finish(&container->out, &container->log);
-    stream_finish(&container->err, &container->log);
+    close_stream(container, &container->out);
+    close_stream(container, &container->err);
+    taps_close(&container->out);
+    taps_close(&container->err);
+    if (container->input >= 0) close(container->input);
+    // Without a PID namespace nothing else ends the container's execs.
+    for (size_t index = 0; index < relays_count && !container->is_isolated; index++)
+        if (relays[index].container == container->pid) kill(relays[index].pid, SIGKILL);
     log_close(&container->log);
     container->has_ended = true;
     container->code = code;
@@ -274,7 +320,9 @@ static void start_exec(
     strcpy(exec->name, name);
     struct config merged = container->config;
     merged.args = config.args;
-    exec->pid = launch_exec(&merged, container->pid, out[1], &failure);
+    set_flags(&merged, "");
+    int input;
+    exec->pid = launch_exec(&merged, container->pid, &input, out[1], out[1], &failure);
     close(out[1]);
     config_free(&config);
     if (exec->pid < 0) {
@@ -346,6 +394,67 @@ static int next_deadline(void) {
     return (int)least;
 }
 
+// ---- relays ----
+
+static const int no_ends[3] = {-1, -1, -1};
+
+// Hands the client's connection to a new process; returns as fork does.
+static pid_t start_relay(struct client *client, const int ends[3], pid_t container) {
+    errno = EUSERS;
+    pid_t pid = relays_count < relays_max ? relay_fork(client->source.fd, ends) : -1;
+    if (pid < 0) answer(client, "refused starting a relay: %s", strerror(errno));
+    if (pid <= 0) return pid;
+    relays[relays_count++] = (struct relay){pid, container};
+    unwatch(client->source.fd);
+    client->is_broken = true;
+    return pid;
+}
+
+static struct container *find_running(struct client *client, const char *name) {
+    struct container *container = find_container(name);
+    if (container && !container->has_ended) return container;
+    answer(client, "refused the container is not running");
+    return NULL;
+}
+
+static void stream_exec(
+    struct client *client, const char *name, const char *target, const char *flags) {
+    char path[400];
+    struct config config;
+    snprintf(path, sizeof path, "exec-%s", name);
+    int error = is_plain_name(name) ? config_read(path, &config) : EINVAL;
+    if (error) {
+        answer(client, "refused reading the command: %s", strerror(error));
+        return;
+    }
+    struct container *container = find_running(client, target);
+    if (container && start_relay(client, no_ends, container->pid) == 0) {
+        container->config.args = config.args;
+        set_flags(&container->config, flags);
+        relay_exec(&container->config, container->pid);
+    }
+    config_free(&config);
+}
+
+static void attach(struct client *client, const char *target, const char *flags) {
+    struct container *container = find_running(client, target);
+    if (!container) return;
+    const struct config *config = &container->config;
+    bool writes = strchr(flags, 'i') && config->has_stdin;
+    int ends[3] = {
+        writes ? container->input : -1, taps_add(&container->out), taps_add(&container->err)};
+    pid_t pid = -1;
+    if (ends[1] < 0 || ends[2] < 0) answer(client, "refused attaching: %s", strerror(errno));
+    else pid = start_relay(client, ends, 0);
+    if (pid == 0) relay_attach();
+    if (pid > 0 && ends[0] >= 0 && config->is_stdin_once && !config->has_terminal) {
+        close(container->input);
+        container->input = -1;
+    }
+    for (int index = 1; index < 3; index++)
+        if (ends[index] >= 0) close(ends[index]);
+}
+
 // ---- events ----
 
 static void reap(void) {
@@ -354,6 +463,8 @@ static void reap(void) {
     bool has_strays = false;
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
         int code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+        for (size_t index = 0; index < relays_count; index++)
+            if (relays[index].pid == pid) relays[index] = relays[--relays_count];
         for (struct exec *exec = execs; exec; exec = exec->next)
             if (exec->pid == pid && !exec->has_ended) end_exec(exec, code);
         for (struct container *container = containers; container; container = container->next) {
@@ -365,12 +476,13 @@ static void reap(void) {
     }
     if (has_strays) {
         // Without a PID namespace, what a killed first process leaves behind comes to us.
-        pid_t kept[256];
+        pid_t kept[256 + relays_max];
         size_t count = 0;
         for (struct container *container = containers; container; container = container->next)
             if (!container->has_ended && count < 256) kept[count++] = container->pid;
         for (struct exec *exec = execs; exec; exec = exec->next)
             if (!exec->has_ended && count < 256) kept[count++] = exec->pid;
+        for (size_t index = 0; index < relays_count; index++) kept[count++] = relays[index].pid;
         kill_children(kept, count);
     }
     for (struct container *container = containers; container; container = container->next)
@@ -391,8 +503,12 @@ static void command(struct client *client, char *line) {
     size_t count = 0;
     for (char *word = strtok(line, " "); word && count < 4; word = strtok(NULL, " "))
         words[count++] = word;
-    if (!strcmp(words[0], "start")) start_container(client, words[1]);
-    else if (!strcmp(words[0], "list")) list_containers(client);
+    if (!strcmp(words[0], "start")) start_container(client, words[1], words[2]);
+    else if (!strcmp(words[0], "stream")) stream_exec(client, words[1], words[2], words[3]);
+    else if (!strcmp(words[0], "attach")) attach(client, words[1], words[2]);
+    else if (!strcmp(words[0], "connect")) {
+        if (start_relay(client, no_ends, 0) == 0) relay_port((uint16_t)atoi(words[1]), words[2]);
+    } else if (!strcmp(words[0], "list")) list_containers(client);
     else if (!strcmp(words[0], "quit")) quit();
     else if (!strcmp(words[0], "exec"))
         start_exec(client, words[1], words[2], strtol(words[3], NULL, 10));
@@ -507,11 +623,22 @@ static bool has_processes(void) {
 static void run(void) {
     struct epoll_event events[32];
     while (!is_quitting || has_processes()) {
-        int count = epoll_wait(epoll, events, 32, next_deadline());
+        int timeout = next_deadline();
+        for (struct container *container = containers; container; container = container->next) {
+            if (stays_paused(&container->out, &container->out_source)) timeout = 5;
+            if (stays_paused(&container->err, &container->err_source)) timeout = 5;
+        }
+        int count = epoll_wait(epoll, events, 32, timeout);
         for (int index = 0; index < count; index++) dispatch(events[index].data.ptr);
         sweep();
     }
     unlink("shim.sock");
+    // Relays get two seconds to deliver the last output.
+    for (int turn = 0; turn < 200 && relays_count; turn++) {
+        usleep(10000);
+        reap();
+    }
+    if (relays_count) kill_children(NULL, 0);
 }
 
 // ---- start ----
@@ -546,7 +673,7 @@ static int listen_here(void) {
     mode_t before = umask(0177);
     int result = bind(fd, (struct sockaddr *)&address, sizeof address);
     umask(before);
-    return result == 0 && listen(fd, 8) == 0 ? fd : -1;
+    return result == 0 && listen(fd, 128) == 0 ? fd : -1;
 }
 
 static void detach_output(void) {

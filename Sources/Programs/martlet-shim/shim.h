@@ -18,6 +18,8 @@ enum {
     exec_output_bytes_max = 64 * 1024,   // what an exec may answer; the rest is dropped
     command_bytes_max = 4096,            // longest request line
     name_bytes_max = 320,                // container directory name or exec id
+    taps_max = 16,                       // clients attached to one container
+    relays_max = 1024,                   // streams of one pod
 };
 
 // ---- config.c: what the agent wants to run, read from NUL-terminated records ----
@@ -45,6 +47,7 @@ struct config {
     uint64_t capabilities;  // bit n keeps capability n
     bool isolated;          // own PID, mount, UTS and IPC namespaces; needs root
     bool read_only_root;
+    bool has_stdin, has_terminal, is_stdin_once;  // from the request line
 };
 
 // Reads and parses a file; returns 0 or an errno.
@@ -64,6 +67,9 @@ struct stream {
     const char *name;
     size_t used;
     bool is_partial;  // the line has been begun by a partial record
+    bool is_paused;   // not watched, because a tap is full
+    int taps[taps_max];
+    size_t taps_count;
     char line[line_bytes_max];
 };
 
@@ -71,7 +77,7 @@ struct stream {
 void format_time(struct timespec time, char text[32]);
 int log_open(struct log *log, const char *path);
 void log_close(struct log *log);
-// Reads what the pipe holds; returns false at its end, when the fd is closed.
+// Reads what the pipe holds; returns false at its end.
 bool stream_drain(struct stream *stream, struct log *log);
 // Writes what is left of a line without an end.
 void stream_finish(struct stream *stream, struct log *log);
@@ -90,13 +96,34 @@ struct failure {
 };
 
 // Starts the container's first process; its output goes to `out` and `err`, of which the callee
-// closes neither. Returns the pid, or -1 with `failure` filled in.
+// closes neither. Returns the pid, or -1 with `failure` filled in. `*input` becomes the writing
+// end of its standard input, its terminal, or -1.
 pid_t launch_container(
-    const struct config *config, const char *directory, int out, int err,
+    const struct config *config, const char *directory, int *input, int out, int err,
     struct failure *failure);
 // Starts a command inside a container that runs (`container` is its first process) or, without
 // isolation, beside it.
 pid_t launch_exec(
-    const struct config *config, pid_t container, int out, struct failure *failure);
+    const struct config *config, pid_t container, int *input, int out, int err,
+    struct failure *failure);
 // Kills every process of which this one is the parent, but those in `kept`.
 void kill_children(const pid_t *kept, size_t kept_count);
+
+// ---- taps.c: copies of a container's output ----
+
+// Returns the reading end of a new tap, or -1 and sets errno.
+int taps_add(struct stream *stream);
+// Whether a reader is behind. Also closes the taps whose readers are gone.
+bool taps_are_full(struct stream *stream);
+void taps_write(struct stream *stream, const char *bytes, size_t count);
+void taps_close(struct stream *stream);
+
+// ---- relay.c: exec, attach and port-forward ----
+
+// Like fork. The child keeps the agent's connection and the given input, output and error
+// descriptors, and calls one of the functions below.
+pid_t relay_fork(int client, const int kept[3]);
+_Noreturn void relay_exec(const struct config *config, pid_t container);
+_Noreturn void relay_attach(void);
+// Connects to the first of the comma-separated addresses that accepts.
+_Noreturn void relay_port(uint16_t port, char *addresses);

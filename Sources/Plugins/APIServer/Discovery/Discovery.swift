@@ -40,7 +40,7 @@ enum Discovery {
     /// The versions of each group, in the order of the registry. A version that stores its objects
     /// comes first and is the preferred one.
     private static var groups: [[GroupVersion]] {
-        let served: [ResourceKind] = Kinds.served
+        let served: [ResourceKind] = Kinds.served + UsageKinds.all
         return distinct(served.map(\.group)).map { group in
             let kinds: [ResourceKind] = served.filter { $0.group == group }
             let stored: [ResourceKind] = kinds.filter { $0.storageKind == $0 }

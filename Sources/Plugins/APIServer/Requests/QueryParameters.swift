@@ -24,6 +24,10 @@ struct QueryParameters: Sendable {
         items.filter { $0.name == name && !$0.value.isEmpty }.map(\.value)
     }
 
+    func allIncludingEmpty(_ name: String) -> [String] {
+        items.filter { $0.name == name }.map(\.value)
+    }
+
     /// As upstream reads booleans: present and neither `false` nor `0` is true.
     func flag(_ name: String) -> Bool {
         for item in items where item.name == name {

@@ -3,11 +3,11 @@ import Documents
 import HTTP
 import Kinds
 import Objects
+import Streams
 
 extension ResourceService {
-    private static let logParameters = [
-        "follow", "tailLines", "sinceSeconds", "sinceTime", "timestamps", "previous", "limitBytes",
-    ]
+    private static let logParameters = ["tailLines", "sinceSeconds", "sinceTime", "limitBytes"]
+    private static let logFlags: [String] = ["follow", "timestamps", "previous"]
 
     /// `GET pods/NAME/log`: asks the pod's node over its tunnel and passes the bytes on.
     func log(_ context: RequestContext, _ writer: HTTPResponseWriter) async throws(APIError)
@@ -19,11 +19,8 @@ extension ResourceService {
         guard let node = pod.spec["nodeName"]?.stringValue, !node.isEmpty else {
             return .text("")
         }
-        guard let tunnel = tunnels.connection(to: node) else {
-            throw .serviceUnavailable(
-                "the agent of node \"\(node)\" is not connected to this API server")
-        }
-        var parameters: [String] = []
+        let tunnel: HTTPClientConnection = try await tunnels.require(node: node)
+        var parameters: [String] = Self.logFlags.filter(context.query.flag).map { $0 + "=true" }
         for name in Self.logParameters {
             if let value = context.query[name] {
                 parameters.append(name + "=" + percentEncoded(value))
@@ -38,12 +35,19 @@ extension ResourceService {
             guard response.status == 200 else {
                 throw try await Self.failure(response)
             }
+            let headers: HTTPHeaders = context.request.head.headers
+            if headers["upgrade"]?.lowercased() == "websocket" {
+                try await LogSession(headers).send(response, to: writer)
+                return nil
+            }
             writer.onCancel { response.cancel() }
             writer.start(status: 200, headers: ["content-type": "text/plain"])
             while let bytes = try await response.next() { try await writer.write(bytes) }
             writer.finish()
         } catch let error as APIError {
             throw error
+        } catch let refusal as StreamRefusal {
+            throw APIError(streamFailure: refusal)
         } catch {
             if writer.hasStarted {
                 writer.abort()
@@ -66,7 +70,7 @@ extension ResourceService {
         }
     }
 
-    private func logContainer(_ pod: Object, _ asked: String?) throws(APIError) -> String {
+    func logContainer(_ pod: Object, _ asked: String?) throws(APIError) -> String {
         let main = names(pod.spec["containers"])
         let initial = names(pod.spec["initContainers"])
         let ephemeral = names(pod.spec["ephemeralContainers"])

@@ -70,6 +70,10 @@ struct ResourceService: Sendable {
         -> APIResponse?
     {
         let info = context.info
+        if let part = info.connection {
+            try await connect(part, context, writer)
+            return nil
+        }
         if !info.subresource.isEmpty { return try await subresource(context, writer) }
         let needsName = info.verb == "update" || info.verb == "patch"
         guard context.kind.verbs.contains(info.verb), !(needsName && info.name.isEmpty),

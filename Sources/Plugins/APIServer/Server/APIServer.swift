@@ -7,6 +7,7 @@ import NIOCore
 public import ObjectCache
 public import Objects
 public import Store
+public import Streams
 
 /// The Kubernetes API over one store.
 public final class APIServer: Sendable {
@@ -41,6 +42,9 @@ public final class APIServer: Sendable {
     /// Serves watches and selective lists. Other parts of the process share it.
     public let cache: ObjectCache
     public let access: AccessControl
+    /// Calls pods and Services through the tunnels.
+    public let backends: BackendClient
+    let usage: UsageService
     let options: Options
     let service: ResourceService
     private let health: HealthChecks
@@ -51,6 +55,9 @@ public final class APIServer: Sendable {
         let cache: ObjectCache = cache ?? ObjectCache(store: store, log: options.log)
         self.cache = cache
         self.options = options
+        let resolver: BackendResolver = BackendResolver(cache: cache, tunnels: tunnels)
+        backends = BackendClient(group: BackendResolver.group) { try await resolver.dial($0) }
+        usage = UsageService(cache: cache, tunnels: tunnels)
         guard let allocator = ServiceAllocator(cidr: options.serviceRange) else {
             preconditionFailure("service range \(options.serviceRange) is not an IPv4 range")
         }
@@ -133,6 +140,7 @@ public final class APIServer: Sendable {
             if let response = try await history(request, info, query, identity) { return response }
             return try await path(request, info, query)
         }
+        if info.group == UsageKinds.group { return try await usage.respond(request.head) }
         guard let kind else { throw .unknownPath }
         return try await service.handle(
             try context(request, info, query, identity, kind), writer)
@@ -144,7 +152,7 @@ public final class APIServer: Sendable {
     ) throws(APIError) -> RequestContext {
         RequestContext(
             info: info, query: query, request: request, identity: identity,
-            representation: info.subresource == "log"
+            representation: info.subresource == "log" || info.connection != nil
                 ? .json
                 : try Representation(accept: request.head.headers.first("accept"), query: query),
             kind: kind)

@@ -1,5 +1,7 @@
 import Basics
 public import HTTP
+import Objects
+import Views
 
 /// The connections that node agents dialled in, by node name: the way back for byte streams.
 public final class AgentTunnels: Sendable {
@@ -32,6 +34,23 @@ public final class AgentTunnels: Sendable {
     /// The open connection to a node's agent, nil when there is none.
     public func connection(to node: String) -> HTTPClientConnection? {
         connections.withLock { $0[node] }.flatMap { $0.isOpen ? $0 : nil }
+    }
+
+    func require(for pod: CoreV1.Pod) async throws(APIError) -> HTTPClientConnection {
+        guard !pod.spec.nodeName.isEmpty else {
+            throw .badRequest("pod \(pod.metadata.name) does not have a host assigned")
+        }
+        return try await require(node: pod.spec.nodeName)
+    }
+
+    /// Waits briefly for an agent that is reconnecting, as all do after this server has started.
+    func require(node: String) async throws(APIError) -> HTTPClientConnection {
+        for _ in 0..<30 {
+            if let tunnel = connection(to: node) { return tunnel }
+            try? await Task.sleep(for: .milliseconds(50))
+        }
+        throw .serviceUnavailable(
+            "the agent of node \"\(node)\" is not connected to this API server")
     }
 
     public var nodeNames: [String] { connections.withLock { $0.keys.sorted() } }

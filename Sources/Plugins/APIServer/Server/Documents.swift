@@ -79,6 +79,7 @@ final class Documents: Sendable {
         guard let found = Discovery.groupVersions.first(where: { $0.path == name }) else {
             return nil
         }
+        if isOpenAPI, found.group == UsageKinds.group { return nil }
         return isOpenAPI
             ? { OpenAPI(.v3, kinds: found.kinds).document } : { Discovery.resourceList(found) }
     }
@@ -86,7 +87,7 @@ final class Documents: Sendable {
     /// `/openapi/v3`: the documents with hashes, so that clients may keep them.
     private func index() -> JSON {
         var paths: JSON = [:]
-        for groupVersion in Discovery.groupVersions {
+        for groupVersion in Discovery.groupVersions where groupVersion.group != UsageKinds.group {
             let path = "/openapi/v3/" + groupVersion.path
             // Clients fetch few of the documents, so only the hashes are kept here.
             let etag = Self.hash(OpenAPI(.v3, kinds: groupVersion.kinds).document.bytes() + [0x0a])

@@ -88,6 +88,8 @@ extension CRIRuntime {
     public func execSync(
         _ id: String, command: [String], timeoutMilliseconds: UInt64
     ) async throws(RuntimeError) -> ExecResult {
+        let ticket: ExecReaper.Ticket = execs.begin(in: id)
+        defer { execs.end(ticket) }
         do throws(CRIError) {
             let (code, output) = try await client.retrying.exec(
                 id, command: command, seconds: Self.seconds(timeoutMilliseconds))

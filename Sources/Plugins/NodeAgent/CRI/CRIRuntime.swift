@@ -40,6 +40,7 @@ public final class CRIRuntime: ContainerRuntime {
     public let host: RuntimeHost
     public let images: ImageStore?
     let client: CRIClient
+    let execs: ExecReaper = ExecReaper()
     let mapping: CRIMapping
     let state: Watched<State>
     let log: @Sendable (String) -> Void

@@ -6,7 +6,7 @@ public import NodeResources
 ///
 /// Ids are the runtime's own. Calls may take long; they suspend and do not block the caller's
 /// thread. Everything survives the agent: a runtime made anew lists what the old one ran.
-public protocol ContainerRuntime: Sendable {
+public protocol ContainerRuntime: StreamingRuntime {
     /// As shown in `nodeInfo.containerRuntimeVersion`, for example `martlet://0.1`.
     var version: String { get }
     var host: RuntimeHost { get }

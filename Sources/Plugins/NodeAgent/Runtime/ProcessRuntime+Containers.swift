@@ -2,6 +2,7 @@ import Basics
 import CMartlet
 import Glibc
 import Host
+import Views
 
 extension ProcessRuntime {
     private static let defaultPath =
@@ -36,7 +37,10 @@ extension ProcessRuntime {
                 return .failure(RuntimeError("CreateContainerError", "\(error)"))
             }
         }
+        let spec: CoreV1.Container = CoreV1.Container(container.spec)
         state.withLock { state in
+            state.sandboxes[id]?.inputFlags[container.name] = Self.inputFlags(
+                stdin: spec.stdin, tty: spec.tty, once: spec.stdinOnce)
             state.sandboxes[id]?.containers.removeAll { $0.id == created.id }
             state.sandboxes[id]?.containers.append(created)
         }
@@ -104,7 +108,13 @@ extension ProcessRuntime {
         else { throw RuntimeError("RunContainerError", "the pod's sandbox is gone") }
         let name = PodDirectory.containerDirectory(
             name: container.name, attempt: container.attempt)
-        guard let answer = await connection.ask("start \(name)", about: "start \(name)") else {
+        let flags: String? = state.withLock {
+            $0.sandboxes[container.sandbox]?.inputFlags[container.name]
+        }
+        guard
+            let answer = await connection.ask(
+                "start \(name) \(flags ?? "")", about: "start \(name)")
+        else {
             throw RuntimeError("RunContainerError", "the pod's sandbox died")
         }
         guard answer.words[0] == "started", answer.words.count >= 4 else {

@@ -41,6 +41,8 @@ public final class ProcessRuntime: ContainerRuntime {
         var connection: ShimConnection?
         var shimPID: Int32 = 0
         var isStopping = false
+        /// For the shim's `start` request, by container name.
+        var inputFlags: [String: String] = [:]
         var containers: [RuntimeContainer] = []
     }
 

@@ -101,7 +101,7 @@ package struct AgentProcess {
         while !Task.isCancelled {
             if let tunnel = try? await HTTPTunnel.serve(
                 host: endpoint.host, port: endpoint.port, tls: tls, group: group,
-                handler: agent.logHandler)
+                handler: agent.tunnelHandler)
             {
                 delay = 50
                 await withTaskCancellationHandler {

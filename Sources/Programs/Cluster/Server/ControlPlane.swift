@@ -19,6 +19,8 @@ struct ControlPlane {
     let kubernetes: KubernetesOptions
     var limits = HTTPLimits()
     var snapshotFolder: String?
+    /// Set by `serve`.
+    let api: Locked<APIServer?> = Locked(nil)
 
     /// The same, over a store that encrypts Secrets if this cluster does.
     func withEncryption() async throws(CommandError) -> ControlPlane {
@@ -50,6 +52,7 @@ struct ControlPlane {
         }
         acceptDashboardSessions(&options)
         let server = APIServer(store: store, cache: cache, options: options)
+        api.withLock { $0 = server }
         let port = try await HTTPServer.start(
             host: replica.host, port: replica.apiPort,
             tls: try CertificateFiles.server(
@@ -81,7 +84,7 @@ struct ControlPlane {
     func runPlugins(_ group: any EventLoopGroup, isOnEtcd: Bool, until stop: StopLatch) async {
         let supervisor: PluginSupervisor = PluginSupervisor(
             directory: directory, replica: replica.number, store: store, isOnEtcd: isOnEtcd,
-            group: group, kubernetes: kubernetes, log: log)
+            group: group, kubernetes: kubernetes, log: log, api: api.withLock { $0 })
         await stop.run(grace: PluginSupervisor.grace, supervisor.run)
     }
 }

@@ -1,3 +1,4 @@
+import APIServer
 import Basics
 import CMartlet
 import EtcdAPI
@@ -23,6 +24,7 @@ struct PluginSupervisor: Sendable {
     let group: any EventLoopGroup
     let kubernetes: KubernetesOptions
     let log: ProcessLog
+    let api: APIServer?
 
     /// Runs until the task is cancelled.
     func run() async {
@@ -65,7 +67,8 @@ struct PluginSupervisor: Sendable {
         var router: GRPCRouter = GRPCRouter()
         EtcdAPI.register(on: &router, store: store)
         let server: HTTPServer = try await HTTPServer.start(
-            host: "", port: 0, unixPath: socket.listenPath, group: group, handler: router)
+            host: "", port: 0, unixPath: socket.listenPath, group: group,
+            handler: api?.pluginHandler(store: router) ?? router)
         let failure: String? = await runChild(socket)
         await server.stop()
         if let failure { throw CommandError(failure) }

@@ -52,6 +52,7 @@ package struct PluginsProcess: Sendable {
             group: MultiThreadedEventLoopGroup(numberOfThreads: 1))
         let store: RemoteStore = RemoteStore(
             channel: channel, timeoutMilliseconds: 60_000, commitsWhole: !isOnEtcd)
+        let server: ServerLink = ServerLink(socketPath: socketPath, group: channel.eventLoop)
         let leading: Locked<Int> = Locked(0)
         var environment: PluginEnvironment = PluginEnvironment()
         environment.cache = ObjectCache(store: store, namesOnly: [.event], log: { log.line($0) })
@@ -66,12 +67,15 @@ package struct PluginsProcess: Sendable {
             stop.raise()
         }
         defer { standby.cancel() }
-        await stop.run { [environment] in await runPlugins(store, environment) }
+        await stop.run { [environment] in await runPlugins(store, environment, server) }
     }
 
-    private func runPlugins(_ store: any Store, _ environment: PluginEnvironment) async {
+    private func runPlugins(
+        _ store: any Store, _ environment: PluginEnvironment, _ server: ServerLink
+    ) async {
         var controllers = ControllerService.Configuration()
         controllers.environment = environment
+        controllers.podMetrics = { try await server.podMetrics(namespace: $0, labelSelector: $1) }
         controllers.log = { log.line($0) }
         controllers.rootCertificatePEM = try? Files.readText(directory.pkiPath + "/api-ca.crt")
         do {

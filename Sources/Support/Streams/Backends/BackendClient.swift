@@ -17,13 +17,14 @@ public final class BackendClient: Sendable {
 
     private static let cachedMax: Int = 64
 
-    private let group: any EventLoopGroup
+    private let group: @Sendable () -> any EventLoopGroup
     private let dial: Dial?
     private let idle: Locked<[Idle]> = Locked([])
     private let contexts: Locked<[BackendTLS: NIOSSLContext]> = Locked([:])
 
-    /// Without `dial`, only addresses can be reached.
-    public init(group: any EventLoopGroup, dial: Dial? = nil) {
+    /// Without `dial`, only addresses can be reached. `group` is evaluated for each connection.
+    public init(group: @autoclosure @escaping @Sendable () -> any EventLoopGroup, dial: Dial? = nil)
+    {
         self.group = group
         self.dial = dial
     }
@@ -94,13 +95,13 @@ public final class BackendClient: Sendable {
 
     private func channel(to backend: Backend) async throws -> any Channel {
         if case .address(let host, let port) = backend {
-            return try await Sockets.connect(host: host, port: port, group: group)
+            return try await Sockets.connect(host: host, port: port, group: group())
         }
         guard let dial else { throw HTTPError(.connect, "no route to \(backend.authority)") }
         let remote: ByteStream = try await dial(backend)
         do {
             // NIO's TLS and HTTP handlers need a channel, which a socket pair provides.
-            let (channel, local) = try await Sockets.pair(group: group)
+            let (channel, local) = try await Sockets.pair(group: group())
             Task { await local.splice(to: remote) }
             return channel
         } catch {

@@ -1,0 +1,91 @@
+import Basics
+import Glibc
+import Host
+
+/// Kills commands whose clients have left.
+///
+/// CRI can neither stop an exec nor name its process, so processes are matched to execs by their
+/// start times. Nothing is killed while that match is ambiguous.
+package final class ExecReaper: Sendable {
+    struct Ticket: Sendable {
+        let container: String
+        let number: UInt64 = .random(in: .min ... .max)
+    }
+
+    /// Times are clock ticks since boot, as in /proc.
+    package typealias Exec = (began: Int, isAbandoned: Bool)
+    private typealias Leader = (pid: Int32, parent: Int32, started: Int)
+
+    private let running: Locked<[String: [UInt64: Exec]]> = Locked([:])
+
+    /// Call before every exec, including those of probes.
+    func begin(in container: String) -> Ticket {
+        var now: timespec = timespec()
+        _ = unsafe clock_gettime(CLOCK_BOOTTIME, &now)
+        let exec: Exec = (now.tv_sec * 100 + now.tv_nsec / 10_000_000, false)
+        let ticket: Ticket = Ticket(container: container)
+        running.withLock { $0[container, default: [:]][ticket.number] = exec }
+        return ticket
+    }
+
+    func end(_ ticket: Ticket) {
+        running.withLock { running in
+            running[ticket.container]?[ticket.number] = nil
+            if running[ticket.container]?.isEmpty == true { running[ticket.container] = nil }
+        }
+    }
+
+    /// Sends SIGHUP after a grace, then SIGKILL, until the task is cancelled.
+    func abandon(_ ticket: Ticket, _ host: RuntimeHost) async throws {
+        try await Task.sleep(for: .seconds(2))
+        running.withLock { $0[ticket.container]?[ticket.number]?.isAbandoned = true }
+        var signal: Int32 = SIGHUP
+        while true {
+            let leaders: [Leader] = try await host.blocking { Self.commands(in: ticket.container) }
+            let execs: [Exec] = running.withLock {
+                Array($0[ticket.container, default: [:]].values)
+            }
+            let victims: [Int] = Self.abandoned(starts: leaders.map(\.started), execs: execs)
+            for index in victims { kill(-leaders[index].pid, signal) }
+            if !victims.isEmpty { signal = SIGKILL }
+            try await Task.sleep(for: .seconds(1))
+        }
+    }
+
+    /// The indices of the processes that can only belong to abandoned execs.
+    ///
+    /// An exec that began before the previous one's process appeared forms a group with it. A group
+    /// counts if it has one process for each exec and all its execs are abandoned.
+    package static func abandoned(starts: [Int], execs: [Exec]) -> [Int] {
+        let execs: [Exec] = execs.sorted { $0.began < $1.began }
+        var result: [Int] = []
+        var first: Int = 0
+        for last in execs.indices {
+            let end: Int = last + 1 < execs.count ? execs[last + 1].began : .max
+            let period: Range<Int> = execs[first].began..<end
+            let found: [Int] = starts.indices.filter { period.contains(starts[$0]) }
+            let group: ArraySlice<Exec> = execs[first...last]
+            if found.count < group.count { continue }
+            if found.count == group.count, group.allSatisfy(\.isAbandoned) { result += found }
+            first = last + 1
+        }
+        return result
+    }
+
+    /// The session leaders in a container's cgroup that are younger siblings of its first process.
+    private static func commands(in container: String) -> [Leader] {
+        var leaders: [Leader] = []
+        for name in Files.list("/proc") {
+            guard let pid = Int32(name), pid > 1, getsid(pid) == pid,
+                Files.readText("/proc/\(pid)/cgroup")?.contains(container) == true,
+                let tail = Files.readText("/proc/\(pid)/stat")?.split(separator: ")").last
+            else { continue }
+            let fields: [Substring] = tail.split(separator: " ")
+            guard fields.count > 19, let parent = Int32(fields[1]), let started = Int(fields[19])
+            else { continue }
+            leaders.append((pid, parent, started))
+        }
+        leaders.sort { $0.started < $1.started }
+        return leaders.dropFirst().filter { $0.parent == leaders[0].parent }
+    }
+}

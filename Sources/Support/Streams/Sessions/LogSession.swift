@@ -1,0 +1,39 @@
+import Documents
+public import HTTP
+import NIOCore
+
+/// Sends a log over a WebSocket.
+public struct LogSession: Sendable {
+    private static let base64: String = "base64.binary.k8s.io"
+
+    private let handshake: Handshake
+
+    public init(_ headers: HTTPHeaders) throws(StreamRefusal) {
+        handshake = try Handshake(headers, webSocket: ["binary.k8s.io", Self.base64], spdy: [])
+    }
+
+    /// Returns when the client has left.
+    public func send(_ log: HTTPStreamingResponse, to writer: HTTPResponseWriter) async throws {
+        var headers: HTTPHeaders = handshake.headers
+        headers["upgrade"] = "websocket"
+        let stream: ByteStream = try await .upgrade(writer, headers: headers)
+        let socket: WebSocket = WebSocket(stream)
+        await race({ await socket.drain() }, { try await copy(log, to: socket) })
+        log.cancel()
+        stream.close()
+    }
+
+    private func copy(_ log: HTTPStreamingResponse, to socket: WebSocket) async throws {
+        var next: [UInt8]? = []
+        while let bytes = next {
+            if handshake.subprotocol == Self.base64 {
+                try await socket.write(text: Base64.encode(bytes))
+            } else {
+                try await socket.write(ByteBuffer(bytes: bytes))
+            }
+            next = try await log.next()
+        }
+        try await socket.finish()
+        try await linger()
+    }
+}

@@ -1,0 +1,278 @@
+"""exec, attach, cp, port-forward, the proxy subresources and top, on both runtimes."""
+
+import http.client
+import json
+import os
+import pathlib
+import random
+import re
+import signal
+import socket
+import ssl
+import subprocess
+import termios
+import unittest
+
+from cluster import KUBECTL, Cluster, run, wait_for
+from images import BUSYBOX, require_containerd
+from pods import IDLE, PodTools, container, pod, resource
+
+PROTOCOLS = ("websocket", "spdy")
+POD = "/api/v1/namespaces/default/pods/web"
+SERVER = r"""
+mkdir -p /tmp/www/cgi-bin; cd /tmp/www; echo '<a href="/next">go</a>' >index.html
+echo plain >plain.txt; head -c 3000000 /dev/zero >large
+printf '#!/bin/sh\nprintf "Content-Type: text/plain\\r\\n\\r\\n"; env; cat' >cgi-bin/env
+chmod +x cgi-bin/env
+printf 'HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: echo\r\n\r\nhi ' >switch
+busybox nc -ll -p 82 -e sh -c 'while read l && [ ${#l} -gt 1 ]; do :; done; cat switch -' &
+busybox httpd -p 127.0.0.1:81; busybox httpd -p 80; echo up
+""" + IDLE
+
+
+class StreamTests(PodTools):
+    @classmethod
+    def start(cls, **options):
+        cls.cluster = Cluster(**options)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up()
+        web = pod("web", container(
+            SERVER, ports=[{"containerPort": 80}],
+            readinessProbe={"exec": {"command": ["busybox", "wget", "-qO-", "127.0.0.1"]},
+                            "periodSeconds": 1, "timeoutSeconds": 60}))
+        web["metadata"]["labels"] = {"app": "web"}
+        tools = cls()
+        tools.create(web, resource("Service", "web", spec={
+            "selector": {"app": "web"}, "ports": [{"name": "http", "port": 8, "targetPort": 80}]}))
+        tools.ready("web")
+
+    def spawn(self, protocol, *arguments, **options):
+        choice = str(protocol == "websocket").lower()
+        env = {**os.environ, "HOME": self.cluster.scratch,
+               "KUBECONFIG": self.cluster.directory + "/kubeconfig",
+               "KUBECTL_REMOTE_COMMAND_WEBSOCKETS": choice,
+               "KUBECTL_PORT_FORWARD_WEBSOCKETS": choice}
+        pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
+        process = self.enterContext(
+            subprocess.Popen([KUBECTL, *arguments], env=env, **{**pipes, **options}))
+        self.addCleanup(process.kill)
+        return process
+
+    def call(self, protocol, *arguments, input=b""):
+        process = self.spawn(protocol, *arguments)
+        out, err = process.communicate(input, timeout=60)
+        return process.returncode, out, err.decode()
+
+    def shell(self, script):
+        return self.cluster.kubectl("exec", "web", "--", "sh", "-c", script).out
+
+    def terminal(self, protocol, *arguments):
+        """Returns kubectl, its terminal, and a function that types until a text appears."""
+        master, slave = os.openpty()
+        self.addCleanup(os.close, master)
+        self.addCleanup(os.close, slave)
+        os.set_blocking(master, False)
+        termios.tcsetwinsize(master, (31, 97))
+        process = self.spawn(protocol, *arguments, stdin=slave, stdout=slave, stderr=slave)
+        screen = bytearray()
+
+        def shows(keys, text):
+            try:
+                screen.extend(os.read(master, 65536))
+            except BlockingIOError:
+                os.write(master, keys)
+            return self.assertIn(text, screen) is None
+
+        return process, master, lambda keys, text: wait_for(text, lambda: shows(keys, text))
+
+    def test_exec_has_three_streams_and_an_exit_code(self):
+        data = random.Random(1).randbytes(3_000_000)
+        for protocol in PROTOCOLS:
+            code, out, err = self.call(
+                protocol, "exec", "-v=6", "-i", "web", "-c", "main", "--", "sh", "-c",
+                'cat; echo "[$0][$1]" >&2; exit 7', "", "a+b &ü", input=data)
+            self.assertEqual((code, len(out), out == data), (7, len(data), True), err)
+            self.assertIn("[][a+b &ü]\n", err)
+            # A fallback to SPDY would show as a POST.
+            self.assertEqual("POST" in err, protocol == "spdy", err)
+            code, _, err = self.call(protocol, "exec", "web", "--", "absent")
+            self.assertEqual(code, 1)
+            self.assertIn("executable file not found", err)
+            self.assertEqual(
+                self.call(protocol, "exec", "-i", "web", "--", "echo", "early", input=data)[:2],
+                (0, b"early\n"))
+
+    def test_a_terminal_is_resized(self):
+        for protocol in PROTOCOLS:
+            process, master, expect = self.terminal(protocol, "exec", "-it", "web", "--", "sh")
+            expect(b"tty\n", b"/dev/pts/")
+            expect(b"stty size\n", b"31 97")
+            termios.tcsetwinsize(master, (40, 120))
+            process.send_signal(signal.SIGWINCH)
+            expect(b"stty size\n", b"40 120")
+            os.write(master, b"exit 4\n")
+            self.assertEqual(process.wait(60), 4)
+
+    def test_run_attaches(self):
+        flags = ["--image", BUSYBOX, "--restart=Never", "--quiet", "--command", "--"]
+        data = b"a line of input\n" * 40_000
+        code, out, err = self.call("spdy", "run", "-i", "piped", *flags, "wc", "-l", input=data)
+        self.assertEqual((code, out), (0, b"40000\n"), err)
+        process, master, expect = self.terminal("websocket", "run", "-it", "typed", *flags, "sh")
+        expect(b"stty size\n", b"31 97")
+        os.write(master, b"exit 5\n")
+        self.assertEqual(process.wait(60), 5)
+
+    def test_cp_in_both_directions(self):
+        folder = pathlib.Path(self.cluster.scratch)
+        (folder / "sent").write_bytes(random.Random(2).randbytes(5_000_000))
+        self.cluster.kubectl("cp", str(folder / "sent"), "web:/tmp/copy")
+        self.cluster.kubectl("cp", "web:/tmp/copy", str(folder / "back"))
+        self.assertTrue((folder / "back").read_bytes() == (folder / "sent").read_bytes())
+
+    def test_port_forward_reaches_the_pods_loopback(self):
+        for protocol in PROTOCOLS:
+            process = self.spawn(protocol, "port-forward", "--address=127.0.0.1", "web", ":81", ":9")
+            good, closed = (int(re.search(rb":(\d+)", process.stdout.readline())[1]) for _ in "ab")
+            idle = self.enterContext(socket.create_connection(("127.0.0.1", good), 60))
+            busy = self.enterContext(socket.create_connection(("127.0.0.1", good), 60))
+            for connection in (busy, idle):
+                connection.sendall(b"GET /large HTTP/1.0\r\n\r\n")
+                with connection.makefile("rb") as response:
+                    self.assertEqual(response.read().count(0), 3_000_000)
+            self.enterContext(socket.create_connection(("127.0.0.1", closed)))
+            self.assertIn(b"connection refused", process.communicate(timeout=60)[1].lower())
+
+    def test_a_vanished_client_leaves_nothing(self):
+        def descriptors():
+            return sum(len(os.listdir(f"/proc/{self.cluster.pid(name)}/fd"))
+                       for name in ("node-1", "replica-1"))
+
+        def begin(protocol, script, **options):
+            process = self.spawn(
+                protocol, "exec", "-i", "web", "--", "sh", "-c", "echo on;" + script, **options)
+            self.assertEqual(process.stdout.readline(), b"on\n")
+            return process
+
+        before = descriptors()
+        doomed = [begin("spdy", "trap '' HUP; sleep 7001 | sleep 7002")]
+        survivor = begin("websocket", "cat")
+        doomed.append(begin("websocket", "yes 7003"))
+        with open("/dev/zero") as endless:
+            doomed.append(begin("websocket", "sleep 7004", stdin=endless))
+        self.assertIn("sleep 7002", self.shell("busybox ps"))
+        for process in doomed:
+            process.kill()
+        wait_for("the commands end", every=1, condition=lambda: self.assertNotRegex(
+            self.shell("busybox ps"), r"(sleep|yes) 700\d") is None)
+        self.assertEqual(survivor.communicate(b"alive", 60)[0], b"alive")
+        wait_for("the descriptors are closed", lambda: descriptors() <= before)
+        self.assertEqual(self.status("web")["phase"], "Running")
+
+    def test_the_python_client(self):
+        script = pathlib.Path(__file__).parent / "clients/kubernetes_streams.py"
+        done = run([os.environ["MARTLET_TEST_PYTHON"], str(script),
+                    self.cluster.directory + "/kubeconfig"], timeout=120)
+        self.assertEqual(json.loads(done.out), {
+            "simple": "hello\n", "one large frame": True, "code": 3, "forwarded": "plain",
+            "log": "up\n", "timestamps": True, "oldest": ["\1", "\1\n"], "base64": "hi\n"})
+
+    def test_top(self):
+        pods = wait_for("usage", lambda: self.cluster.kubectl("top", "pod", "-l", "app=web").out)
+        self.assertRegex(pods, r"^NAME.*\nweb +\d+m +\d+Mi *\n$")
+        self.assertRegex(self.cluster.kubectl("top", "node").out, r"node-1 +\d+m +\d+% +[1-9]\d*Mi")
+        self.assertRegex(self.cluster.kubectl("get", "podmetrics", "web").out, r"\d+n +[1-9]\d*Ki")
+
+
+class Containerd(StreamTests, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        require_containerd()
+        cls.start(replicas=1, flags=["--runtime=containerd"])
+
+    def test_debug_sees_the_processes_of_its_target(self):
+        code, out, err = self.call("websocket", "debug", "web", "-i", "--image", BUSYBOX,
+                                   "--target=main", "--", "sh", input=b"ps; sleep 1; exit\n")
+        self.assertEqual(code, 0, err)
+        self.assertIn(b"httpd -p 80", out)
+
+
+@unittest.skipUnless(os.getuid() == 0, "pods have their own network only as root")
+class Processes(StreamTests, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.start(replicas=3)
+
+    def account(self, name, verbs, resources):
+        """Returns a function that makes requests with only these permissions."""
+        kubectl = self.cluster.kubectl
+        self.create(resource("ServiceAccount", name), resource(
+            "ClusterRole", name, apiVersion="rbac.authorization.k8s.io/v1",
+            rules=[{"apiGroups": [""], "verbs": verbs, "resources": resources}]))
+        kubectl("create", "clusterrolebinding", name, "--clusterrole", name,
+                "--serviceaccount", "default:" + name)
+        token = kubectl("create", "token", name).out.strip()
+        context = ssl.create_default_context(cafile=self.cluster.directory + "/pki/api-ca.crt")
+
+        def request(path, method="GET", body=None, **headers):
+            self.connection = http.client.HTTPSConnection(
+                "127.0.0.1", self.cluster.api_port, context=context, timeout=60)
+            self.addCleanup(self.connection.close)
+            self.connection.request(
+                method, path, body, {"Authorization": "Bearer " + token, **headers})
+            return self.connection.getresponse()
+
+        return request
+
+    def test_every_server_reaches_the_node(self):
+        for offset in range(3):
+            server = f"--server=https://127.0.0.1:{self.cluster.api_port + offset}"
+            self.assertEqual(self.cluster.kubectl(server, "exec", "web", "--", "hostname").out, "web\n")
+
+    def test_proxies(self):
+        request = self.account("proxier", ["*"], ["pods/proxy", "services/proxy", "nodes/proxy"])
+        service = "/api/v1/namespaces/default/services/web"
+        page = request(POD + "/proxy/", Accept="text/html")
+        self.assertEqual(page.read().decode(), f'<a href="{POD}/proxy/next">go</a>\n')
+        self.assertIn("sandbox", page.headers["Content-Security-Policy"])
+        self.assertEqual(request(POD + "/proxy?a=b").headers["Location"], POD + "/proxy/?a=b")
+        wait_for("an endpoint", lambda: request(service + ":8/proxy/", "HEAD").status == 200)
+        self.assertEqual(len(request(service + ":http/proxy/large").read()), 3_000_000)
+        seen = request(POD + ":80/proxy/cgi-bin/env?x=%2F", "POST", "the body").read().decode()
+        self.assertIn("QUERY_STRING=x=%2F\n", seen)
+        self.assertTrue(seen.endswith("the body"), seen)
+        self.assertNotIn("Bearer", seen)
+        switched = request(POD + ":82/proxy/", Connection="Upgrade", Upgrade="echo")
+        self.connection.sock.sendall(b"there")
+        self.assertEqual((switched.status, switched.fp.read(8)), (101, b"hi there"))
+        self.assertIn(b'"web"', request("/api/v1/nodes/node-1:10250/proxy/pods").read())
+        for path, status, text in [(POD + ":9", 503, b"connection refused"),
+                                   (POD + ":99999", 400, b"between 1 and 65535"),
+                                   (service + ":ftp", 503, b"no service port ftp"),
+                                   (POD + "2", 404, b"not found")]:
+            response = request(path + "/proxy/")
+            self.assertEqual(response.status, status, path)
+            self.assertIn(text, response.read())
+
+    def test_permissions_and_bad_requests(self):
+        reader = self.account("reader", ["get"], ["pods", "pods/exec"])
+        operator = self.account("operator", ["*"], ["pods/exec", "pods/portforward", "nodes/proxy"])
+        upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
+                   "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ=="}
+        command = POD + "/exec?command=true&stdout=1"
+        self.assertEqual(operator(command, **upgrade).status, 101)
+        for path in [command, POD + "/attach", POD + "/portforward", POD + "/log", POD + "/proxy/a",
+                     "/api/v1/nodes/node-1/proxy/pods", "/apis/metrics.k8s.io/v1beta1/pods"]:
+            self.assertEqual(reader(path, **upgrade).status, 403, path)
+        inner = "/api/v1/nodes/node-1/proxy/streams/pod/default/web/80"
+        self.assertEqual([operator(inner, method).status for method in ("GET", "POST")], [404, 405])
+        for path, headers, text in [
+                (command, {}, b"Upgrade request required"),
+                (command, {**upgrade, "Sec-WebSocket-Protocol": "v9"}, b"supported are"),
+                (command + "&container=x", upgrade, b"container x is not valid"),
+                (POD + "/exec?stdout=1", upgrade, b"must specify a command"),
+                (POD + "/exec?command=true", upgrade, b"at least 1 of"),
+                (POD + "/portforward?ports=70000", upgrade, b"between 1 and 65535")]:
+            response = operator(path, **headers)
+            self.assertEqual(response.status, 400, path)
+            self.assertIn(text, response.read())
