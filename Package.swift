@@ -177,7 +177,10 @@ let package = Package(
         floor(
             "Kubernetes/Access",
             objects + ["Host", "Kinds", "ObjectCache", "Admission", "PKI", crypto]),
-        floor("Kubernetes/NodeGate", objects + ["Kinds", "ObjectCache", "Admission"]),
+        floor("Kubernetes/NodeResources", objects + ["Host", "Kinds"]),
+        floor(
+            "Kubernetes/NodeGate",
+            objects + ["Kinds", "NodeResources", "ObjectCache", "Admission"]),
         floor(
             "Kubernetes/Informers",
             objects + ["CCrashGuard", "Host", "Kinds", "ObjectCache", "Admission"]),
@@ -200,7 +203,6 @@ let package = Package(
         .target(
             name: "CRI", dependencies: ["Basics", "HTTP", nioCore, protobuf],
             path: "Sources/Plugins/CRI", exclude: ["cri.proto"], swiftSettings: house),
-        floor("Plugins/NodeResources", objects + ["Host", "Kinds"]),
         floor(
             "Plugins/NodeAgent",
             plugin + network + ["CMartlet", "CNode", "CRI", "Streams", "NodeResources", crypto]),
@@ -356,7 +358,7 @@ let package = Package(
                 "NodeAgent", "Basics", "CMartlet", "CRI", "Kinds", "HTTP", "Keyspace", "Store",
                 "Documents",
                 "Objects",
-                "Informers", nioCore, nioPosix, nioEmbedded,
+                "Informers", "Host", "NodeResources", "Views", nioCore, nioPosix, nioEmbedded,
             ]),
         tests("ServiceProxy", objects + ["ServiceProxy"]),
         tests("ClusterDNS", objects + ["ClusterDNS"]),

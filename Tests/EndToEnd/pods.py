@@ -3,10 +3,12 @@
 import base64
 import json
 import pathlib
+import re
 import time
 
 from cluster import wait_for
 from images import BUSYBOX
+from prometheus import Metrics
 
 # Ends at once on SIGTERM, also as PID 1.
 IDLE = "trap 'exit 0' TERM; sleep 600 & wait"
@@ -122,6 +124,33 @@ class SharedPodTests(PodTools):
         self.cluster.kubectl("delete", "pod", "probed", "--grace-period=500", "--wait=false")
         self.event("probed", "Killing")
         self.cluster.kubectl("delete", "pod", "probed", "--grace-period=1")
+
+    def test_usage_statistics(self):
+        def get(path):
+            return self.cluster.kubectl("get", "--raw", "/api/v1/nodes/node-1/proxy/" + path).out
+
+        def busy():
+            pods = json.loads(get("stats/summary"))["pods"]
+            found = next(one for one in pods if one["podRef"]["name"] == "busy")
+            return (found["memory"]["workingSetBytes"] > 20 << 20
+                    and found["cpu"]["usageNanoCores"] > 1e6 and found)
+
+        script = "head -c 1048576 /dev/zero >/v/f; dd if=/dev/zero of=/dev/null bs=20M & " + IDLE
+        self.create(pod("busy", container(script, volumeMounts=[mount("v", "/v")],
+                                          resources={"requests": {"cpu": "200m"}}),
+                        volumes=[{"name": "v", "emptyDir": {}}]))
+        self.addCleanup(self.cluster.kubectl, "delete", "pod", "busy")
+        self.ready("busy")
+        usage = self.until("busy", busy)
+        self.assertLess(usage["cpu"]["usageNanoCores"], 1.5e9)
+        self.assertAlmostEqual(usage["volume"][0]["usedBytes"], 1 << 20, delta=1 << 16)
+        self.assertEqual(usage["network"]["name"], "eth0")
+        for path in ("metrics/resource", "metrics/cadvisor"):
+            metrics = Metrics(re.sub(r"(?m) \d{13}$", "", get(path)))
+            used = metrics.value("container_memory_working_set_bytes", pod="busy", container="main")
+            self.assertAlmostEqual(used, 30 << 20, delta=10 << 20)
+        self.assertIn('"name":"busy"', get("pods"))
+        self.assertEqual(json.loads(get("configz"))["kubeletconfig"]["maxPods"], 110)
 
     def test_a_log_without_newlines_is_rotated(self):
         self.create(pod("flood", container("head -c 13000000 /dev/zero; " + IDLE)))

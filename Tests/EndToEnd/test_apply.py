@@ -89,7 +89,7 @@ class Apply(unittest.TestCase):
                    "spec": {"schedulerName": "nobody", "containers": cpu("100m")}})
         patch = ["patch", "pod", "p", "-p", json.dumps({"spec": {"containers": cpu("200m")}})]
         self.assertIn("Forbidden", self.cluster.kubectl(*patch, check=False).err)
-        self.assertIn("does not resize", self.cluster.kubectl(*patch, "--subresource=resize").err)
+        self.assertEqual(self.cluster.kubectl(*patch, "--subresource=resize").err, "")
         self.cluster.kubectl("debug", "p", "--image=tools", "--container=d", "--profile=baseline")
         spec = self.cluster.get_json("pod", "p")["spec"]
         self.assertEqual(spec["containers"][0]["resources"], {"requests": {"cpu": "200m"}})

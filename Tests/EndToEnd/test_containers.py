@@ -10,7 +10,7 @@ import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
 from images import BUSYBOX, PASSWORD, USER, Image, Registry, require_containerd
-from pods import IDLE, SharedPodTests, container, mount, pod
+from pods import IDLE, SharedPodTests, container, pod
 
 
 class Containerd(SharedPodTests, unittest.TestCase):
@@ -139,15 +139,6 @@ class Containerd(SharedPodTests, unittest.TestCase):
         self.assertEqual(self.status("host")["podIP"], self.status("host")["hostIP"])
         self.cluster.kubectl("delete", "pod", "port")
 
-    def test_a_full_emptydir_evicts_its_pod(self):
-        script = "head -c 2000000 /dev/zero >/v/f; echo full; " + IDLE
-        self.create(pod("full", container(script, volumeMounts=[mount("v", "/v")]), volumes=[
-            {"name": "v", "emptyDir": {"sizeLimit": "1Mi"}}, {"name": "w", "downwardAPI": {}}]))
-        self.until("full", lambda: self.cluster.kubectl("logs", "full").out)
-        # A changed label makes the agent look at the volumes now instead of in a minute.
-        self.cluster.kubectl("label", "pod", "full", "look=now")
-        self.assertEqual(self.finished("full")["reason"], "Evicted")
-
     def test_import_list_and_remove(self):
         path = pathlib.Path(self.cluster.scratch) / "image.tar"
         image = Image({"/note": "imported"}, Cmd=["cat", "/note"])
@@ -216,7 +207,7 @@ class Containerd(SharedPodTests, unittest.TestCase):
         self.assertEqual(self.cluster.kubectl("logs", "stays", "--previous").out, "up\n")
 
         identity = json.loads((self.node.parent / "cluster.json").read_text())["clusterID"]
-        find = ["find", "/sys/fs/cgroup", "-path", f"*/martlet-{identity}-node-1/*", "-prune"]
+        find = ["find", "/sys/fs/cgroup", "-path", f"*/martlet-{identity}-node-1/*", "-type", "d"]
         running = self.main("stays")["containerID"].removeprefix("containerd://")
         self.assertIn(running, run(find, check=False).out)
         state = (self.node / "containerd.sock").resolve().parent

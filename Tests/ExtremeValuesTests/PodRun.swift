@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import NodeAgent
+import NodeResources
 import Objects
 import Testing
 
@@ -13,7 +14,9 @@ struct PodRun {
     private var isRemoved = false
 
     static func check(_ pod: Object, wall: WallTime) {
-        _ = PodAdmission.rejection(pod, free: ["cpu": 1, "pods": 1], isolation: .containers)
+        _ = PodAdmission.rejection(pod, isolation: .containers)
+        _ = NodeFit(allocatable: ["cpu": 1, "pods": 1], others: [PodFootprint(pod)]).misfit(pod)
+        _ = Eviction.storageExcess(PodUsage(pod))
         let facts = PodFacts(
             pod: pod, podIP: "10.0.0.2", hostIP: "10.0.0.1", nodeName: "n", allocatable: [:])
         for volume in pod.spec["volumes"]?.elements ?? [] {

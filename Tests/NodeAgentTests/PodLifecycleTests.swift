@@ -191,6 +191,8 @@ import Testing
         let actions = driver.pass(5_000)
         #expect(actions.events.contains("DeadlineExceeded"))
         #expect(actions.stops == ["c0"])
+        #expect(driver.lifecycle.phase == "Running")
+        _ = driver.exited("c", code: 0)
         #expect(driver.lifecycle.phase == "Failed")
         #expect(driver.status()["reason"] == "DeadlineExceeded")
     }

@@ -3,8 +3,10 @@ import CRI
 import Documents
 import Kinds
 import NodeAgent
+import NodeResources
 import Objects
 import Testing
+import Views
 
 @Suite struct PodSettingsTests {
     private func resolver(_ spec: JSON) -> String {
@@ -68,11 +70,13 @@ import Testing
         container.spec = spec
         let sandbox = SandboxConfiguration(
             uid: "u", namespace: "n", name: "p", usesHostNetwork: false)
-        let mapping = CRIMapping(owner: "o", nodeDirectory: "/n", cgroupParent: "", memoryBytes: 0)
+        let mapping = CRIMapping(
+            owner: "o", nodeDirectory: "/n", cgroups: PodCgroups(name: "n", isPrivate: false),
+            memoryBytes: 0)
         let resources = mapping.container(container, in: sandbox).linux.resources
         #expect((2...262_144).contains(resources.cpuShares))
         #expect((3...999).contains(resources.oomScoreAdj))
-        #expect(PodAdmission.requests(of: pod).values.allSatisfy { $0 >= 0 })
+        #expect(CoreV1.Pod(pod).spec.totalRequests.values.allSatisfy { $0 >= 0 })
         let reference: JSON = ["resource": "limits.memory", "divisor": .string(text)]
         let value: String? = PodBuilder.facts(pod).resource(reference, container: spec)
         #expect(value == (text.hasPrefix("-") ? "0" : "1"))
@@ -93,13 +97,13 @@ import Testing
 
     @Test func fieldsThatAreNotEnforcedAreNamed() {
         let setup: JSON = [
-            "tty": true, "stdin": false, "resources": ["limits": ["hugepages-2Mi": "2Mi"]],
+            "volumeDevices": [], "resources": ["limits": ["hugepages-2Mi": "2Mi", "cpu": "1"]],
         ]
         let pod: Object = PodBuilder.pod("p", more: ["initContainers": [setup], "hostUsers": true])
         let pages: String = "spec.initContainers[0].resources.limits.hugepages-2Mi"
-        #expect(UnsupportedFields.of(pod, started: pod, isolation: .containers) == [pages])
-        let more: [String] = UnsupportedFields.of(pod, started: pod, isolation: .namespaces)
-        #expect(more == [pages, "spec.initContainers[0].tty"])
+        #expect(UnsupportedFields.of(pod, isolation: .containers) == [pages])
+        let more: [String] = UnsupportedFields.of(pod, isolation: .namespaces)
+        #expect(more == [pages, "spec.initContainers[0].resources.limits.cpu"])
     }
 
     @Test func unsafePodsAreRejected() {
@@ -110,8 +114,8 @@ import Testing
         for (reason, spec) in cases {
             let pod: Object = PodBuilder.pod("p", more: spec)
             #expect(
-                PodAdmission.rejection(pod, free: [:], isolation: .containers)?.reason == reason)
-            #expect(PodAdmission.rejection(pod, free: [:], isolation: .namespaces) == nil)
+                PodAdmission.rejection(pod, isolation: .containers)?.reason == reason)
+            #expect(PodAdmission.rejection(pod, isolation: .namespaces) == nil)
         }
     }
 

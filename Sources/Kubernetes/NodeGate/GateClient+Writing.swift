@@ -3,6 +3,7 @@ import Basics
 import Documents
 import Keyspace
 import Kinds
+import NodeResources
 import Objects
 import Views
 
@@ -31,6 +32,8 @@ extension GateClient {
             var event = CoreV1.Event(new)
             event.metadata.uid = old.uid
             return .replace(old, with: event.json)
+        case .pod where old == nil:
+            guard StaticPod.isMirror(new, of: host) else { return nil }
         case .pod, .ingress:
             guard let old, Self.withoutStatus(old) == Self.withoutStatus(new) else { return nil }
             if new.kind == .pod, CoreV1.Pod(old).spec.nodeName != host { return nil }
@@ -47,7 +50,9 @@ extension GateClient {
     /// The write that a delete stands for; nil if it is not allowed. Finalizers still apply.
     func delete(_ old: Object, now: WallTime) throws(APIError) -> ObjectWrite? {
         if old.kind == .pod {
-            guard old.isBeingDeleted, CoreV1.Pod(old).spec.nodeName == host else { return nil }
+            guard old.isBeingDeleted || StaticPod.mirrored(by: old) != nil,
+                CoreV1.Pod(old).spec.nodeName == host
+            else { return nil }
         } else {
             let volume = CoreV1.PersistentVolume(old)
             guard old.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path",

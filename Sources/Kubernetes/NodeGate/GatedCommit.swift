@@ -127,8 +127,11 @@ struct GatedCommit {
     private func conformed(_ write: ObjectWrite) throws(APIError) -> ObjectWrite {
         let kind: ResourceKind = write.subject.kind
         var sent: JSON = write.subject.json
-        if case .replace(_, let json) = write { sent = json }
-        let isStatusOnly: Bool = kind == .pod || kind == .ingress
+        var isStatusOnly: Bool = false
+        if case .replace(_, let json) = write {
+            sent = json
+            isStatusOnly = kind == .pod || kind == .ingress
+        }
         sent.set(nil, at: "metadata", "managedFields")
         if isStatusOnly { sent["spec"] = nil }
         let checked = try RequestBody.conform(sent, expected: kind, fieldValidation: .strict).json

@@ -14,6 +14,8 @@ package struct KubernetesOptions: Sendable {
     package var schedulerFile: String?
     /// The flags that give a child process these options.
     package var arguments: [String] = []
+    /// The node settings, each `NAME=VALUE`.
+    package var kubeletArguments: [String] = []
     package var network: NetworkOptions = NetworkOptions()
 
     package init() {}

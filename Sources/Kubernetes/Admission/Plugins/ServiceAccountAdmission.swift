@@ -15,6 +15,8 @@ struct ServiceAccountAdmission: MutatingAdmission {
         _ request: inout AdmissionRequest, _ session: AdmissionSession
     ) async throws(APIError) {
         var pod = CoreV1.Pod(request.object)
+        // Nodes create mirror pods, and must not obtain tokens that way.
+        if pod.metadata.annotations["kubernetes.io/config.mirror"] != nil { return }
         var spec: CoreV1.PodSpec = pod.spec
         if spec.serviceAccountName.isEmpty {
             spec.serviceAccountName = spec.serviceAccount.isEmpty ? "default" : spec.serviceAccount

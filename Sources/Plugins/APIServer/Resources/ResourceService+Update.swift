@@ -3,10 +3,6 @@ import Documents
 import Objects
 
 extension ResourceService {
-    private static let unimplemented: [Subresource: String] = [
-        .ephemeralContainers: "start ephemeral containers", .resize: "resize running containers",
-    ]
-
     func update(
         _ context: RequestContext, subresource: Subresource = .none
     ) async throws(APIError) -> APIResponse {
@@ -63,13 +59,9 @@ extension ResourceService {
         _ context: RequestContext, _ subresource: Subresource, _ options: WriteOptions,
         _ edit: (Object) throws(APIError) -> JSON
     ) async throws(APIError) -> WriteResult {
-        var result: WriteResult = try await pipeline.update(
+        try await pipeline.update(
             context.kind.storageKind, namespace: context.namespace, name: context.info.name,
             subresource: subresource, options, edit: edit)
-        if let action = Self.unimplemented[subresource] {
-            result.warnings.append("the change is stored, but Martlet does not \(action)")
-        }
-        return result
     }
 
     /// The version that an object in a request says it is of; 0 for none.

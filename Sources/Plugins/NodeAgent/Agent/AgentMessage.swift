@@ -10,6 +10,8 @@ enum AgentMessage: Sendable {
     case podGone(key: Bytes)
     /// The first complete list of pods, by uid; also sent after the watch had to start anew.
     case listed(uids: Set<String>)
+    /// All static pods. Sent before the first list and in each housekeeping interval.
+    case housekeeping(staticPods: [Object])
     case runtime(RuntimeEvent)
     /// The answer to an action.
     case input(uid: String, Input)

@@ -25,6 +25,11 @@ struct ContainerAssembly {
     func configuration(
         _ container: JSON, attempt: Int
     ) throws(RuntimeError) -> ContainerConfiguration {
+        var sources: ConfigSources = sources
+        for source in CoreV1.Container(container).env.map(\.valueFrom.fileKeyRef)
+        where source.exists {
+            sources.fileValues[source.json] = try fileValue(source)
+        }
         var environment = try ContainerEnvironment(
             container: container, facts: facts, sources: sources)
         if environment["MARTLET_VOLUMES"] == nil {
@@ -58,6 +63,21 @@ struct ContainerAssembly {
         result.mounts = try mounts(container, environment)
         try setIdentity(container, &result)
         return result
+    }
+
+    private func fileValue(_ source: CoreV1.FileKeySelector) throws(RuntimeError) -> String? {
+        do throws(RuntimeError) {
+            let volume: String = volumes.root + "/" + (try VolumeFiles.checked(source.volumeName))
+            let text: String? = VolumeTree.read(
+                source.path, in: volume, bytesMax: EnvironmentFile.bytesMax)
+            let value: String? = try EnvironmentFile.value(of: source.key, in: text ?? "")
+            if value != nil || source.optional == true { return value }
+            throw RuntimeError(
+                "NotFound", text == nil ? "not a file inside the volume" : "no key \(source.key)")
+        } catch {
+            throw RuntimeError(
+                "CreateContainerConfigError", "fileKeyRef \(source.path): \(error.message)")
+        }
     }
 
     private func mounts(
@@ -104,6 +124,7 @@ struct ContainerAssembly {
             let isReadOnly =
                 mount["readOnly"]?.boolValue ?? false || VolumeFiles.isAPIData(volume)
                 || CoreV1.Volume(volume).persistentVolumeClaim.readOnly
+                || CoreV1.Volume(volume).image.exists
             var result = Mount(hostPath: source, containerPath: target, isReadOnly: isReadOnly)
             result.propagation = CoreV1.VolumeMount(mount).mountPropagation
             mounts.append(result)

@@ -136,10 +136,11 @@ final class EventRecorder: Sendable {
         ]
         if !pod.namespace.isEmpty { involved["namespace"] = .string(pod.namespace) }
         if !event.container.isEmpty {
-            let isInit = (pod.spec["initContainers"]?.elements ?? []).contains {
-                $0["name"]?.stringValue == event.container
+            var list: String = "containers"
+            for other in ["initContainers", "ephemeralContainers"] {
+                let names: [JSON?] = (pod.spec[other]?.elements ?? []).map { $0["name"] }
+                if names.contains(.string(event.container)) { list = other }
             }
-            let list = isInit ? "initContainers" : "containers"
             involved["fieldPath"] = .string("spec.\(list){\(event.container)}")
         }
         return [

@@ -2,6 +2,7 @@ import Basics
 import CMartlet
 import Glibc
 import Host
+import NodeResources
 import Objects
 
 /// What the node says of itself.
@@ -17,6 +18,7 @@ struct HostFacts: Sendable {
     var memoryBytes: Int64
     var diskBytes: Int64
     var hostIP: String
+    var settings: NodeSettings = NodeSettings()
 
     /// Blocking reads of /proc and /etc.
     static func read(directory: String) -> HostFacts {
@@ -72,8 +74,12 @@ struct HostFacts: Sendable {
         return 0
     }
 
-    /// For downward API limits that a container does not set.
-    var allocatable: [String: Int64] {
-        ["cpu": processors * 1000, "memory": memoryBytes, "ephemeral-storage": diskBytes]
+    /// What is left for pods.
+    var allocatable: ResourceAmounts {
+        let capacity: ResourceAmounts = [
+            "cpu": processors * 1000, "memory": memoryBytes, "ephemeral-storage": diskBytes,
+            "pods": settings.podsMax,
+        ]
+        return capacity.merging(settings.reserved) { max(0, $0 - $1) }
     }
 }

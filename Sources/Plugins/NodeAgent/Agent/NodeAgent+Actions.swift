@@ -4,6 +4,7 @@ import Host
 import Informers
 import Keyspace
 import Kinds
+import NodeResources
 import Objects
 import Views
 
@@ -21,13 +22,9 @@ extension NodeAgent {
         switch action {
         case .event(let event): events.record(event, pod: object)
         case .remove: break
-        case .prepareVolumes:
-            group.addTask {
-                await self.prepareVolumes(
-                    object, podIP: lifecycle.podIP, isRefresh: lifecycle.isRefreshingVolumes)
-            }
-        case .runSandbox:
-            group.addTask { await self.runSandbox(object) }
+        case .prepareVolumes: group.addTask { await self.prepareVolumes(entry) }
+        case .runSandbox: group.addTask { await self.runSandbox(entry.sized) }
+        case .resize(let size): group.addTask { await self.resize(entry, to: size) }
         case .startContainer(let name, let attempt):
             group.addTask {
                 await self.startContainer(entry, name, attempt)
@@ -42,6 +39,7 @@ extension NodeAgent {
         case .stopSandbox:
             group.addTask {
                 await self.runtime.stopPodSandbox(uid)
+                await self.release(uid, isEvicted: lifecycle.failure?.reason == "Evicted")
                 self.report(uid) { lifecycle, now, _ in lifecycle.sandboxStopped(now: now) }
             }
         case .probe(let name, let id, let kind, let probe):
@@ -62,6 +60,18 @@ extension NodeAgent {
         }
     }
 
+    private func resize(_ entry: PodEntry, to size: PodSize) async {
+        var failure: String?
+        do {
+            try await runtime.resize(entry.sized.json, to: size.applied(to: entry.object).json)
+        } catch {
+            failure = (error as? RuntimeError)?.message ?? "\(error)"
+        }
+        report(entry.object.uid) { [failure] lifecycle, now, _ in
+            lifecycle.resized(to: size, failure: failure, now: now)
+        }
+    }
+
     private func podFacts(_ object: Object, podIP: String) -> PodFacts {
         PodFacts(
             pod: object, podIP: podIP, hostIP: facts.hostIP, nodeName: configuration.nodeName,
@@ -78,6 +88,8 @@ extension NodeAgent {
     private func sources(_ object: Object, for container: CoreV1.Container? = nil)
         async throws(RuntimeError) -> ConfigSources
     {
+        // A static pod starts without the store.
+        if StaticPod.isStatic(object) { return ConfigSources() }
         var part = CoreV1.Pod()
         if let container {
             part.spec.containers = [container]
@@ -107,14 +119,14 @@ extension NodeAgent {
         }
     }
 
-    private func prepareVolumes(_ object: Object, podIP: String, isRefresh: Bool) async {
+    private func prepareVolumes(_ entry: PodEntry) async {
+        let (object, podIP) = (entry.sized, entry.lifecycle.podIP)
+        let isRefresh: Bool = entry.lifecycle.isRefreshingVolumes
         var failure: String?
         do throws(RuntimeError) {
             let facts = podFacts(object, podIP: podIP)
             let directory = volumeDirectory(object.uid)
-            if isRefresh, let excess = try await guarded(object, { directory.excess(object) }) {
-                report(object.uid) { lifecycle, now, _ in lifecycle.fail(excess, now: now) }
-            }
+            if !isRefresh { try await mountImages(of: object, isObsolete: entry.arePullsObsolete) }
             var sources: ConfigSources = try await sources(object)
             sources.tokens = try await tokens.current(for: object, now: .now())
             let claims: [String: ClaimedVolume]? =
@@ -191,7 +203,8 @@ extension NodeAgent {
         guard let container = entry.lifecycle.pod.all.first(where: { $0.name == name }) else {
             return
         }
-        let spec = CoreV1.Container(container.json)
+        var spec = CoreV1.Container(container.json)
+        spec.json["resources"] = entry.lifecycle.actuated.containers[name]
         let started: RuntimeContainer
         do {
             started = try await launch(spec, attempt: attempt, entry)
@@ -221,7 +234,7 @@ extension NodeAgent {
     private func launch(
         _ container: CoreV1.Container, attempt: Int, _ entry: PodEntry
     ) async throws(RuntimeError) -> RuntimeContainer {
-        let (object, podIP) = (entry.object, entry.lifecycle.podIP)
+        let (object, podIP) = (entry.sized, entry.lifecycle.podIP)
         let image: RuntimeImage? = try await ensureImage(
             container, of: object, isObsolete: entry.arePullsObsolete)
         let sources: ConfigSources = try await sources(object, for: container)

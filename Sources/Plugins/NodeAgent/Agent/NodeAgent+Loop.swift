@@ -3,6 +3,7 @@ import Documents
 import Host
 import Informers
 import NIOCore
+import NodeResources
 import Objects
 import Views
 
@@ -11,6 +12,8 @@ struct AgentState {
     var pods: [String: PodEntry] = [:]
     var uidOfKey: [String: String] = [:]
     var hasListed = false
+    /// Pods rejected in a row, by their controller's uid.
+    var rejections: [String: UInt64] = [:]
     /// Pods are being stopped for the end of the whole cluster: nothing is started or written.
     var isStopping = false
 }
@@ -33,20 +36,29 @@ extension NodeAgent {
         _ message: AgentMessage, _ state: inout AgentState, _ group: inout DiscardingTaskGroup
     ) async {
         switch message {
+        case .pod(let object) where StaticPod.mirrored(by: object) != nil:
+            mirrors.storeChanged(object.key, isMirror: true)
+        case .housekeeping(let staticPods):
+            await takeStatic(staticPods, &state, &group)
+            retryResizes(&state, &group)
         case .pod(let object): await take(object, &state, &group)
         case .podGone(let key):
+            mirrors.storeChanged(key, isMirror: false)
             guard let uid = state.uidOfKey[key.readable] else { return }
             if state.pods[uid] == nil {
                 state.uidOfKey[key.readable] = nil
                 group.addTask { await self.discard(uid) }
             }
             remove(uid, &state, &group)
-        case .listed(let uids):
+        case .listed(let stored):
+            mirrors.checkAll()
+            let uids: Set<String> = stored.union(state.pods.filter(\.value.isStatic).keys)
             for uid in state.pods.keys.sorted() where !uids.contains(uid) {
                 remove(uid, &state, &group)
             }
             if !state.hasListed { await removeOrphans(uids, &group) }
             state.hasListed = true
+            retryResizes(&state, &group)
         case .runtime(let event): handle(event, &state, &group)
         case .input(let uid, let input): apply(uid, &state, &group, input)
         case .wake(let uid):
@@ -68,7 +80,9 @@ extension NodeAgent {
         case .removed(let uid):
             state.pods[uid]?.isWriting = false
             remove(uid, &state, &group)
-        case .forgotten(let uid): forget(uid, &state)
+        case .forgotten(let uid):
+            forget(uid, &state)
+            retryResizes(&state, &group)
         case .stopPods(let done): stopAll(done, &state, &group)
         case .cancelled: break
         }
@@ -111,7 +125,7 @@ extension NodeAgent {
             if object.spec != known.object.spec {
                 warnOfUnsupportedFields(object, since: known)
             }
-            if description.all.map(\.image) != before.all.map(\.image) {
+            if !description.all.map(\.image).starts(with: before.all.map(\.image)) {
                 known.arePullsObsolete.update { $0 = true }
                 state.pods[uid]?.arePullsObsolete = Watched(false)
             }
@@ -127,48 +141,72 @@ extension NodeAgent {
         let key = object.key.readable
         if let other = state.uidOfKey[key] { remove(other, &state, &group) }
         state.uidOfKey[key] = uid
+        await admit(object, &state, &group)
+    }
+
+    private func admit(
+        _ object: Object, _ state: inout AgentState, _ group: inout DiscardingTaskGroup
+    ) async {
+        let uid: String = object.uid
         let sandbox = await runtime.listPodSandboxes().first { $0.id == uid }
         let containers = await runtime.listContainers(sandbox: uid)
+        // A pod that was admitted before keeps its place.
         let isNew: Bool = sandbox == nil && CoreV1.Pod(object).status.startTime == nil
         var rejection: RuntimeError?
-        let entry: PodEntry? = crashGuard.run(object) {
+        if isNew, !StaticPod.isStatic(object) { rejection = await misfit(object, state) }
+        let made: PodEntry? = crashGuard.run(object) {
             var lifecycle = PodLifecycle(
                 PodDescription(object), sandbox: sandbox, containers: containers,
                 status: object.status, now: .now(), wall: .now())
             lifecycle.runtimeName = String(runtime.version.prefix { $0 != ":" })
-            if sandbox?.isReady != true {
-                // A pod that was admitted before keeps its place.
-                let free: [String: Int64] =
-                    isNew ? free(state) : facts.allocatable.mapValues { _ in .max }
+            if sandbox == nil, rejection == nil {
                 rejection = PodAdmission.rejection(
-                    object, free: free, isolation: runtime.host.isolation)
+                    object, isolation: runtime.host.isolation,
+                    unsafeSysctls: configuration.settings.unsafeSysctls)
             }
             if isNew, rejection == nil { warnOfUnsupportedFields(object, since: nil) }
             return PodEntry(
-                object: object, lifecycle: lifecycle, original: object,
-                requests: PodAdmission.requests(of: object))
+                object: object, lifecycle: lifecycle,
+                footprint: PodFootprint(lifecycle.allocated.applied(to: object)))
         }
-        guard let entry else { return skip(object, &group) }
+        guard var entry = made else { return skip(object, &group) }
+        let delay: UInt64 = rejectionDelay(for: object, isRejected: rejection != nil, &state)
+        if let rejection {
+            entry.lifecycle.rejection = (
+                rejection, MonotonicTime.now().advanced(milliseconds: delay)
+            )
+        }
         state.pods[uid] = entry
         sandboxOfPod.withLock { $0["\(object.namespace)/\(object.name)"] = uid }
-        apply(uid, &state, &group) { [rejection] lifecycle, now, _ in
-            guard let rejection else { return lifecycle.advance(now: now) }
-            return lifecycle.fail(rejection, now: now)
+        apply(uid, &state, &group) { lifecycle, now, _ in lifecycle.advance(now: now) }
+    }
+
+    /// A changed manifest has a new uid. Its pod starts once the old one is gone.
+    private func takeStatic(
+        _ pods: [Object], _ state: inout AgentState, _ group: inout DiscardingTaskGroup
+    ) async {
+        let present: [Object] = state.pods.values.filter(\.isStatic).map(\.object)
+        for old in present where !pods.contains(where: { $0.uid == old.uid }) {
+            apply(old.uid, &state, &group) { lifecycle, now, _ in
+                lifecycle.isRemoved = true
+                lifecycle.pod.isBeingDeleted = true
+                return lifecycle.advance(now: now)
+            }
+        }
+        for pod in pods where !present.contains(where: { $0.key == pod.key }) {
+            await admit(pod, &state, &group)
         }
     }
 
-    private func free(_ state: AgentState) -> [String: Int64] {
-        var free: [String: Int64] = facts.allocatable
-        for entry in state.pods.values where entry.lifecycle.endingSince == nil {
-            free.merge(entry.requests) { $0.saturatingSubtract($1) }
+    private func retryResizes(_ state: inout AgentState, _ group: inout DiscardingTaskGroup) {
+        for (uid, entry) in state.pods where entry.lifecycle.wantsResize {
+            apply(uid, &state, &group) { _, _, _ in [] }
         }
-        return free
     }
 
     private func warnOfUnsupportedFields(_ pod: Object, since known: PodEntry?) {
         func fields(_ object: Object) -> [String] {
-            UnsupportedFields.of(
-                object, started: known?.original ?? pod, isolation: runtime.host.isolation)
+            UnsupportedFields.of(object, isolation: runtime.host.isolation)
         }
         let told: [String] = known.map { fields($0.object) } ?? []
         let place: String = runtime.images == nil ? "the process runtime" : "this node"
@@ -211,6 +249,8 @@ extension NodeAgent {
         guard let entry = state.pods.removeValue(forKey: uid) else { return }
         entry.timer?.task.cancel()
         tokens.forget(pod: uid)
+        releasedPods.update { _ = $0.remove(uid) }
+        if entry.isStatic { mirrors.show(nil, at: entry.object.key) }
         knownPods.withLock { $0[uid] = nil }
         let key = entry.object.key.readable
         if state.uidOfKey[key] == uid { state.uidOfKey[key] = nil }
@@ -237,7 +277,11 @@ extension NodeAgent {
         var wake: MonotonicTime?
         let actions: [PodAction]? = crashGuard.run(entry.object) {
             defer { wake = entry.lifecycle.wake() }
-            return input(&entry.lifecycle, now, .now())
+            let actions: [PodAction] = input(&entry.lifecycle, now, .now())
+            // What fits is known only after the first list.
+            guard entry.lifecycle.wantsResize, state.hasListed else { return actions }
+            let misfit: NodeFit.Misfit? = reserveSize(of: entry, &state)
+            return actions + entry.lifecycle.resizeDecided(misfit: misfit, now: now)
         }
         if entry.lifecycle.endingSince != nil { entry.arePullsObsolete.update { $0 = true } }
         state.pods[uid]?.lifecycle = entry.lifecycle
@@ -276,6 +320,10 @@ extension NodeAgent {
         knownPods.withLock { [object] in $0[uid] = object }
         let isChanged = object.status != entry.object.status
         guard isChanged || (entry.isLeaving && object.finalizers.isEmpty) else { return }
+        if entry.isStatic {
+            state.pods[uid]?.object = object
+            return mirrors.show(object, at: object.key)
+        }
         state.pods[uid]?.isWriting = true
         group.addTask { [access, mailbox] in
             let result = isChanged ? await access.put(object) : await access.delete(object)

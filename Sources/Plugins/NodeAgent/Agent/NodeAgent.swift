@@ -2,6 +2,7 @@ public import Basics
 import Host
 import Informers
 import NIOCore
+public import NodeResources
 import Objects
 public import Store
 
@@ -20,6 +21,7 @@ public final class NodeAgent: Sendable {
         public var clusterDomain: String = "cluster.local"
         /// For ServiceAccount tokens.
         public var api: APIClient?
+        public var settings: NodeSettings = NodeSettings()
         public var log: @Sendable (String) -> Void = { _ in }
 
         public init(nodeName: String, directory: String, hiddenPaths: [String]) {
@@ -40,6 +42,10 @@ public final class NodeAgent: Sendable {
     let tokens: ServiceAccountTokens
     let storage: LocalStorage
     let crashGuard: CrashGuard
+    /// The pods that have ended and hold nothing that an eviction could free.
+    let releasedPods: Watched<Set<String>> = Watched([])
+    let mirrors: MirrorPods
+    let nodeState: Watched<NodeReporter.State> = Watched(NodeReporter.State())
     let sampler: UsageSampler
     /// The loop's pods by uid, for monitoring and housekeeping.
     let knownPods: Locked<[String: Object]> = Locked([:])
@@ -56,7 +62,9 @@ public final class NodeAgent: Sendable {
         try? Files.makeDirectories(configuration.directory)
         var facts = HostFacts.read(directory: configuration.directory)
         facts.hostIP = runtime.host.address
+        facts.settings = configuration.settings
         self.facts = facts
+        mirrors = MirrorPods(access: access, nodeName: configuration.nodeName)
         tokens = ServiceAccountTokens { path, body in
             guard let api = configuration.api else {
                 throw RuntimeError("Unavailable", "the agent has no API server")
@@ -72,14 +80,24 @@ public final class NodeAgent: Sendable {
     public func run() async {
         runtime.setEventHandler { [mailbox] in mailbox.post(.runtime($0)) }
         let reporter = NodeReporter(
-            access: access, nodeName: configuration.nodeName, facts: facts,
+            access: access, nodeName: configuration.nodeName, facts: facts, state: nodeState,
             runtime: runtime, storageDirectory: storage.directory, labels: configuration.labels)
         let watcher = PodWatcher(
             store: store, nodeName: configuration.nodeName, mailbox: mailbox)
         await withTaskCancellationHandler {
             await withDiscardingTaskGroup { group in
                 group.addTask { await reporter.run() }
+                var manifests = ManifestDirectory(
+                    path: manifestPath, nodeName: configuration.nodeName)
+                readStaticPods(&manifests)
+                group.addTask { [manifests] in
+                    var manifests: ManifestDirectory = manifests
+                    await self.periodically { self.readStaticPods(&manifests) }
+                }
                 group.addTask { await watcher.run() }
+                group.addTask { await self.mirrors.run() }
+                group.addTask { await self.relievePressure() }
+                group.addTask { await self.periodically { try await self.enforceStorageLimits() } }
                 group.addTask { await self.events.run() }
                 group.addTask { await self.runtime.monitor() }
                 group.addTask { await self.storage.reclaim(log: self.configuration.log) }
@@ -90,6 +108,18 @@ public final class NodeAgent: Sendable {
         } onCancel: {
             mailbox.post(.cancelled)
         }
+    }
+
+    var manifestPath: String {
+        configuration.settings.manifestDirectory ?? configuration.directory + "/manifests"
+    }
+
+    private func readStaticPods(_ manifests: inout ManifestDirectory) {
+        let pods: [Object] = manifests.read { problem in
+            configuration.log(problem)
+            events.warnAboutNode("InvalidStaticPod", problem)
+        }
+        mailbox.post(.housekeeping(staticPods: pods))
     }
 
     /// Ends every pod of this node, with a short grace, and forgets none: they start again with

@@ -1,22 +1,30 @@
 import Basics
 import Documents
 import Kinds
+import NodeResources
 import Objects
 import Store
 import Views
 
 /// Registers the node, keeps its status and renews its Lease.
 struct NodeReporter: Sendable {
+    struct State: Sendable {
+        /// The Node as it was last read.
+        var object: Object?
+        /// The pressure conditions that are true.
+        var pressures: Set<String> = []
+    }
+
     static let leaseSeconds: Int64 = 40
     static let renewMilliseconds: UInt64 = 10_000
     /// An unchanged status is written this often, as upstream.
     static let statusMilliseconds: UInt64 = 300_000
-    static let podsMax: Int64 = 110
     static let kubeletVersion = "v1.36.1+martlet"
 
     let access: ObjectAccess
     let nodeName: String
     let facts: HostFacts
+    let state: Watched<State>
     let runtime: any ContainerRuntime
     let storageDirectory: String
     let labels: [(String, String)]
@@ -29,11 +37,12 @@ struct NodeReporter: Sendable {
             if let lastStatus {
                 isStale = now.milliseconds(since: lastStatus) >= Self.statusMilliseconds
             }
+            let pressures: Set<String> = state.value.pressures
             let isReported = await report(isStale: isStale)
             if isReported, isStale { lastStatus = now }
             let isRenewed = await renew()
             let pause = isReported && isRenewed ? Self.renewMilliseconds : 500
-            try? await Task.sleep(for: .milliseconds(pause))
+            await state.wait(milliseconds: pause) { $0.pressures != pressures }
         }
     }
 
@@ -46,18 +55,17 @@ struct NodeReporter: Sendable {
         } catch {
             return false
         }
+        state.update { [found] in $0.object = found }
         let images: [CoreV1.ContainerImage]? = await images()
         for _ in 0..<5 {
             let wall = WallTime.now()
             var node: Object
             if let present = found {
                 node = present
-                let isReady = (node.status["conditions"]?.elements ?? []).contains {
-                    $0["type"] == "Ready" && $0["status"] == "True"
-                }
+                let wanted = CoreV1.NodeStatus(status(node.status, wall))
                 let stored = CoreV1.NodeStatus(node.status)
                 let isCurrent: Bool =
-                    isReady == (runtime.problem == nil) && stored.capacity == stored.allocatable
+                    Self.agree(stored, wanted)
                     && (images ?? stored.images).map(\.names) == stored.images.map(\.names)
                 guard isStale || !isCurrent else { return true }
                 for (key, value) in allLabels where node.label(key) != value {
@@ -78,6 +86,14 @@ struct NodeReporter: Sendable {
             }
         }
         return false
+    }
+
+    private static func agree(_ stored: CoreV1.NodeStatus, _ wanted: CoreV1.NodeStatus) -> Bool {
+        func conditions(_ status: CoreV1.NodeStatus) -> Set<[String]> {
+            Set(status.conditions.map { [$0.type, $0.status] })
+        }
+        return conditions(stored) == conditions(wanted)
+            && amounts(stored.allocatable) == amounts(wanted.allocatable)
     }
 
     /// The 50 largest, for the scheduler's image locality. Nil if the runtime does not answer.
@@ -127,13 +143,16 @@ struct NodeReporter: Sendable {
             "cpu": .string(String(facts.processors)),
             "ephemeral-storage": .string("\(facts.diskBytes / 1024)Ki"),
             "memory": .string("\(facts.memoryBytes / 1024)Ki"),
-            "pods": .string(String(Self.podsMax)),
+            "pods": .string(String(facts.settings.podsMax)),
         ]
         // Extended resources are added by the cluster's operator.
         for member in CoreV1.NodeStatus(stored).capacity where member.key.contains("/") {
             resources[member.key] = member.value
         }
         status["capacity"] = resources
+        for (name, amount) in facts.allocatable where facts.settings.reserved[name] != nil {
+            resources[name] = .string(quantityText(amount, of: name))
+        }
         status["allocatable"] = resources
         status["addresses"] = [
             ["type": "InternalIP", "address": .string(facts.hostIP)],
@@ -164,6 +183,16 @@ struct NodeReporter: Sendable {
             ),
             ("Ready", "True", "KubeletReady", "kubelet is posting ready status"),
         ]
+        let lacks: [(reason: String, resource: String)] = [
+            ("KubeletHasInsufficientMemory", "memory"), ("KubeletHasDiskPressure", "disk space"),
+            ("KubeletHasInsufficientPID", "process ids"),
+        ]
+        for (index, lack) in lacks.enumerated()
+        where state.value.pressures.contains(own[index].type) {
+            own[index] = (
+                own[index].type, "True", lack.reason, "the node is low on \(lack.resource)"
+            )
+        }
         if let problem = runtime.problem { own[3] = ("Ready", "False", "KubeletNotReady", problem) }
         var result = old.filter { condition in
             !own.contains { $0.type == condition["type"]?.stringValue }

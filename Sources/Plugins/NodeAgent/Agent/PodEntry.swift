@@ -1,5 +1,6 @@
 import Basics
 import NIOCore
+import NodeResources
 import Objects
 
 /// A pod of this node in the agent's loop.
@@ -11,10 +12,12 @@ struct PodEntry {
     /// Nothing runs any more: after the last status the object goes.
     var isLeaving = false
     var isForgetting = false
-    /// The pod as this agent first saw it.
-    let original: Object
-    let requests: [String: Int64]
+    var footprint: PodFootprint
     var timer: (due: MonotonicTime, task: Scheduled<Void>)?
     /// Set to abandon the image pulls that are under way.
     var arePullsObsolete: Watched<Bool> = Watched(false)
+
+    var isStatic: Bool { StaticPod.isStatic(object) }
+    /// The pod with the size that is in effect, which a pending resize has not changed.
+    var sized: Object { lifecycle.actuated.applied(to: object) }
 }

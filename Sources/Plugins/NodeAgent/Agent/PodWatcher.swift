@@ -26,8 +26,10 @@ struct PodWatcher: Sendable {
     private func list() async throws(StoreError) -> Int64 {
         let response = try await store.range(RangeRequest(ResourceKind.pod.prefix(namespace: nil)))
         var uids: Set<String> = []
-        for keyValue in response.keyValues {
-            guard let pod = own(keyValue) else { continue }
+        let pods: [Object] = response.keyValues.compactMap(own)
+        func isAdmitted(_ pod: Object) -> Bool { pod.status["startTime"] != nil }
+        // New pods must fit beside those that were admitted before.
+        for pod in pods.filter(isAdmitted) + pods.filter({ !isAdmitted($0) }) {
             uids.insert(pod.uid)
             mailbox.post(.pod(pod))
         }

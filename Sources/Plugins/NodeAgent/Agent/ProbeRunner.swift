@@ -115,11 +115,11 @@ struct ProbeRunner: Sendable {
         "dial tcp \(host):\(port): \(ConnectFailure.text(error))"
     }
 
-    /// HTTP/1.1 by hand: the answer's first line is all that counts. As upstream, HTTPS takes any
+    /// HTTP/1.1 by hand: only the response's head counts. As upstream, HTTPS takes any
     /// certificate: the pod is known by its address.
     private func http(
         _ host: String, _ port: Int, _ path: String, _ headers: [Probe.Header], _ timeout: Int64,
-        isTLS: Bool
+        isTLS: Bool, redirects: Int = 0
     ) async -> Outcome {
         let url = "Get \"\(isTLS ? "https" : "http")://\(host):\(port)\(path)\": "
         var request = "GET \(path.isEmpty ? "/" : path) HTTP/1.1\r\n"
@@ -159,6 +159,17 @@ struct ProbeRunner: Sendable {
             }
             timer.cancel()
             channel.close(promise: nil)
+            if let code, [301, 302, 303, 307, 308].contains(code),
+                let next = ProbeRedirect(
+                    line.location, host: host, port: port, path: path, isTLS: isTLS)
+            {
+                guard redirects < 10 else {
+                    return Outcome(succeeded: false, output: url + "too many redirects")
+                }
+                return await http(
+                    host, next.port, Self.target(next.path), headers, timeout, isTLS: next.isTLS,
+                    redirects: redirects + 1)
+            }
             switch code {
             case .some(200..<400): return Outcome(succeeded: true, output: "")
             case .some(let code):
@@ -190,15 +201,19 @@ private final class StatusLine: Sendable {
     private struct State {
         var code: Int?
         var isDone = false
+        var location: String = ""
         var waiter: CheckedContinuation<Int?, Never>?
     }
     private let state = Locked(State())
 
-    func finish(_ code: Int?) {
+    var location: String { state.withLock { $0.location } }
+
+    func finish(_ code: Int?, location: String = "") {
         let waiter = state.withLock { state in
             guard !state.isDone else { return nil as CheckedContinuation<Int?, Never>? }
             state.isDone = true
             state.code = code
+            state.location = location
             defer { state.waiter = nil }
             return state.waiter
         }
@@ -234,7 +249,14 @@ private final class StatusLineHandler: ChannelInboundHandler {
         guard let end = view.firstIndex(of: UInt8(ascii: "\n")) else { return }
         let words = String(decoding: view[..<end], as: UTF8.self).split(separator: " ")
         let isHTTP = words.first?.hasPrefix("HTTP/") == true && words.count >= 2
-        line.finish(isHTTP ? Int(words[1].prefix(3)) : nil)
+        let code: Int? = isHTTP ? Int(words[1].prefix(3)) : nil
+        guard let code, (300..<400).contains(code) else { return line.finish(code) }
+        let lines: [Substring] = String(decoding: view, as: UTF8.self)
+            .split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        guard let last = lines.dropLast().firstIndex(of: "") else { return }
+        let header: Substring =
+            lines[..<last].first { $0.lowercased().hasPrefix("location:") } ?? ""
+        line.finish(code, location: String(header.dropFirst(9).drop { $0 == " " }))
     }
 
     func channelInactive(context: ChannelHandlerContext) {

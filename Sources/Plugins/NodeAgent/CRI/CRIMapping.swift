@@ -1,7 +1,7 @@
 import Basics
 public import CRI
 import Documents
-import NodeResources
+public import NodeResources
 import Objects
 import Views
 
@@ -14,13 +14,13 @@ public struct CRIMapping: Sendable {
     /// Tells this node's containers from others in a shared runtime.
     let owner: String
     let nodeDirectory: String
-    let cgroupParent: String
+    let cgroups: PodCgroups
     let memoryBytes: Int64
 
-    public init(owner: String, nodeDirectory: String, cgroupParent: String, memoryBytes: Int64) {
+    public init(owner: String, nodeDirectory: String, cgroups: PodCgroups, memoryBytes: Int64) {
         self.owner = owner
         self.nodeDirectory = nodeDirectory
-        self.cgroupParent = cgroupParent
+        self.cgroups = cgroups
         self.memoryBytes = memoryBytes
     }
 
@@ -53,7 +53,7 @@ public struct CRIMapping: Sendable {
         config.dnsConfig.servers = sandbox.resolver.nameservers
         config.dnsConfig.searches = sandbox.resolver.searches
         config.dnsConfig.options = sandbox.resolver.options
-        config.linux.cgroupParent = cgroupParent
+        config.linux.cgroupParent = cgroups.parent(of: pod)
         config.linux.securityContext = sandboxSecurity(pod.spec)
         for sysctl in pod.spec.securityContext.sysctls {
             config.linux.sysctls[sysctl.dottedName] = sysctl.value
@@ -116,26 +116,19 @@ public struct CRIMapping: Sendable {
         return result
     }
 
-    private func resources(
+    func resources(
         _ container: CoreV1.Container, in pod: CoreV1.Pod
     ) -> CRILinuxContainerResources {
-        func limit(_ name: String) -> Quantity {
-            Quantity(container.resources.limits[name] ?? pod.spec.resources.limits[name]) ?? .zero
-        }
         func request(_ name: String) -> Quantity {
             Quantity(container.resources.requests[name] ?? container.resources.limits[name])
                 ?? .zero
         }
         var result = CRILinuxContainerResources()
-        // The bounds are the kernel's.
-        let shares: Int64 = request("cpu").milliValue.saturatingMultiply(1024) / 1000
-        result.cpuShares = min(max(shares, 2), 262_144)
-        let quota: Int64 = limit("cpu").milliValue.saturatingMultiply(100)
-        if quota > 0 {
-            result.cpuPeriod = 100_000
-            result.cpuQuota = min(max(quota, 1_000), 0xfff_ffff_ffff)
-        }
-        result.memoryLimitInBytes = max(0, limit("memory").value)
+        let limits = CgroupLimits(container, in: pod.spec)
+        result.cpuShares = limits.cpuShares
+        result.cpuPeriod = limits.cpuQuota > 0 ? CgroupLimits.periodMicroseconds : 0
+        result.cpuQuota = limits.cpuQuota
+        result.memoryLimitInBytes = limits.memoryBytes
         switch pod.status.qosClass {
         case "Guaranteed": result.oomScoreAdj = -997
         case "BestEffort": result.oomScoreAdj = 1_000

@@ -1,5 +1,6 @@
 import Basics
 import CRI
+import Views
 
 extension CRIRuntime {
     public func createContainer(
@@ -12,6 +13,17 @@ extension CRIRuntime {
         request.podSandboxID = sandbox.runtimeID
         request.sandboxConfig = mapping.sandbox(pod, attempt: sandbox.attempt)
         request.config = mapping.container(container, in: pod)
+        let target: String = CoreV1.EphemeralContainer(container.spec).targetContainerName
+        if !target.isEmpty, request.config.linux.securityContext.namespaceOptions.pid == .container
+        {
+            let siblings: [RuntimeContainer] = await listContainers(sandbox: uid)
+            guard let found = siblings.last(where: { $0.name == target && $0.state == .running })
+            else {
+                throw RuntimeError("CreateContainerError", "the target \(target) is not running")
+            }
+            request.config.linux.securityContext.namespaceOptions.pid = .target
+            request.config.linux.securityContext.namespaceOptions.targetID = found.id
+        }
         let directory: PodDirectory = host.pod(uid)
         try await host.blocking("CreateContainerError") { try directory.prepare(container) }
         do throws(CRIError) {

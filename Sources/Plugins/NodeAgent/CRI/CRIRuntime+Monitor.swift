@@ -4,7 +4,6 @@ import Glibc
 import Host
 
 extension CRIRuntime {
-    private static let relistMilliseconds: UInt64 = 1_000
     /// A shorter outage, such as a restart of the runtime, leaves the node Ready.
     private static let outageMillisecondsMax: UInt64 = 30_000
     private static let logBytesMax: Int = 10 << 20
@@ -14,14 +13,22 @@ extension CRIRuntime {
         await withDiscardingTaskGroup { group in
             group.addTask { await self.countExits(exits) }
             group.addTask { await self.checkHealth() }
-            var pause: UInt64 = Self.relistMilliseconds
+            group.addTask {
+                while !Task.isCancelled {
+                    // A container that floods its log is checked more often.
+                    let pause: Int = await self.rotateLogs() ? 100 : 1_000
+                    try? await Task.sleep(for: .milliseconds(pause))
+                }
+            }
+            // containerd announces exits, so its lists are only a safety net.
+            let pauseMax: UInt64 = version.hasPrefix("containerd:") ? 10_000 : 1_000
+            var pause: UInt64 = 1_000
             while !Task.isCancelled {
                 let seen: Int = exits.value
                 try? await relist()
-                await rotateLogs()
                 await exits.wait(milliseconds: pause) { $0 != seen }
                 // The CRI status trails containerd's event, so look again soon after one.
-                pause = exits.value == seen ? min(pause * 3, Self.relistMilliseconds) : 15
+                pause = exits.value == seen ? min(pause * 2, pauseMax) : 10
             }
         }
     }
@@ -29,6 +36,8 @@ extension CRIRuntime {
     private func countExits(_ exits: Watched<Int>) async {
         while !Task.isCancelled, version.hasPrefix("containerd:") {
             try? await client.watchExits { exits.update { $0 += 1 } }
+            // Exits go unannounced until the next subscription.
+            exits.update { $0 += 1 }
             try? await Task.sleep(for: .seconds(1))
         }
     }
@@ -83,11 +92,12 @@ extension CRIRuntime {
         }
     }
 
-    private func rotateLogs() async {
+    /// Returns whether it rotated any.
+    private func rotateLogs() async -> Bool {
         let running: [RuntimeContainer] = state.value.containers.values.filter {
             $0.state == .running
         }
-        guard !running.isEmpty else { return }
+        guard !running.isEmpty else { return false }
         let rotated: [RuntimeContainer]? = try? await host.blocking {
             running.filter {
                 Self.rotate(
@@ -95,6 +105,7 @@ extension CRIRuntime {
             }
         }
         for container in rotated ?? [] { try? await client.reopenLog(container.id) }
+        return rotated?.isEmpty == false
     }
 
     /// Returns whether the runtime has to open a new file, also after an earlier request failed.

@@ -1,6 +1,7 @@
 import CRI
-import Documents
+public import Documents
 public import NodeResources
+import Views
 
 extension CRIRuntime {
     public var imageDirectory: String { state.value.imageDirectory ?? host.directory }
@@ -19,6 +20,34 @@ extension CRIRuntime {
             state.processes[id] = process
         }
         return process
+    }
+
+    public func resize(_ pod: JSON, to resized: JSON) async throws {
+        let (old, new) = (CoreV1.Pod(pod), CoreV1.Pod(resized))
+        var changes: [String: CRILinuxContainerResources] = [:]
+        for container in await listContainers(sandbox: new.metadata.uid)
+        where container.state == .running {
+            let spec: CoreV1.Container? = new.spec.allContainers.first { $0.name == container.name }
+            let resources = mapping.resources(spec ?? CoreV1.Container(), in: new)
+            let used: Int64 = await process(of: container)?.cgroup?.usage()?.workingSetBytes ?? 0
+            // With cgroups v2, the kernel would kill the container.
+            guard resources.memoryLimitInBytes == 0 || used <= resources.memoryLimitInBytes else {
+                throw RuntimeError(
+                    "Error", "container \(container.name) uses more memory than its new limit")
+            }
+            changes[container.id] = resources
+        }
+        let cgroups: PodCgroups = mapping.cgroups
+        do {
+            try await host.blocking { try cgroups.liftQuota(old) }
+            for (id, resources) in changes {
+                try await client.updateContainer(id, resources: resources)
+            }
+            try await host.blocking { try cgroups.limit(new) }
+        } catch {
+            try? await host.blocking { try cgroups.limit(old) }
+            throw error
+        }
     }
 
     public func writableLayers(sandbox uid: String) async -> [String: DiskUsage] {

@@ -1,7 +1,19 @@
 import CRI
+import NodeResources
+import Views
 
 extension CRIRuntime {
     public func runPodSandbox(
+        _ configuration: SandboxConfiguration
+    ) async throws(RuntimeError) -> PodSandbox {
+        let sandbox: PodSandbox = try await startSandbox(configuration)
+        try await host.blocking("CreatePodSandboxError") { [mapping] in
+            try mapping.cgroups.limit(CoreV1.Pod(configuration.pod))
+        }
+        return sandbox
+    }
+
+    private func startSandbox(
         _ configuration: SandboxConfiguration
     ) async throws(RuntimeError) -> PodSandbox {
         state.update { $0.sandboxesStarting += 1 }
@@ -59,6 +71,8 @@ extension CRIRuntime {
             for sandbox in try await client.retrying.sandboxes(labels: mapping.selector(pod: uid)) {
                 try await client.stopSandbox(sandbox.id)
             }
+            if let images { await host.pod(uid).unmountImages(images) }
+            try await host.blocking { [mapping] in mapping.cgroups.remove(pod: uid) }
         }
     }
 

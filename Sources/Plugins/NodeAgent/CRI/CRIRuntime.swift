@@ -4,6 +4,7 @@ import CRI
 import Host
 public import NIOCore
 import NIOPosix
+import NodeResources
 
 /// Runs containers from images through CRI v1.
 ///
@@ -45,7 +46,6 @@ public final class CRIRuntime: ContainerRuntime {
     let state: Watched<State>
     let log: @Sendable (String) -> Void
     private let network: PodNetwork
-    private let cgroup: PodsCgroup
     private let daemon: Containerd?
 
     /// Connects to the runtime and adopts what an earlier agent left in it.
@@ -81,11 +81,11 @@ public final class CRIRuntime: ContainerRuntime {
             group: group, directory: Files.resolved(directory) ?? directory, hiddenPaths: [],
             pool: NIOThreadPool(numberOfThreads: 4))
         let facts = HostFacts.read(directory: directory)
-        cgroup = PodsCgroup(name: "martlet-\(clusterID)-\(nodeName)", isPrivate: daemon != nil)
-        cgroup.create(processors: facts.processors)
+        let cgroups = PodCgroups(name: "martlet-\(clusterID)-\(nodeName)", isPrivate: daemon != nil)
+        cgroups.create(processors: facts.processors)
         mapping = CRIMapping(
             owner: "\(clusterID)-\(nodeName)", nodeDirectory: host.directory,
-            cgroupParent: cgroup.parent,
+            cgroups: cgroups,
             memoryBytes: facts.memoryBytes)
         self.network = network
         self.state = state
@@ -181,7 +181,7 @@ public final class CRIRuntime: ContainerRuntime {
         await daemon?.stop()
         if state.value.hasStoppedEverything {
             daemon?.removeState()
-            cgroup.remove()
+            mapping.cgroups.removeAll()
         }
         try? await host.pool.shutdownGracefully()
     }

@@ -25,6 +25,8 @@ public struct ConfigSources: Sendable {
     public var objects: [Reference: Object]
     /// By the `serviceAccountToken` source of a projected volume.
     public var tokens: [JSON: String] = [:]
+    /// By the `fileKeyRef` of a variable.
+    var fileValues: [JSON: String] = [:]
     /// The Services that the pod's containers get variables for.
     public var services: [Object] = []
 

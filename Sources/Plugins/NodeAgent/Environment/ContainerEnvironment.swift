@@ -80,6 +80,7 @@ public struct ContainerEnvironment: Sendable {
             }
             return value
         }
+        if let reference = from["fileKeyRef"] { return sources.fileValues[reference] }
         if let reference = from["resourceFieldRef"] {
             guard let value = facts.resource(reference, container: container) else {
                 let name = reference["resource"]?.stringValue ?? ""

@@ -1,6 +1,8 @@
 import Basics
 public import Documents
+import NodeResources
 public import Objects
+import Views
 
 /// What the downward API can be asked about a pod that runs here.
 public struct PodFacts: Sendable {
@@ -64,18 +66,18 @@ public struct PodFacts: Sendable {
     public func resource(_ reference: JSON, container: JSON) -> String? {
         var container = container
         if let name = reference["containerName"]?.stringValue,
-            let other = (pod.spec["containers"]?.elements ?? []).first(where: {
-                $0["name"]?.stringValue == name
-            })
+            let other = CoreV1.Pod(pod).spec.allContainers.first(where: { $0.name == name })
         {
-            container = other
+            container = other.json
         }
         let parts = (reference["resource"]?.stringValue ?? "")
             .split(separator: ".", maxSplits: 1).map(String.init)
         guard parts.count == 2, parts[0] == "limits" || parts[0] == "requests" else { return nil }
         let isCPU = parts[1] == "cpu"
         let amount: Int64
-        if let text = container.path("resources", parts[0], parts[1]).map(Self.text),
+        let shared: JSON? =
+            parts[0] == "limits" ? CoreV1.Pod(pod).spec.resources.limits[parts[1]] : nil
+        if let text = (container.path("resources", parts[0], parts[1]) ?? shared).map(Self.text),
             let quantity = Quantity(text)
         {
             amount = max(0, isCPU ? quantity.milliValue : quantity.value)

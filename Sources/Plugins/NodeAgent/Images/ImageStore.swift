@@ -88,11 +88,23 @@ public struct ImageStore: Sendable {
         return true
     }
 
+    func remove(id: String) async throws { try await client.removeImage(id) }
+
+    /// Mounts an image's files read-only.
+    func mount(_ id: String, at path: String) async throws {
+        _ = try await ctr(["mount"] + snapshotterOption + [id, path])
+    }
+
+    func unmount(_ path: String) async throws {
+        _ = try await ctr(["unmount", "--rm"] + snapshotterOption + [path])
+    }
+
+    private var snapshotterOption: [String] { snapshotter.map { ["--snapshotter", $0] } ?? [] }
+
     /// Loads an OCI or `docker save` archive, plain or gzipped. Returns its images' names.
     public func importArchive(_ path: String, name: ImageReference? = nil) async throws -> [String]
     {
-        var arguments: [String] = ["import"]
-        if let snapshotter { arguments += ["--snapshotter", snapshotter] }
+        var arguments: [String] = ["import"] + snapshotterOption
         if let name { arguments += ["--index-name", name.description] }
         // From 2.0 on, only this mode lists the names.
         let version: String = try await client.version().runtimeVersion

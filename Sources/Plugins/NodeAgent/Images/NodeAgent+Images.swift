@@ -37,6 +37,7 @@ extension NodeAgent {
         }
         if container.imagePullPolicy != "Always", let image = try await images.find(name) {
             note("Pulled", "Container image \"\(name)\" already present on machine")
+            await noteUse(of: image, wasPulled: false)
             return image
         }
         guard container.imagePullPolicy != "Never" else {
@@ -54,6 +55,7 @@ extension NodeAgent {
                 let image: RuntimeImage = try await images.pull(name, login: login)
                 let elapsed: UInt64 = MonotonicTime.now().milliseconds(since: began)
                 note("Pulled", "Successfully pulled image \"\(name)\" in \(elapsed)ms")
+                await noteUse(of: image, wasPulled: true)
                 return image
             } catch {
                 failure = failure ?? "\(error)"

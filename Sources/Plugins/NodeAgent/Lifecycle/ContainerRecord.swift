@@ -49,7 +49,7 @@ public struct ContainerRecord: Sendable, Hashable {
     var stopGraceSeconds: Int64 = 0
     /// Stopped for a failed probe or hook.
     var isUnhealthy: Bool = false
-    /// Stopped because the pod names another image; it restarts whatever the policy.
+    /// Stopped for a new image or size; it restarts whatever the policy.
     var isOutdated: Bool = false
     /// Its postStart hook has not returned.
     var isAwaitingHook: Bool = false
@@ -88,6 +88,7 @@ public struct ContainerRecord: Sendable, Hashable {
     }
 
     public var isReady: Bool {
+        if description.isEphemeral { return false }
         if description.isInit, !description.isSidecar { return termination?.code == 0 }
         // A terminating pod stays ready while it serves, so that Services can drain it.
         guard runningID != nil, isStarted, !isUnhealthy, !isOutdated, !isAwaitingHook else {

@@ -1,4 +1,5 @@
 public import Documents
+public import NodeResources
 import Objects
 
 /// What the shell is to do for a pod. Each but `event` and `remove` is answered by an input.
@@ -11,6 +12,8 @@ public enum PodAction: Sendable, Hashable {
     /// The sandbox is to go with everything in it.
     case stopSandbox
     case probe(container: String, id: String, kind: Probe.Kind, probe: Probe)
+    /// Applies the size to the pod and its running containers.
+    case resize(PodSize)
     case event(PodEvent)
     /// Nothing of the pod runs any more: write its last status, remove the object if it is still
     /// there, and forget the pod.

@@ -1,10 +1,9 @@
 import Basics
 import Documents
-import NodeResources
 public import Objects
 import Views
 
-/// Decides whether this node runs a pod that was bound to it. Pure.
+/// Decides whether this node can honour what a pod asks for. Pure.
 public enum PodAdmission {
     /// Sysctls that affect only the pod's own namespaces.
     private static let safeSysctls: Set<String> = [
@@ -15,50 +14,24 @@ public enum PodAdmission {
         "net.ipv4.tcp_syncookies", "net.ipv4.tcp_wmem",
     ]
 
-    /// The pod's peak requests: `cpu` in millicores and `memory` in bytes.
-    public static func requests(of pod: Object) -> [String: Int64] {
-        let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
-        var result: [String: Int64] = [:]
-        for name in ["cpu", "memory"] {
-            func amount(_ list: JSONObject) -> Int64 {
-                let quantity: Quantity = Quantity(list[name]) ?? .zero
-                return max(0, name == "cpu" ? quantity.milliValue : quantity.value)
-            }
-            var running: Int64 = 0
-            var peak: Int64 = amount(spec.resources.requests)
-            let initCount: Int = spec.initContainers.count
-            for (index, container) in spec.allContainers.enumerated() {
-                let sum: Int64 = running.saturatingAdd(amount(container.resources.requests))
-                peak = max(peak, sum)
-                if index >= initCount || container.restartPolicy == "Always" { running = sum }
-            }
-            result[name] = peak.saturatingAdd(amount(spec.overhead))
-        }
-        return result
-    }
-
-    /// Why the pod fails without starting, or nil. `free` is in the units of `requests`.
+    /// Why the pod fails without starting, or nil. The process runtime only warns.
     public static func rejection(
-        _ pod: Object, free: [String: Int64], isolation: RuntimeHost.Isolation
+        _ pod: Object, isolation: RuntimeHost.Isolation, unsafeSysctls: [String] = []
     ) -> RuntimeError? {
-        for (name, amount) in requests(of: pod).sorted(by: { $0.key < $1.key }) {
-            let left: Int64 = max(0, free[name] ?? 0)
-            let unit: String = name == "cpu" ? "m" : " bytes"
-            guard amount > left else { continue }
-            return RuntimeError(
-                "OutOf\(name)",
-                "The pod requests \(amount)\(unit) of \(name); the node has \(left)\(unit) left")
-        }
         guard isolation == .containers else { return nil }
         let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
         for name in spec.securityContext.sysctls.map(\.dottedName) {
             let isShared: Bool = name.hasPrefix("net.") ? spec.hostNetwork : spec.hostIPC
-            guard isShared || !safeSysctls.contains(name) else { continue }
+            let isAllowed: Bool = unsafeSysctls.contains {
+                $0.hasSuffix("*") ? name.hasPrefix($0.dropLast()) : name == $0
+            }
+            guard isShared || !(isAllowed || safeSysctls.contains(name)) else { continue }
             return RuntimeError("SysctlForbidden", "The sysctl \(name) could affect other pods")
         }
-        // Running it anyway would give the pod more privileges than it asked for.
-        guard spec.hostUsers == false else { return nil }
-        return RuntimeError("UnsupportedField", "spec.hostUsers: user namespaces are not supported")
+        let fields: [String] = UnsupportedFields.of(pod, isolation: isolation)
+        guard !fields.isEmpty else { return nil }
+        return RuntimeError(
+            "UnsupportedField", "\(fields.joined(separator: ", ")): not supported by this node")
     }
 }
 

@@ -1,4 +1,5 @@
 public import Documents
+import NodeResources
 public import Objects
 import Views
 
@@ -17,6 +18,8 @@ public struct PodDescription: Sendable, Hashable {
     public var restartPolicy: RestartPolicy
     public var containers: [ContainerDescription]
     public var initContainers: [ContainerDescription]
+    var ephemeralContainers: [ContainerDescription]
+    var size: PodSize
     public var usesHostNetwork: Bool
     public var isBeingDeleted: Bool
     /// From the deletion; before one, from the spec.
@@ -28,8 +31,6 @@ public struct PodDescription: Sendable, Hashable {
     public var metadata: JSON
     /// Whether volumes are made of API data, which may change while the pod runs.
     public var hasAPIVolumes: Bool
-    /// Whether the volumes need a periodic look: for API data, or for a size limit.
-    var hasChangingVolumes: Bool
 
     public init(_ pod: Object) {
         let spec = pod.spec
@@ -59,17 +60,23 @@ public struct PodDescription: Sendable, Hashable {
             "annotations": pod.json.path("metadata", "annotations") ?? [:],
         ]
         hasAPIVolumes = (spec["volumes"]?.elements ?? []).contains(where: VolumeFiles.isAPIData)
-        hasChangingVolumes =
-            hasAPIVolumes || CoreV1.PodSpec(spec).volumes.contains { $0.emptyDir.sizeLimit != nil }
+        size = PodSize(CoreV1.PodSpec(spec))
+        ephemeralContainers = CoreV1.PodSpec(spec).ephemeralContainers.map {
+            var container = ContainerDescription($0.json)
+            container.isEphemeral = true
+            return container
+        }
     }
 
-    var all: [ContainerDescription] { initContainers + containers }
+    var all: [ContainerDescription] { initContainers + containers + ephemeralContainers }
 }
 
 public struct ContainerDescription: Sendable, Hashable {
     public var name: String
     public var image: String
     public var isInit = false
+    var isEphemeral: Bool = false
+    var isMain: Bool { !isInit && !isEphemeral }
     /// An init container with `restartPolicy: Always`: it runs beside the others.
     public var isSidecar: Bool
     public var startupProbe: Probe?

@@ -8,8 +8,9 @@ extension PodLifecycle {
 
     /// Whether every container has ended for good.
     public var isOver: Bool {
+        if isRestartingAll { return false }
         if failedInit { return true }
-        let main = records.filter { !$0.description.isInit }
+        let main = records.filter(\.description.isMain)
         return !main.isEmpty
             && main.allSatisfy { record in
                 record.termination.map { !restarts(record, after: $0) } ?? false
@@ -18,19 +19,26 @@ extension PodLifecycle {
 
     /// Whether an init container has failed for good.
     var failedInit: Bool {
-        records.contains { record in
-            guard record.description.isInit, let end = record.termination else { return false }
-            return end.code != 0 && !restarts(record, after: end)
-        }
+        !isRestartingAll
+            && records.contains { record in
+                guard record.description.isInit, let end = record.termination else { return false }
+                return end.code != 0 && !restarts(record, after: end)
+            }
+    }
+
+    /// The action of the first restart rule that matches.
+    static func ruleAction(_ record: ContainerRecord, after termination: Termination) -> String? {
+        CoreV1.Container(record.description.json).restartPolicyRules.first { rule in
+            let isListed: Bool = rule.exitCodes.values.contains(Int64(termination.code))
+            return isListed == (rule.exitCodes.operator == "In")
+        }?.action
     }
 
     func restarts(_ record: ContainerRecord, after termination: Termination) -> Bool {
+        if record.description.isEphemeral { return false }
         if record.description.isSidecar || record.isOutdated { return true }
+        if Self.ruleAction(record, after: termination) != nil { return true }
         let spec = CoreV1.Container(record.description.json)
-        for rule in spec.restartPolicyRules where rule.action == "Restart" {
-            let isListed: Bool = rule.exitCodes.values.contains(Int64(termination.code))
-            if isListed == (rule.exitCodes.operator == "In") { return true }
-        }
         switch PodDescription.RestartPolicy(rawValue: spec.restartPolicy ?? "") ?? pod.restartPolicy
         {
         case .never: return false
@@ -43,6 +51,9 @@ extension PodLifecycle {
     public mutating func advance(now: MonotonicTime) -> [PodAction] {
         advancedAt = now
         guard !hasFinished else { return [] }
+        if let rejection, !isEnding {
+            return rejection.due <= now ? fail(rejection.error, now: now) : []
+        }
         var actions: [PodAction] = []
         if let deadline, deadline <= now, failure == nil, !isEnding {
             failure = (
@@ -77,7 +88,7 @@ extension PodLifecycle {
         }
         for index in records.indices { actions += probes(index, now) }
         guard records.allSatisfy({ !$0.isActive }), volumes != .underWay, sandbox != .underWay,
-            !isRefreshingVolumes
+            !isRefreshingVolumes, resizing != .underWay
         else { return actions }
         switch sandboxStop {
         case .idle:
@@ -95,7 +106,7 @@ extension PodLifecycle {
         -> [PodAction]
     {
         guard let id = records[index].runningID else { return [] }
-        let grace: Int64 = graceSeconds ?? pod.graceSeconds
+        let grace: Int64 = min(graceSeconds ?? pod.graceSeconds, graceSecondsMax)
         if records[index].isStopping, grace >= records[index].stopGraceSeconds { return [] }
         records[index].stopGraceSeconds = grace
         // A later deletion may shorten the grace period; the hook does not run again.
@@ -118,10 +129,15 @@ extension PodLifecycle {
         guard begin(&sandbox, now) == false else { return [.runSandbox] }
         guard sandbox == .done else { return [] }
         var actions = refreshVolumes(now)
+        if isRestartingAll { actions += restartAll() }
+        guard !isRestartingAll else { return actions }
+        actions += resize(now)
         var isInitialized = true
         for index in records.indices {
             let record = records[index]
-            guard isInitialized || record.runningID != nil else { continue }
+            guard isInitialized || record.runningID != nil || record.description.isEphemeral else {
+                continue
+            }
             if record.description.isInit, !record.description.isSidecar {
                 if record.termination?.code != 0 {
                     if isInitialized { actions += start(index, now) }
@@ -130,7 +146,7 @@ extension PodLifecycle {
             } else {
                 actions += start(index, now)
                 if record.description.isSidecar {
-                    isInitialized = isInitialized && records[index].isStarted
+                    isInitialized = isInitialized && (records[index].isStarted || hasInitialized)
                 }
             }
             // The next container starts after this one's postStart hook.
@@ -143,7 +159,24 @@ extension PodLifecycle {
         return actions
     }
 
-    /// Whether the step is to be begun now; it then counts as under way.
+    /// Once a main container runs, a sidecar that restarts holds nothing up.
+    var hasInitialized: Bool { records.contains { $0.description.isMain && $0.isActive } }
+
+    /// Kills all containers, then starts over with the init containers in the same sandbox.
+    private mutating func restartAll() -> [PodAction] {
+        let indices: [Int] = records.indices.filter { !records[$0].description.isEphemeral }
+        guard !indices.contains(where: { records[$0].isActive }) else {
+            return indices.flatMap { stop($0, graceSeconds: 0) }
+        }
+        for index in indices {
+            guard let termination = records[index].termination else { continue }
+            records[index].lastTermination = termination
+            records[index].state = .waiting(reason: "RestartingAllContainers", message: "")
+        }
+        isRestartingAll = false
+        return []
+    }
+
     private mutating func refreshVolumes(_ now: MonotonicTime) -> [PodAction] {
         guard let due = volumesDue, due <= now, !isRefreshingVolumes else { return [] }
         isRefreshingVolumes = true
@@ -151,6 +184,7 @@ extension PodLifecycle {
         return [.prepareVolumes]
     }
 
+    /// Whether the step is to be begun now; it then counts as under way.
     private func begin(_ step: inout Step, _ now: MonotonicTime) -> Bool {
         switch step {
         case .idle: step = .underWay
@@ -163,6 +197,7 @@ extension PodLifecycle {
     private mutating func start(_ index: Int, _ now: MonotonicTime) -> [PodAction] {
         let record = records[index]
         var actions: [PodAction] = []
+        if !record.isActive, isResizing || restartsForResize(record) { return [] }
         if let termination = record.termination {
             guard restarts(record, after: termination) else { return [] }
             records[index].lastTermination = termination
@@ -200,9 +235,14 @@ extension PodLifecycle {
         let record: ContainerRecord = records[index]
         guard record.runningID != nil, !record.isStopping, record.image != record.description.image
         else { return [] }
+        return replace(index, because: "has a new image")
+    }
+
+    mutating func replace(_ index: Int, because cause: String) -> [PodAction] {
+        let record: ContainerRecord = records[index]
         records[index].isOutdated = true
         records[index].backoffStep = 0
-        let text: String = "Container \(record.name) has a new image and will be restarted"
+        let text: String = "Container \(record.name) \(cause) and will be restarted"
         let event: PodAction = .event(PodEvent("Killing", text, container: record.name))
         return [event] + stop(index, announced: false)
     }

@@ -9,7 +9,10 @@ extension PodLifecycle {
 
     public mutating func podChanged(_ changed: PodDescription, now: MonotonicTime) -> [PodAction] {
         for container in changed.all {
-            guard let index = index(container.name) else { continue }
+            guard let index = index(container.name) else {
+                records.append(ContainerRecord(container))
+                continue
+            }
             // A corrected image does not wait for the back-off of the wrong one.
             if records[index].description.image != container.image {
                 records[index].retryAt = nil
@@ -39,6 +42,15 @@ extension PodLifecycle {
         return [.event(PodEvent(error.reason, error.message, isWarning: true))] + advance(now: now)
     }
 
+    /// An urgent eviction leaves the containers two seconds, also if they are stopping already.
+    public mutating func evict(
+        _ message: String, isUrgent: Bool, isForPressure: Bool, now: MonotonicTime
+    ) -> [PodAction] {
+        if isUrgent { graceSecondsMax = 2 }
+        if !isEnding { isEvictedForPressure = isForPressure }
+        return fail(RuntimeError("Evicted", message), now: now)
+    }
+
     public mutating func volumesPrepared(failure: String?, now: MonotonicTime) -> [PodAction] {
         if volumes == .done {
             isRefreshingVolumes = false
@@ -47,7 +59,7 @@ extension PodLifecycle {
         } else {
             volumes = .done
         }
-        if volumes == .done, pod.hasChangingVolumes {
+        if volumes == .done, pod.hasAPIVolumes {
             // A change of the pod may have made it due already.
             volumesDue = volumesDue ?? now.advanced(milliseconds: Self.volumeRefreshMilliseconds)
         }
@@ -171,6 +183,10 @@ extension PodLifecycle {
         guard let index = index(container.name), records[index].runningID == container.id,
             let termination = Self.termination(of: container, wall: wall)
         else { return [] }
+        if !isEnding, Self.ruleAction(records[index], after: termination) == "RestartAllContainers"
+        {
+            isRestartingAll = true
+        }
         end(index, termination, now)
         return advance(now: now)
     }

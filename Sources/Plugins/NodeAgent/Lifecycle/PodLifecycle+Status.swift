@@ -1,11 +1,13 @@
 public import Basics
 public import Documents
+import NodeResources
 import Objects
 
 extension PodLifecycle {
     public var phase: String {
-        if failure != nil || failedInit { return "Failed" }
-        let main = records.filter { !$0.description.isInit }
+        // A final phase lets controllers replace the pod, so nothing of it may still run.
+        if failure != nil || failedInit, !records.contains(where: \.isActive) { return "Failed" }
+        let main = records.filter(\.description.isMain)
         if isOver || pod.isBeingDeleted, !records.contains(where: \.isActive) {
             return main.allSatisfy { $0.termination?.code == 0 } ? "Succeeded" : "Failed"
         }
@@ -40,7 +42,15 @@ extension PodLifecycle {
             status["initContainerStatuses"] = .array(inits.map { containerStatus($0) })
         }
         status["containerStatuses"] = .array(
-            records.filter { !$0.description.isInit }.map { containerStatus($0) })
+            records.filter(\.description.isMain).map { containerStatus($0) })
+        let ephemeral: [ContainerRecord] = records.filter(\.description.isEphemeral)
+        if !ephemeral.isEmpty {
+            status["ephemeralContainerStatuses"] = .array(ephemeral.map { containerStatus($0) })
+        }
+        if !actuated.pod.isNull {
+            status["resources"] = actuated.pod
+            status["allocatedResources"] = allocated.pod["requests"]
+        }
         status["conditions"] = .array(conditions(stored: stored, phase: phase, wall: wall))
         return status
     }
@@ -58,6 +68,8 @@ extension PodLifecycle {
         }
         let isStarted = record.runningID != nil && record.isStarted && !record.isAwaitingHook
         json["started"] = .bool(isStarted)
+        json["resources"] = actuated.containers[record.name]
+        json["allocatedResources"] = allocated.containers[record.name]?["requests"]
         return json
     }
 
@@ -69,7 +81,7 @@ extension PodLifecycle {
         case .starting: return waiting(isInitializing ? "PodInitializing" : "ContainerCreating", "")
         case .waiting(let reason, let message):
             let isBlocked =
-                isInitializing && (!record.description.isInit || reason == "ContainerCreating")
+                isInitializing && (record.description.isMain || reason == "ContainerCreating")
             return waiting(isBlocked ? "PodInitializing" : reason, message)
         }
     }
@@ -117,7 +129,11 @@ extension PodLifecycle {
             initialized(phase), containersReady(phase),
         ]
         own.append(ready(own[2], old))
-        let ownTypes = own.map(\.type)
+        own += passingConditions
+        let ownTypes: [String] =
+            own.map(\.type) + [
+                "PodResizePending", "PodResizeInProgress", "AllContainersRestarting",
+            ]
         var result = old.filter { !ownTypes.contains($0["type"]?.stringValue ?? "") }
         // Scheduled by name, without a scheduler.
         if !result.contains(where: { $0["type"] == "PodScheduled" }) {
@@ -144,12 +160,31 @@ extension PodLifecycle {
         return result
     }
 
+    /// The conditions that are absent unless they are true.
+    private var passingConditions: [Condition] {
+        var result: [Condition] = []
+        func add(_ type: String, _ reason: String, _ message: String?) {
+            result.append(
+                Condition(type: type, isTrue: true, reason: reason, message: message ?? ""))
+        }
+        if isEvictedForPressure {
+            add("DisruptionTarget", "TerminationByKubelet", failure?.message)
+        }
+        guard !isEnding else { return result }
+        if isRestartingAll { add("AllContainersRestarting", "RestartAllContainersStarted", nil) }
+        if let resizeMisfit { add("PodResizePending", resizeMisfit.reason, resizeMisfit.message) }
+        if allocated != actuated || resizing != .idle {
+            add("PodResizeInProgress", resizeFailure == nil ? "" : "Error", resizeFailure)
+        }
+        return result
+    }
+
     private func initialized(_ phase: String) -> Condition {
         let missing = records.filter {
             guard $0.description.isInit else { return false }
             return $0.description.isSidecar ? !$0.isStarted : $0.termination?.code != 0
         }
-        if missing.isEmpty || phase == "Succeeded" {
+        if missing.isEmpty || hasInitialized || phase == "Succeeded" {
             let reason = phase == "Succeeded" ? "PodCompleted" : ""
             return Condition(type: "Initialized", isTrue: true, reason: reason)
         }
@@ -160,7 +195,7 @@ extension PodLifecycle {
 
     private func containersReady(_ phase: String) -> Condition {
         let missing = records.filter {
-            (!$0.description.isInit || $0.description.isSidecar) && !$0.isReady
+            ($0.description.isMain || $0.description.isSidecar) && !$0.isReady
         }
         if missing.isEmpty { return Condition(type: "ContainersReady", isTrue: true) }
         if phase == "Succeeded" {

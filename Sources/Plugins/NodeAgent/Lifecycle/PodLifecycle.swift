@@ -1,6 +1,8 @@
 public import Basics
 public import Documents
+import NodeResources
 import Objects
+import Views
 
 /// The life of one pod on this node: what was wanted and what was seen go in, actions come out.
 /// Pure: time is an argument, and the shell does what the actions say.
@@ -32,6 +34,18 @@ public struct PodLifecycle: Sendable {
     /// Why the whole pod failed, for example `DeadlineExceeded`.
     var failure: (reason: String, message: String)?
     var hasFinished = false
+    /// Why the node will not run the pod, and when it fails for that.
+    var rejection: (error: RuntimeError, due: MonotonicTime)?
+    /// Set by an eviction.
+    var graceSecondsMax: Int64 = .max
+    var isEvictedForPressure: Bool = false
+    /// A `RestartAllContainers` rule has matched, and containers are being stopped.
+    var isRestartingAll: Bool = false
+    var allocated: PodSize
+    var actuated: PodSize
+    var resizing: Step = .idle
+    var resizeMisfit: NodeFit.Misfit?
+    var resizeFailure: String?
     /// The scheme of container ids in the status.
     var runtimeName: String = "martlet"
     /// Failed steps in a row, for their back-off.
@@ -50,8 +64,13 @@ public struct PodLifecycle: Sendable {
         startedAt = now
         startTime = status["startTime"]?.stringValue ?? wall.rfc3339
         records = pod.all.map { ContainerRecord($0) }
-        let phase = status["phase"]?.stringValue
-        wasOver = phase == "Succeeded" || phase == "Failed"
+        actuated = observed == nil ? pod.size : pod.size.reported(in: CoreV1.PodStatus(status))
+        allocated = actuated
+        wasOver = Self.isFinal(CoreV1.PodStatus(status).phase)
+        if status["reason"] == "Evicted" {
+            // An earlier agent began the eviction.
+            failure = ("Evicted", CoreV1.PodStatus(status).message)
+        }
         if let began = WallTime(rfc3339: startTime) {
             earlierSeconds = wall.seconds.saturatingSubtract(began.seconds).boundedSeconds
         }
@@ -68,11 +87,13 @@ public struct PodLifecycle: Sendable {
         }
     }
 
+    static func isFinal(_ phase: String) -> Bool { phase == "Succeeded" || phase == "Failed" }
+
     private static func stored(_ name: String, in status: JSON) -> JSON? {
-        let all =
-            (status["initContainerStatuses"]?.elements ?? [])
-            + (status["containerStatuses"]?.elements ?? [])
-        return all.first { $0["name"]?.stringValue == name }
+        let view = CoreV1.PodStatus(status)
+        let all: [CoreV1.ContainerStatus] =
+            view.initContainerStatuses + view.containerStatuses + view.ephemeralContainerStatuses
+        return all.first { $0.name == name }?.json
     }
 
     private mutating func adopt(
@@ -101,7 +122,8 @@ public struct PodLifecycle: Sendable {
         case .running:
             let wasStarted = stored?["started"]?.boolValue ?? false
             records[index].run(
-                id: last.id, startedAt: last.startedAt, now: now, wasStarted: wasStarted)
+                id: last.id, startedAt: Self.seconds(last.startedAt), now: now,
+                wasStarted: wasStarted)
             if stored?["ready"]?.boolValue == true { records[index].probes[.readiness]?.assume() }
         case .exited, .lost:
             records[index].hasRun = true
@@ -157,7 +179,8 @@ public struct PodLifecycle: Sendable {
             for record in records where !record.isActive {
                 times += [record.retryAt, record.pullBackOffAt]
             }
-            times += [volumesDue, deadline]
+            if case .failed(_, let retryAt) = resizing { times.append(retryAt) }
+            times += [volumesDue, deadline, rejection?.due]
         }
         // What was already due at the last `advance` waits for an input, not for the clock.
         let last: MonotonicTime = advancedAt ?? MonotonicTime(nanoseconds: 0)

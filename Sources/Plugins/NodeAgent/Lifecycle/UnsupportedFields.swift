@@ -1,26 +1,31 @@
 import Documents
-import NodeResources
 public import Objects
 import Views
 
-/// The fields of a pod that a runtime does not enforce. Each gets a Warning event.
+/// The fields of a pod that a runtime does not enforce.
 public enum UnsupportedFields {
-    // A rule is a path. Lists on the way are searched, `*` ends a prefix of a name, and `=` names
+    // A rule is a path. Lists on the way are searched, `*` ends a prefix, and `=` names
     // the value that matters; without one, any value that is not empty or false does.
     private static let everywhere: [String] = [
-        "ephemeralContainers", "resourceClaims", "resources.limits", "os.name=windows",
-        "securityContext.supplementalGroupsPolicy=Strict", "hostUsers=false",
-        "containers.volumeDevices", "containers.lifecycle.stopSignal",
-        "containers.resources.limits.ephemeral-storage", "containers.resources.limits.hugepages-*",
-        "containers.volumeMounts.recursiveReadOnly=Enabled", "containers.env.valueFrom.fileKeyRef",
-        "containers.restartPolicyRules.action=RestartAllContainers",
+        "resourceClaims", "schedulingGroup", "os.name=windows", "hostUsers=false",
+        "securityContext.supplementalGroupsPolicy=Strict", "volumes.emptyDir.medium=HugePages*",
+        "resources.claims", "resources.limits.hugepages-*", "containers.resources.claims",
+        "containers.resources.limits.hugepages-*", "containers.volumeDevices",
+        "containers.lifecycle.stopSignal", "containers.volumeMounts.recursiveReadOnly=Enabled",
+        "volumes.projected.sources.clusterTrustBundle", "volumes.projected.sources.podCertificate",
+    ]
+    private static let volumeMembers: Set<String> = [
+        "name", "emptyDir", "hostPath", "secret", "configMap", "downwardAPI", "projected",
+        "persistentVolumeClaim", "ephemeral", "image",
     ]
     private static let withoutContainers: [String] = [
+        "resources.limits.cpu", "resources.limits.memory",
+        "containers.resources.limits.ephemeral-storage", "containers.targetContainerName",
         "hostPID", "hostIPC", "shareProcessNamespace", "runtimeClassName",
         "securityContext.sysctls", "securityContext.seccompProfile",
         "securityContext.appArmorProfile", "securityContext.seLinuxOptions",
         "volumes.emptyDir.sizeLimit", "containers.resources.limits.cpu",
-        "containers.resources.limits.memory", "containers.stdin", "containers.tty",
+        "containers.resources.limits.memory",
         "containers.securityContext.seccompProfile", "containers.securityContext.appArmorProfile",
         "containers.securityContext.seLinuxOptions",
         "containers.securityContext.procMount=Unmasked",
@@ -34,9 +39,9 @@ public enum UnsupportedFields {
         "containers.securityContext.capabilities.add", "containers.volumeMounts.subPath*",
     ]
 
-    /// Paths such as `spec.containers[0].tty`. `started` is the pod as this node first saw it.
+    /// Paths such as `spec.containers[0].tty`.
     public static func of(
-        _ pod: Object, started: Object, isolation: RuntimeHost.Isolation
+        _ pod: Object, isolation: RuntimeHost.Isolation
     ) -> [String] {
         let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
         var rules: [String] = everywhere
@@ -44,28 +49,34 @@ public enum UnsupportedFields {
         if isolation != .containers, !spec.hostNetwork { rules.append("containers.ports.hostPort") }
         if isolation == .unprivileged { rules += withoutRoot }
         var found: [String] = []
+        for (index, volume) in spec.volumes.enumerated() {
+            for key in volume.json.objectValue?.keys ?? [] where !volumeMembers.contains(key) {
+                found.append("spec.volumes[\(index)].\(key)")
+            }
+        }
         for rule in rules {
             let halves: [Substring] = rule.split(separator: "=")
             let value: Substring? = halves.dropFirst().first
             var names: [Substring] = halves[0].split(separator: ".")
             found += matches(names[...], value, in: spec.json, at: "spec")
             guard names[0] == "containers" else { continue }
-            names[0] = "initContainers"
-            found += matches(names[...], value, in: spec.json, at: "spec")
-        }
-        let before: [CoreV1.Container] = CoreV1.Pod(started).spec.allContainers
-        for (old, new) in zip(before, spec.allContainers)
-        where old.resources.json != new.resources.json {
-            found.append("Resizing the resources of the running container \(new.name)")
+            for list: Substring in ["initContainers", "ephemeralContainers"] {
+                names[0] = list
+                found += matches(names[...], value, in: spec.json, at: "spec")
+            }
         }
         return found
+    }
+
+    private static func fits(_ text: String, _ pattern: Substring) -> Bool {
+        pattern.hasSuffix("*") ? text.hasPrefix(pattern.dropLast()) : text == pattern
     }
 
     private static func matches(
         _ names: ArraySlice<Substring>, _ value: Substring?, in json: JSON, at path: String
     ) -> [String] {
         guard let name = names.first else {
-            if let value { return (json.stringValue ?? json.description) == value ? [path] : [] }
+            if let value { return fits(json.stringValue ?? json.description, value) ? [path] : [] }
             let empty: [JSON] = [.null, false, 0, "", [], [:]]
             return empty.contains(json) ? [] : [path]
         }
@@ -73,9 +84,8 @@ public enum UnsupportedFields {
         for (index, element) in json.elements.enumerated() {
             found += matches(names, value, in: element, at: "\(path)[\(index)]")
         }
-        let isPrefix: Bool = name.hasSuffix("*")
         for member in json.objectValue ?? JSONObject()
-        where isPrefix ? member.key.hasPrefix(name.dropLast()) : member.key == name {
+        where fits(member.key, name) {
             found += matches(
                 names.dropFirst(), value, in: member.value, at: "\(path).\(member.key)")
         }

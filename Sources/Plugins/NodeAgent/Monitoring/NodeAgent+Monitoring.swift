@@ -39,6 +39,14 @@ extension NodeAgent {
         switch path {
         case "pods": return list(currentPods)
         case "runningpods": return list(try await sampler.sample(currentPods).pods.map(\.pod))
+        case "configz":
+            var json: JSON = configuration.settings.document(for: try await sampler.supplies())
+            json["staticPodPath"] = .string(manifestPath)
+            json["clusterDomain"] = .string(configuration.clusterDomain)
+            if let dns = configuration.clusterDNS {
+                json["clusterDNS"] = [.string(dns.description)]
+            }
+            return ["kubeletconfig": json]
         case "stats/summary":
             let isBrief: Bool = query.split(separator: "&").contains("only_cpu_and_memory=true")
             var usage: NodeUsage = try await sampler.rated(currentPods)

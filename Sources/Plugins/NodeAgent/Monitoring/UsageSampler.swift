@@ -37,8 +37,9 @@ final class UsageSampler: Sendable {
         }
     }
 
-    /// The counters of the node, and of the pods that have a running container.
-    func sample(_ pods: [Object]) async throws -> NodeUsage {
+    /// The counters of the node, and of the pods that run. A pod whose containers are down, perhaps
+    /// because it has filled the disk, still has its volumes: `includesIdle` keeps it.
+    func sample(_ pods: [Object], includesIdle: Bool = false) async throws -> NodeUsage {
         var processes: [String: [(RuntimeContainer, ContainerProcess)]] = [:]
         for pod in pods {
             for container in await runtime.listContainers(sandbox: pod.uid)
@@ -70,7 +71,7 @@ final class UsageSampler: Sendable {
                         usage.interfaces = InterfaceUsage.all(process: process.id)
                     }
                 }
-                if !usage.containers.isEmpty { node.pods.append(usage) }
+                if includesIdle || !usage.containers.isEmpty { node.pods.append(usage) }
             }
             return node
         }

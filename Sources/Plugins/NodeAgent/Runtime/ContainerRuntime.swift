@@ -46,6 +46,8 @@ public protocol ContainerRuntime: StreamingRuntime {
     /// The directory in which the agent may keep the sandbox's volumes.
     func volumeDirectory(sandbox: String) -> String
 
+    /// Gives a pod and its running containers the resources in `resized`.
+    func resize(_ pod: JSON, to resized: JSON) async throws
     /// Nil if the container has ended.
     func process(of container: RuntimeContainer) async -> ContainerProcess?
     /// What a sandbox's containers have written outside volumes, by container id.

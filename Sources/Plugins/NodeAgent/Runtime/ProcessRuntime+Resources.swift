@@ -1,3 +1,4 @@
+public import Documents
 import Host
 public import NodeResources
 
@@ -20,6 +21,9 @@ extension ProcessRuntime {
         }
         return result
     }
+
+    /// This runtime enforces no limits, so there is nothing to change.
+    public func resize(_ pod: JSON, to resized: JSON) async {}
 
     private func folder(of container: RuntimeContainer) -> String {
         directory(container.sandbox).containerPath(

@@ -17,8 +17,6 @@ struct VolumeDirectory: Sendable {
 
     var canMount: Bool { isolation != .unprivileged }
 
-    private static let memoryBytesMax: UInt64 = 1 << 30
-
     private static func failure(_ volume: String, _ text: String) -> RuntimeError {
         RuntimeError("FailedMount", "MountVolume.SetUp failed for volume \"\(volume)\" : \(text)")
     }
@@ -45,7 +43,7 @@ struct VolumeDirectory: Sendable {
             do {
                 if let files = try VolumeFiles.make(volume, facts: facts, sources: sources) {
                     try write(files, to: root + "/" + name, group: group)
-                } else if claims == nil {
+                } else if claims == nil || (volume["image"] != nil && isolation == .containers) {
                     continue
                 } else if let claimed = claims?[name] {
                     let isReadOnly: Bool = CoreV1.Volume(volume).persistentVolumeClaim.readOnly
@@ -53,7 +51,9 @@ struct VolumeDirectory: Sendable {
                         claimed, as: name, group: isReadOnly ? nil : group,
                         policy: security.fsGroupChangePolicy)
                 } else if let source = volume["emptyDir"] {
-                    try makeEmpty(name, source, group: group)
+                    let memory: Int64? =
+                        CoreV1.Pod(pod).spec.totalLimit("memory") ?? facts.allocatable["memory"]
+                    try makeEmpty(name, source, group: group, memoryBytes: memory ?? 0)
                 } else if let source = volume["hostPath"] {
                     try check(
                         source["path"]?.stringValue ?? "", type: source["type"]?.stringValue ?? "")
@@ -97,25 +97,14 @@ struct VolumeDirectory: Sendable {
         try Files.symbolicLink(root + "/" + name, to: target)
     }
 
-    /// Why the pod is evicted for the size of an emptyDir, or nil.
-    func excess(_ pod: Object) -> RuntimeError? {
-        guard isolation == .containers else { return nil }
-        for volume in CoreV1.Pod(pod).spec.volumes {
-            guard let limit = Quantity(volume.emptyDir.sizeLimit), limit.value > 0,
-                VolumeTree.diskUsage(root + "/" + volume.name).bytes > limit.value
-            else { continue }
-            return RuntimeError(
-                "Evicted", "The emptyDir \"\(volume.name)\" exceeds its sizeLimit of \(limit)")
-        }
-        return nil
-    }
-
-    private func makeEmpty(_ name: String, _ source: JSON, group: UInt32?) throws {
+    private func makeEmpty(_ name: String, _ source: JSON, group: UInt32?, memoryBytes: Int64)
+        throws
+    {
         let path = root + "/" + name
         guard !Files.isDirectory(path) else { return }
         try Files.makeDirectories(path, mode: 0o755)
         if source["medium"]?.stringValue == "Memory", canMount {
-            var bytes = Self.memoryBytesMax
+            var bytes = UInt64(max(4096, isolation == .containers ? memoryBytes : 1 << 30))
             if let limit = source["sizeLimit"]?.stringValue,
                 let quantity = Quantity(limit), !quantity.isZero
             {
@@ -155,6 +144,15 @@ struct VolumeDirectory: Sendable {
             if !exists { throw RuntimeError("FailedMount", "hostPath \(path) does not exist") }
         }
         let real = Files.resolved(path) ?? path
+        let special: [String: mode_t] = [
+            "Socket": S_IFSOCK, "CharDevice": S_IFCHR, "BlockDevice": S_IFBLK,
+        ]
+        if let format = special[type],
+            (VolumeTree.Entry(real)?.status.st_mode ?? 0) & S_IFMT != format
+        {
+            throw RuntimeError(
+                "FailedMount", "hostPath type check failed: \(path) is not a \(type)")
+        }
         for hidden in hiddenPaths {
             guard !Self.isBelow(real, hidden), !Self.isBelow(hidden, real) else {
                 throw RuntimeError(

@@ -69,8 +69,19 @@ enum VolumeTree {
         }
     }
 
+    /// Nil unless the path leads to a regular file inside the volume.
+    static func read(_ part: String, in volume: String, bytesMax: Int) -> String? {
+        guard let entry = try? open(part, in: volume, creates: false),
+            entry.status.st_mode & S_IFMT == S_IFREG,
+            let bytes = entry.withPath({ try? Files.read($0, bytesMax: bytesMax) })
+        else { return nil }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+
     /// Opens a subPath. Missing directories are created with the volume's mode.
-    static func open(_ part: String, in volume: String) throws(RuntimeError) -> Entry {
+    static func open(_ part: String, in volume: String, creates: Bool = true) throws(RuntimeError)
+        -> Entry
+    {
         let failure = RuntimeError(
             "CreateContainerConfigError",
             "subPath \"\(part)\" leaves its volume or cannot be created")
@@ -82,7 +93,7 @@ enum VolumeTree {
         guard VolumeDirectory.isBelow(path, root) else { throw failure }
         let mode: mode_t = entry.status.st_mode & 0o7777
         for name in path.pathParts.dropFirst(root.pathParts.count) {
-            let isNew: Bool = unsafe mkdirat(entry.descriptor, String(name), mode) == 0
+            let isNew: Bool = unsafe creates && mkdirat(entry.descriptor, String(name), mode) == 0
             guard let next = Entry(String(name), in: entry) else { throw failure }
             if isNew { next.withPath { Files.setMode($0, mode) } }
             entry = next

@@ -11,6 +11,7 @@ struct KubernetesFlags: ParsableArguments {
     @OptionGroup var scheduler: SchedulerFlags
     @OptionGroup var retention: RetentionFlags
     @OptionGroup var network: NetworkFlags
+    @OptionGroup var node: NodeFlags
 
     private static let componentNames: String =
         KubernetesOptions.Component.allCases.map(\.rawValue).joined(separator: ", ")
@@ -34,6 +35,7 @@ struct KubernetesFlags: ParsableArguments {
         options.historyRetentionSeconds = retention.seconds
         options.arguments = arguments
         options.network = network.options
+        options.kubeletArguments = node.kubeletArg
         return options
     }
 
@@ -45,6 +47,7 @@ struct KubernetesFlags: ParsableArguments {
         arguments += scheduler.arguments
         arguments += retention.arguments
         arguments += network.arguments
+        arguments += node.arguments
         return arguments
     }
 }

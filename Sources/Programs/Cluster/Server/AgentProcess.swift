@@ -6,6 +6,7 @@ import Kinds
 import NIOCore
 import NIOPosix
 import NodeAgent
+import NodeResources
 import Objects
 import PKI
 import Store
@@ -43,6 +44,7 @@ package struct AgentProcess {
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
         configuration.clusterDNS = network.nameserver(kubernetes)
         configuration.api = APIClient(endpoints: endpoints, tls: tls, group: group)
+        configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
         configuration.log = { [log] in log.line($0) }
         let agent = NodeAgent(configuration, store: store, runtime: runtime)
         await withTaskGroup(of: Void.self) { tasks in

@@ -5,7 +5,7 @@ import Objects
 extension ValidatedField {
     private static let mountedVolumeTypes: Set<String> = [
         "emptyDir", "hostPath", "secret", "configMap", "downwardAPI", "projected",
-        "persistentVolumeClaim", "ephemeral",
+        "persistentVolumeClaim", "ephemeral", "image",
     ]
     private static let replacedNodeLabels: [String: String] = [
         "beta.kubernetes.io/arch": "kubernetes.io/arch",

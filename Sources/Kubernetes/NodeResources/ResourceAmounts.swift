@@ -15,6 +15,12 @@ public func amounts(_ list: JSONObject) -> ResourceAmounts {
     return result
 }
 
+public func quantityText(_ amount: Int64, of resource: String) -> String {
+    if resource == "cpu" { return Quantity(milli: amount).canonical }
+    let isBytes: Bool = resource == "memory" || resource == "ephemeral-storage"
+    return isBytes ? Quantity(amount, notation: .binarySI).canonical : "\(amount)"
+}
+
 extension CoreV1.PodSpec {
     /// Without ephemeral containers, which have no resources or ports.
     public var allContainers: [CoreV1.Container] { initContainers + containers }

@@ -1,0 +1,177 @@
+import Basics
+public import Documents
+import Objects
+
+/// What an operator can set on a node, under the names of the kubelet's flags.
+public struct NodeSettings: Sendable {
+    public struct Problem: Error, CustomStringConvertible {
+        public let description: String
+    }
+
+    /// A disk's default is capped, so that a large, mostly used disk is not under pressure.
+    var hardThresholds: [PressureSignal: Threshold] = [
+        .memory: Threshold(amount: 100 << 20), .processIDs: Threshold(amount: 100),
+        .nodeBytes: Threshold(amount: 1 << 30, percent: 5),
+        .imageBytes: Threshold(amount: 1 << 30, percent: 5),
+        .nodeInodes: Threshold(amount: 10_000, percent: 5),
+    ]
+    var softThresholds: [PressureSignal: Threshold] = [:]
+    var softMilliseconds: [PressureSignal: UInt64] = [:]
+    var transitionMilliseconds: UInt64 = 300_000
+    /// Free space below which images are removed, and at which their removal stops.
+    var imageCollectionStart: Threshold = Threshold(amount: 10 << 30, percent: 15)
+    var imageCollectionEnd: Threshold = Threshold(amount: 15 << 30, percent: 20)
+    var imageAgeMilliseconds: UInt64 = 120_000
+    /// Names, or prefixes that end in `*`.
+    public var unsafeSysctls: [String] = []
+    public var housekeepingMilliseconds: UInt64 = 10_000
+    public var podsMax: Int64 = 110
+    public var reserved: ResourceAmounts = [:]
+    public var manifestDirectory: String?
+
+    public init() {}
+
+    /// Each argument is `NAME=VALUE`.
+    public init(arguments: [String]) throws {
+        for argument in arguments {
+            do {
+                let (name, value) = try Self.pair(argument.trimmingPrefix("--"), "=")
+                try set(name, value)
+            } catch {
+                throw Problem(description: "\(argument): \(error)")
+            }
+        }
+        for signal in softThresholds.keys where softMilliseconds[signal] == nil {
+            throw Problem(description: "eviction-soft-grace-period lacks \(signal.rawValue)")
+        }
+        guard imageCollectionStart.percent ?? 0 <= imageCollectionEnd.percent ?? 0 else {
+            throw Problem(description: "image-gc-low-threshold is above image-gc-high-threshold")
+        }
+    }
+
+    private mutating func set(_ name: String, _ value: String) throws {
+        switch name {
+        case "eviction-hard": hardThresholds = try Self.bySignal(value, "<", Self.threshold)
+        case "eviction-soft": softThresholds = try Self.bySignal(value, "<", Self.threshold)
+        case "eviction-soft-grace-period":
+            softMilliseconds = try Self.bySignal(value, "=", Self.milliseconds)
+        case "eviction-pressure-transition-period":
+            transitionMilliseconds = try Self.milliseconds(value)
+        case "image-gc-high-threshold":
+            imageCollectionStart = Threshold(percent: Double(100 - (try Self.number(value, 100))))
+            imageCollectionEnd.amount = nil
+        case "image-gc-low-threshold":
+            imageCollectionEnd = Threshold(percent: Double(100 - (try Self.number(value, 100))))
+        case "minimum-image-ttl-duration": imageAgeMilliseconds = try Self.milliseconds(value)
+        case "housekeeping-interval":
+            housekeepingMilliseconds = max(100, try Self.milliseconds(value))
+        case "max-pods": podsMax = try Self.number(value, 100_000)
+        case "allowed-unsafe-sysctls": unsafeSysctls = value.split(separator: ",").map(String.init)
+        case "pod-manifest-path":
+            guard value.hasPrefix("/") else { throw Self.expected("an absolute path", value) }
+            manifestDirectory = value
+        case "system-reserved", "kube-reserved":
+            for entry in value.split(separator: ",") {
+                let (resource, text) = try Self.pair(entry, "=")
+                guard ["cpu", "memory", "ephemeral-storage"].contains(resource) else {
+                    throw Self.expected("cpu, memory or ephemeral-storage", resource)
+                }
+                let quantity: Quantity = try Self.quantity(text)
+                reserved[resource] = (reserved[resource] ?? 0).saturatingAdd(
+                    resource == "cpu" ? quantity.milliValue : quantity.value)
+            }
+        default: throw Problem(description: "Martlet's node agent has no such setting")
+        }
+    }
+
+    private static func expected(_ form: String, _ text: String) -> Problem {
+        Problem(description: "\"\(text)\" is not \(form)")
+    }
+
+    private static func pair(_ text: Substring, _ mark: Character) throws -> (String, String) {
+        guard let index = text.firstIndex(of: mark) else {
+            throw expected("NAME\(mark)VALUE", String(text))
+        }
+        return (String(text[..<index]), String(text[index...].dropFirst()))
+    }
+
+    private static func bySignal<Value>(
+        _ text: String, _ mark: Character, _ parse: (String) throws -> Value
+    ) throws -> [PressureSignal: Value] {
+        var result: [PressureSignal: Value] = [:]
+        for entry in text.split(separator: ",") {
+            let (name, value) = try pair(entry, mark)
+            guard let signal = PressureSignal(rawValue: name) else {
+                throw expected("one of \(PressureSignal.allCases.map(\.rawValue))", name)
+            }
+            result[signal] = try parse(value)
+        }
+        return result
+    }
+
+    private static func number(_ text: String, _ limit: Int64) throws -> Int64 {
+        guard let number = Int64(text), (0...limit).contains(number) else {
+            throw expected("a number from 0 to \(limit)", text)
+        }
+        return number
+    }
+
+    private static func quantity(_ text: String) throws -> Quantity {
+        guard let quantity = Quantity(text), quantity.nanos >= 0 else {
+            throw expected("a quantity such as 500Mi", text)
+        }
+        return quantity
+    }
+
+    private static func threshold(_ text: String) throws -> Threshold {
+        guard text.hasSuffix("%") else { return Threshold(amount: try quantity(text).value) }
+        guard let percent = Double(text.dropLast()), percent >= 0, percent <= 100 else {
+            throw expected("a percentage", text)
+        }
+        // For the kubelet, 100% turns a threshold off.
+        return Threshold(percent: percent == 100 ? 0 : percent)
+    }
+
+    private static func milliseconds(_ text: String) throws -> UInt64 {
+        let units: [Substring: UInt64] = ["ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000]
+        var rest: Substring = text == "0" ? "0s" : text[...]
+        var total: UInt64 = 0
+        repeat {
+            let digits: Substring = rest.prefix(while: \.isNumber)
+            let unit: Substring = rest.dropFirst(digits.count).prefix { !$0.isNumber }
+            guard let count = UInt32(digits), let size = units[unit] else {
+                throw expected("a duration such as 1m30s", text)
+            }
+            total = min(total + UInt64(count) * size, 1 << 40)
+            rest = rest.dropFirst(digits.count + unit.count)
+        } while !rest.isEmpty
+        return total
+    }
+
+    /// The settings as a KubeletConfiguration, with the thresholds that apply to this node.
+    public func document(for node: NodeUsage) -> JSON {
+        var json: JSON = [
+            "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
+        ]
+        for (key, list) in [("evictionHard", hardThresholds), ("evictionSoft", softThresholds)] {
+            for (signal, threshold) in list {
+                let amount: Int64 = threshold.value(for: signal.supply(of: node))
+                json.set(.string("\(amount)"), at: key, signal.rawValue)
+            }
+        }
+        for (signal, period) in softMilliseconds {
+            json.set(.string("\(period)ms"), at: "evictionSoftGracePeriod", signal.rawValue)
+        }
+        for (name, amount) in reserved {
+            json.set(.string(quantityText(amount, of: name)), at: "systemReserved", name)
+        }
+        json["evictionPressureTransitionPeriod"] = .string("\(transitionMilliseconds)ms")
+        json["imageGCHighThresholdPercent"] = .integer(
+            100 - Int64(imageCollectionStart.percent ?? 0))
+        json["imageGCLowThresholdPercent"] = .integer(100 - Int64(imageCollectionEnd.percent ?? 0))
+        json["imageMinimumGCAge"] = .string("\(imageAgeMilliseconds)ms")
+        json["allowedUnsafeSysctls"] = .array(unsafeSysctls.map { .string($0) })
+        json["maxPods"] = .integer(podsMax)
+        return json
+    }
+}

@@ -1,0 +1,63 @@
+import Basics
+import Host
+import NodeResources
+import Objects
+import Views
+
+/// Only images that this node pulled are collected: an imported one could not be fetched again.
+/// Each has a file, named by its id, with the time at which a pod last asked for it.
+extension NodeAgent {
+    private func record(of id: String) -> String {
+        "\(runtime.host.directory)/pulled-images/\(id.filter { $0 != "/" })"
+    }
+
+    func noteUse(of image: RuntimeImage, wasPulled: Bool) async {
+        let path: String = record(of: image.id)
+        try? await runtime.host.blocking {
+            guard wasPulled || Files.exists(path) else { return }
+            try Files.makeDirectories(self.record(of: ""))
+            try Files.write(Bytes(WallTime.now().rfc3339Micro.utf8), to: path)
+        }
+    }
+
+    /// Returns whether it removed any.
+    func collectImages(disk: Supply, isUnderPressure: Bool) async -> Bool {
+        guard let images = runtime.images,
+            let collection = ImageCollection(
+                configuration.settings, disk: disk, isUnderPressure: isUnderPressure)
+        else { return false }
+        do {
+            let ids: [String] = collection.choose(from: try await unused(images), now: .now())
+            for id in ids {
+                try await images.remove(id: id)
+                Files.remove(record(of: id))
+                configuration.log("removed the unused image \(id)")
+            }
+            return !ids.isEmpty
+        } catch {
+            events.warnAboutNode("ImageGCFailed", "\(error)")
+            return false
+        }
+    }
+
+    private func unused(_ images: ImageStore) async throws -> [ImageCollection.Candidate] {
+        var used: Set<String> = [BuiltInImages.sandbox, BuiltInImages.busybox]
+        for pod in currentPods {
+            let view = CoreV1.Pod(pod)
+            used.formUnion(await runtime.listContainers(sandbox: pod.uid).map(\.imageID))
+            used.formUnion(runtime.host.pod(pod.uid).mountedImages.values)
+            if PodLifecycle.isFinal(view.status.phase) { continue }
+            let names: [String] =
+                view.spec.allContainers.map(\.image) + view.spec.volumes.map(\.image.reference)
+            used.formUnion(names.compactMap { ImageReference($0)?.description })
+        }
+        return try await images.list().compactMap { image -> ImageCollection.Candidate? in
+            guard used.isDisjoint(with: [image.id] + image.tags + image.digests),
+                let text = Files.readText(record(of: image.id))
+            else { return nil }
+            return ImageCollection.Candidate(
+                id: image.id, bytes: Int64(clamping: image.bytes),
+                lastUsed: WallTime(rfc3339: text) ?? WallTime(seconds: 0))
+        }
+    }
+}

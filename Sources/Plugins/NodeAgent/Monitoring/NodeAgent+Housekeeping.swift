@@ -1,0 +1,95 @@
+import Basics
+import Host
+import NodeResources
+import Objects
+import Views
+
+extension NodeAgent {
+    /// Calls `step` once in each housekeeping interval, until the task is cancelled.
+    func periodically(_ step: () async throws -> Void) async {
+        let pause: UInt64 = configuration.settings.housekeepingMilliseconds
+        while (try? await Task.sleep(for: .milliseconds(pause))) != nil {
+            do {
+                try await step()
+            } catch {
+                if !Task.isCancelled { configuration.log("housekeeping: \(error)") }
+            }
+        }
+    }
+
+    private var activePods: [Object] {
+        let released: Set<String> = releasedPods.value
+        return currentPods.filter { !released.contains($0.uid) }
+    }
+
+    func enforceStorageLimits() async throws {
+        let limited: [Object] = activePods.filter(Eviction.hasStorageLimit)
+        guard !limited.isEmpty, runtime.host.isolation == .containers else { return }
+        for usage in try await sampler.withDisks(sampler.sample(limited, includesIdle: true)).pods {
+            guard let message = Eviction.storageExcess(usage) else { continue }
+            report(usage.pod.uid) { lifecycle, now, _ in
+                lifecycle.evict(message, isUrgent: true, isForPressure: false, now: now)
+            }
+        }
+    }
+
+    /// Keeps the pressure conditions. A shortage costs garbage first, then one pod at a time.
+    func relievePressure() async {
+        var monitor = PressureMonitor(configuration.settings)
+        await periodically {
+            let node: NodeUsage = try await sampler.supplies()
+            let shortage: Shortage? = monitor.observe(node, now: .now())
+            let conditions: Set<String> = monitor.conditions
+            for condition in conditions.subtracting(nodeState.value.pressures) {
+                events.warnAboutNode("EvictionThresholdMet", "The node has \(condition)")
+            }
+            nodeState.update { $0.pressures = conditions }
+            let lacksDisk: Bool = shortage?.signal.isDisk ?? false
+            if lacksDisk { await removeDeadContainers() }
+            let hasCollected: Bool = await collectImages(
+                disk: node.imageFileSystem.bytes, isUnderPressure: lacksDisk)
+            // The runtime frees an image's space a little later.
+            guard let shortage, !(lacksDisk && hasCollected) else { return }
+            var usage: NodeUsage = try await sampler.sample(activePods, includesIdle: lacksDisk)
+            if lacksDisk { usage = try await sampler.withDisks(usage) }
+            // A pod may have ended meanwhile.
+            let latest: NodeUsage = try await sampler.supplies()
+            guard monitor.observe(latest, now: .now())?.signal == shortage.signal,
+                let uid = Eviction.victim(for: shortage.signal, among: usage.pods)?.uid
+            else { return }
+            report(uid) { lifecycle, now, _ in
+                lifecycle.evict(
+                    shortage.message, isUrgent: shortage.isHard, isForPressure: true, now: now)
+            }
+            await releasedPods.wait(milliseconds: 30_000) { $0.contains(uid) }
+        }
+    }
+
+    /// Removes the containers of finished pods, and all but the last attempt of the others.
+    private func removeDeadContainers() async {
+        for pod in currentPods {
+            // A static pod's result is recorded nowhere else.
+            let isOver: Bool =
+                PodLifecycle.isFinal(CoreV1.Pod(pod).status.phase) && !StaticPod.isStatic(pod)
+            let all: [RuntimeContainer] = await runtime.listContainers(sandbox: pod.uid)
+            for container in all where container.hasEnded {
+                let isLast: Bool = all.last { $0.name == container.name } == container
+                if isOver || !isLast { await runtime.removeContainer(container.id) }
+            }
+        }
+    }
+
+    /// Frees the volumes of a pod that has ended, and of an evicted pod also the containers.
+    func release(_ uid: String, isEvicted: Bool) async {
+        defer { releasedPods.update { _ = $0.insert(uid) } }
+        guard isEvicted || runtime.host.isolation == .containers, !Task.isCancelled else { return }
+        for container in await runtime.listContainers(sandbox: uid) where isEvicted {
+            await runtime.removeContainer(container.id)
+        }
+        let directory: PodDirectory = runtime.host.pod(uid)
+        try? await runtime.host.blocking {
+            directory.unmountVolumes()
+            Files.remove(directory.volumes)
+        }
+    }
+}

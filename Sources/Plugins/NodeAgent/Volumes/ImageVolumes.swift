@@ -1,0 +1,54 @@
+import Basics
+import Host
+import Objects
+import Views
+
+extension PodDirectory {
+    fileprivate var imageRecords: String { path + "/image-volumes" }
+
+    /// Image ids by volume name. An id is empty until the mount has succeeded. Blocking.
+    var mountedImages: [String: String] {
+        var result: [String: String] = [:]
+        for name in Files.list(imageRecords) {
+            result[name] = Files.readText(imageRecords + "/" + name)
+        }
+        return result
+    }
+
+    /// Also releases the snapshots, which would keep the images' layers on disk.
+    func unmountImages(_ images: ImageStore) async {
+        for name in mountedImages.keys { try? await images.unmount(volumes + "/" + name) }
+        Files.remove(imageRecords)
+    }
+}
+
+extension NodeAgent {
+    /// Pulls and mounts a pod's `image` volumes. CRI can do that only from containerd 2.1 on.
+    func mountImages(of pod: Object, isObsolete: Watched<Bool>) async throws(RuntimeError) {
+        guard let images = runtime.images else { return }
+        let directory: PodDirectory = runtime.host.pod(pod.uid)
+        for volume in CoreV1.Pod(pod).spec.volumes where volume.image.exists {
+            let target: String = directory.volumes + "/" + volume.name
+            let record: String = directory.imageRecords + "/" + volume.name
+            // After a reboot the record is there, but the directory is empty.
+            if Files.readText(record)?.isEmpty == false, !Files.list(target).isEmpty { continue }
+            var source = CoreV1.Container()
+            source.image = volume.image.reference
+            source.imagePullPolicy = volume.image.pullPolicy
+            guard let image = try await ensureImage(source, of: pod, isObsolete: isObsolete) else {
+                continue
+            }
+            do {
+                if Files.exists(record) { try? await images.unmount(target) }
+                try directory.make()
+                try Files.makeDirectories(target)
+                try Files.makeDirectories(directory.imageRecords)
+                try Files.write([], to: record)
+                try await images.mount(image.id, at: target)
+                try Files.write(Bytes(image.id.utf8), to: record)
+            } catch {
+                throw RuntimeError("FailedMount", "image volume \"\(volume.name)\": \(error)")
+            }
+        }
+    }
+}
