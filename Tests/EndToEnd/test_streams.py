@@ -8,11 +8,11 @@ import random
 import re
 import signal
 import socket
-import ssl
 import subprocess
 import termios
 import unittest
 
+from api_client import tls_context
 from cluster import KUBECTL, Cluster, run, wait_for
 from images import BUSYBOX, require_containerd
 from pods import IDLE, PodTools, container, pod, resource
@@ -98,9 +98,11 @@ class StreamTests(PodTools):
             code, _, err = self.call(protocol, "exec", "web", "--", "absent")
             self.assertEqual(code, 1)
             self.assertIn("executable file not found", err)
-            self.assertEqual(
-                self.call(protocol, "exec", "-i", "web", "--", "echo", "early", input=data)[:2],
-                (0, b"early\n"))
+        with open("/dev/zero") as endless:
+            deaf = [self.spawn(protocol, "exec", "-i", "web", "--", "sh", "-c", "sleep 1; echo end",
+                               stdin=endless) for protocol in PROTOCOLS]
+        for process in deaf:
+            self.assertEqual((process.communicate(timeout=60)[0], process.returncode), (b"end\n", 0))
 
     def test_a_terminal_is_resized(self):
         for protocol in PROTOCOLS:
@@ -212,7 +214,7 @@ class Processes(StreamTests, unittest.TestCase):
         kubectl("create", "clusterrolebinding", name, "--clusterrole", name,
                 "--serviceaccount", "default:" + name)
         token = kubectl("create", "token", name).out.strip()
-        context = ssl.create_default_context(cafile=self.cluster.directory + "/pki/api-ca.crt")
+        context = tls_context(self.cluster)
 
         def request(path, method="GET", body=None, **headers):
             self.connection = http.client.HTTPSConnection(
@@ -253,6 +255,23 @@ class Processes(StreamTests, unittest.TestCase):
             response = request(path + "/proxy/")
             self.assertEqual(response.status, status, path)
             self.assertIn(text, response.read())
+
+    def test_a_broken_backend_does_not_harm_the_server(self):
+        request = self.account("visitor", ["get"], ["pods/proxy"])
+        server = self.cluster.pid("replica-1")
+        switch, plain = "HTTP/1.1 101 OK\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
+        replies = [("", 503), ("nonsense\r\n\r\n", 503), (plain * 2, 200),
+                   ("HTTP/1.1 100 Continue\r\n\r\n" + plain, 200),
+                   (switch + "\r\n" + plain, 503), (switch + "Upgrade: echo\r\n\r\n", 503)]
+        for port, (reply, status) in enumerate(replies, 90):
+            self.shell(f"printf '{reply}' >/tmp/{port}; busybox nc -ll -p {port} -e sh -c"
+                       f" 'while read l && [ ${{#l}} -gt 1 ]; do :; done; cat /tmp/{port}'"
+                       f" >/dev/null 2>&1 & until busybox netstat -ltn | grep :{port}; do :; done")
+            path = f"{POD}:{port}/proxy/"
+            self.assertEqual([request(path).status,
+                              request(path, Connection="Upgrade", Upgrade="echo").status],
+                             [status, status])
+        self.assertEqual(self.cluster.pid("replica-1"), server)
 
     def test_permissions_and_bad_requests(self):
         reader = self.account("reader", ["get"], ["pods", "pods/exec"])

@@ -17,17 +17,9 @@ extension CRIRuntime {
         let ticket: ExecReaper.Ticket = execs.begin(in: container.id)
         do {
             // Not cancelled with the caller: the command may have started by then.
-            let (channels, connection) = try await Task { try await url.command(streams) }.value
-            return TrackedExec(channels: channels) { [execs, host] in
-                await race(
-                    { await connection.drain() }, { try await execs.abandon(ticket, host) },
-                    {
-                        try? await channels.send(ChannelMessage(ChannelID.input, nil))
-                        try await Task.sleep(for: .seconds(600))
-                    })
-                execs.end(ticket)
-                connection.close()
-            }
+            let channels: any RuntimeChannels = try await Task { try await url.command(streams) }
+                .value
+            return TrackedExec(channels: channels, reaper: execs, ticket: ticket, host: host)
         } catch {
             execs.end(ticket)
             throw error
@@ -44,7 +36,7 @@ extension CRIRuntime {
         request.stdout = streams.stdout
         request.stderr = streams.stderr
         let url: String = try await client.attachURL(request)
-        return try await StreamingURL(url, group: host.group).command(streams).channels
+        return try await StreamingURL(url, group: host.group).command(streams)
     }
 
     public func forward(sandbox: String, port: UInt16) async throws -> any RuntimeChannels {
@@ -58,19 +50,44 @@ extension CRIRuntime {
 
 /// An exec whose connection outlives its client until the command has ended.
 private struct TrackedExec: RuntimeChannels {
-    private let channels: any RuntimeChannels
-    private let cleanUp: Locked<(@Sendable () async -> Void)?>
+    let channels: any RuntimeChannels
+    let reaper: ExecReaper
+    let ticket: ExecReaper.Ticket
+    let host: RuntimeHost
+    let hasEnded: Locked<Bool> = Locked(false)
+    let isClosed: Locked<Bool> = Locked(false)
 
-    init(channels: any RuntimeChannels, cleanUp: @escaping @Sendable () async -> Void) {
-        self.channels = channels
-        self.cleanUp = Locked(cleanUp)
+    func receive() async throws -> ChannelMessage? {
+        let message: ChannelMessage? = try await channels.receive()
+        if message == nil || message?.channel == ChannelID.status {
+            hasEnded.withLock { $0 = true }
+        }
+        return message
     }
 
-    func receive() async throws -> ChannelMessage? { try await channels.receive() }
     func send(_ message: ChannelMessage) async throws { try await channels.send(message) }
 
     func close() {
-        guard let work = cleanUp.withLock({ $0.take() }) else { return }
-        Task { await work() }
+        if isClosed.withLock({ exchange(&$0, with: true) }) { return }
+        Task {
+            if !hasEnded.withLock({ $0 }) {
+                await race(
+                    { try await discardOutput() }, { try await closeInputAndWait() },
+                    { try await reaper.abandon(ticket, host) })
+            }
+            reaper.end(ticket)
+            channels.close()
+        }
+    }
+
+    private func discardOutput() async throws {
+        while !hasEnded.withLock({ $0 }) { _ = try await receive() }
+    }
+
+    private func closeInputAndWait() async throws {
+        _ = try? await withTimeout(milliseconds: 5_000) {
+            try await send(ChannelMessage(ChannelID.input, nil))
+        }
+        try await Task.sleep(for: .seconds(600))
     }
 }

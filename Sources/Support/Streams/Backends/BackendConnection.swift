@@ -86,7 +86,11 @@ final class BackendConnection: ChannelInboundHandler, RemovableChannelHandler, @
                 isKeptAlive: head.isKeepAlive)
             if response.status >= 200 {
                 pending.take()?.succeed(response)
-            } else if response.status == 101, wantsUpgrade {
+            } else if response.status == 101, wantsUpgrade, response.headers["upgrade"] != nil,
+                response.headers.tokens("connection").contains(where: {
+                    $0.lowercased() == "upgrade"
+                })
+            {
                 upgrade = response
             } else {
                 fail(HTTPError(.protocolViolation, "unexpected status \(response.status)"))

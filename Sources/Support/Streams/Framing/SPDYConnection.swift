@@ -32,6 +32,8 @@ final class SPDYConnection: Sendable {
     private let isServer: Bool
     private let decoder: SPDYHeaderDecoder = SPDYHeaderDecoder()
     private let remainder: Locked<Remainder> = Locked(Remainder())
+    /// The start of a frame. It is kept here so that a cancelled `receive` can be repeated.
+    private let partial: Locked<ByteBuffer> = Locked(ByteBuffer())
     private let hasSentHeaders: Locked<Bool> = Locked(false)
 
     init(_ stream: any DuplexStream, isServer: Bool) {
@@ -44,8 +46,9 @@ final class SPDYConnection: Sendable {
         while true {
             let rest: Remainder = remainder.withLock { $0 }
             if rest.length > 0 {
-                let bytes: ByteBuffer = try await stream.read(
-                    exactly: min(rest.length, ByteStream.chunkBytes))
+                guard
+                    let bytes = try await stream.read(upTo: min(rest.length, ByteStream.chunkBytes))
+                else { throw ByteStream.closed }
                 remainder.withLock { $0.length -= bytes.readableBytes }
                 return .data(rest.id, bytes)
             }
@@ -53,17 +56,20 @@ final class SPDYConnection: Sendable {
                 remainder.withLock { $0.isLast = false }
                 return .ended(rest.id)
             }
-            let head: UInt64 = try await stream.read(integer: UInt64.self)
+            let head: UInt64 = try await readFrame(upTo: 8).peekInteger() ?? 0
             let word: UInt32 = UInt32(head >> 32)
             let length: Int = Int(head & 0xff_ffff)
             let isLast: Bool = head & UInt64(Self.lastFlag) != 0
             if word >> 31 == 0 {
+                partial.withLock { $0.clear() }
                 remainder.withLock { $0 = Remainder(id: word, length: length, isLast: isLast) }
                 continue
             }
             guard UInt16(word >> 16) == Self.version, length <= SPDYHeaderDecoder.blockBytesMax
             else { throw HTTPError(.protocolViolation, "malformed SPDY control frame") }
-            let payload: ByteBuffer = try await stream.read(exactly: length)
+            var payload: ByteBuffer = try await readFrame(upTo: 8 + length)
+            payload.moveReaderIndex(forwardBy: 8)
+            partial.withLock { $0.clear() }
             guard let type = Control(rawValue: UInt16(word & 0xffff)) else { continue }
             if type == .goAway { return nil }
             if let event = try await handle(type, payload, isLast: isLast) { return event }
@@ -84,6 +90,15 @@ final class SPDYConnection: Sendable {
         frame.writeMultipleIntegers(id, bytes == nil ? Self.lastFlag : UInt32(length))
         if let bytes { frame.writeImmutableBuffer(bytes) }
         try await stream.write(frame)
+    }
+
+    private func readFrame(upTo count: Int) async throws -> ByteBuffer {
+        while true {
+            let missing: Int = count - partial.withLock { $0.readableBytes }
+            if missing <= 0 { return partial.withLock { $0 } }
+            guard let part = try await stream.read(upTo: missing) else { throw ByteStream.closed }
+            partial.withLock { _ = $0.writeImmutableBuffer(part) }
+        }
     }
 
     private func handle(_ type: Control, _ payload: ByteBuffer, isLast: Bool) async throws -> Event?

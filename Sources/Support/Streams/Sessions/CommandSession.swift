@@ -111,11 +111,12 @@ public struct CommandSession: Sendable {
                 try await client.send(message)
             } else if status.count < ByteStream.chunkBytes {
                 status += bytes.readableBytesView
+                // The status comes last. containerd does not close while input is unread.
+                if let complete = try? JSON.parse(status) { return complete }
             }
         }
         try Task.checkCancellation()
-        return (try? JSON.parse(status))
-            ?? CommandStatus.failed("the connection to the container runtime was lost")
+        return CommandStatus.failed("the connection to the container runtime was lost")
     }
 
     private func end(_ client: any ClientChannels, _ status: JSON) async throws {

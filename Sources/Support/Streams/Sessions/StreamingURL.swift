@@ -11,33 +11,28 @@ public struct StreamingURL: Sendable {
         client = BackendClient(group: group)
     }
 
-    /// Also returns the underlying connection, which the runtime closes when the command ends.
-    public func command(_ streams: CommandStreams) async throws
-        -> (channels: any RuntimeChannels, connection: ByteStream)
-    {
-        let (channels, connection) = try await connect("v4.channel.k8s.io") { channels in
+    public func command(_ streams: CommandStreams) async throws -> any RuntimeChannels {
+        try await connect("v4.channel.k8s.io") { channels in
             for channel in streams.channels {
                 let type: String = SPDYChannels.streamTypes[Int(channel)]
                 try await channels.open(["streamtype": type], sends: channel, receives: channel)
             }
         }
-        return (channels, connection)
     }
 
     public func port(_ port: UInt16) async throws -> any RuntimeChannels {
-        let (channels, _) = try await connect(PortForwardSession.subprotocol) { channels in
+        try await connect(PortForwardSession.subprotocol) { channels in
             var headers: [String: String] = ["port": String(port), "requestid": "0"]
             headers["streamtype"] = "error"
             try await channels.open(headers, sends: ChannelID.status, receives: ChannelID.status)
             headers["streamtype"] = "data"
             try await channels.open(headers, sends: ChannelID.input, receives: ChannelID.output)
         }
-        return channels
     }
 
     private func connect(
         _ subprotocol: String, open: @escaping @Sendable (SPDYChannels) async throws -> Void
-    ) async throws -> (SPDYChannels, ByteStream) {
+    ) async throws -> SPDYChannels {
         let rest: Substring = url.drop { $0 != "/" }.dropFirst(2)
         let authority: Substring = rest.prefix { $0 != "/" }
         guard let colon = authority.lastIndex(of: ":"),
@@ -56,7 +51,7 @@ public struct StreamingURL: Sendable {
             }
             let channels: SPDYChannels = SPDYChannels(response.body, isServer: false)
             try await withTimeout(milliseconds: 30_000) { try await open(channels) }
-            return (channels, response.body)
+            return channels
         } catch {
             response.body.close()
             throw error
