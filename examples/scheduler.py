@@ -21,8 +21,10 @@ def bind(pod: Any, node: str) -> None:
     metadata = {key: pod["metadata"][key] for key in ("namespace", "name", "uid")}
     binding = {"apiVersion": "v1", "kind": "Binding", "metadata": metadata,
                "target": {"kind": "Node", "name": node}}
+    path = f"/api/v1/namespaces/{metadata['namespace']}/pods/{metadata['name']}/binding"
     # This fails if the pod was deleted or bound in the meantime, which needs no handling.
-    subprocess.run(["kubectl", "create", "-f-"], input=json.dumps(binding), text=True, check=False)
+    subprocess.run(["kubectl", "create", "--raw", path, "-f-"],
+                   input=json.dumps(binding), text=True, check=False)
 
 
 def schedule() -> None:

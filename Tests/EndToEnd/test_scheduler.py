@@ -57,7 +57,7 @@ class Extender(http.server.BaseHTTPRequestHandler):
     def bind(self, request):
         binding = resource("Binding", request["PodName"], target={"name": request["Node"]})
         self.server.bound.append(request["PodName"])
-        Scheduling.cluster.kubectl("create", "-f-", input=json.dumps(binding))
+        Scheduling.cluster.kubectl("create", "--validate=false", "-f-", input=json.dumps(binding))
         return {}
 
     def log_message(self, *arguments):

@@ -249,7 +249,8 @@ extension SchedulerTests {
         let text = """
             profiles:
             - schedulerName: packer
-              pluginConfig: [{name: NodeResourcesFit, args: {scoringStrategy: {type: MostAllocated}}}]
+              pluginConfig:
+              - {name: NodeResourcesFit, args: {scoringStrategy: {type: MostAllocated}}}
             - schedulerName: reckless
               plugins: {filter: {disabled: [{name: NodeResourcesFit}]}}
             """
