@@ -187,6 +187,9 @@ let package = Package(
         floor(
             "Kubernetes/History",
             objects + ["Kinds", "FieldManagement", "ObjectCache", "Admission"]),
+        floor(
+            "Kubernetes/Joining",
+            objects + network + ["Kinds", "ObjectCache", "Admission", "PKI", crypto]),
         // Plugins
         floor(
             "Plugins/Dashboard",
@@ -223,7 +226,7 @@ let package = Package(
                 "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "HTTP",
                 "ReplicaCore", "Replica", "EtcdMessages", "Store", "EtcdAPI", "PKI", "Documents",
                 "Objects",
-                "Access", "APIServer", "Informers", "Backup", "Dashboard",
+                "Access", "APIServer", "Informers", "Backup", "Joining", "Dashboard",
                 "Controllers", "Scheduler", "NodeAgent", "NodeGate", "ServiceProxy", "ClusterDNS",
                 "Ingress", nioCore, nioPosix, nioSSL,
             ]),
@@ -362,6 +365,7 @@ let package = Package(
             ]),
         tests("ServiceProxy", objects + ["ServiceProxy"]),
         tests("ClusterDNS", objects + ["ClusterDNS"]),
+        tests("Joining", ["Joining"]),
         tests("Ingress", plugin + network + ["Ingress", nioEmbedded]),
         tests("CLI", ["CLI", "Basics", "Store"]),
         tests("FuzzTargets", ["FuzzTargets", "ObjectFuzzTargets", "Basics"]),

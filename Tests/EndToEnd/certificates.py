@@ -17,7 +17,7 @@ copy_extensions = copy
 [any]
 commonName = supplied
 """
-NAMES = "subjectAltName=DNS:localhost,IP:127.0.0.1"
+NAMES = "subjectAltName=DNS:localhost,IP:"
 
 
 class Maker:
@@ -44,12 +44,13 @@ class Maker:
              "-out", pair[0], "-keyout", pair[1], *flags])
         return pair
 
-    def issue(self, name, authority, start="20200101000000Z", end="20900101000000Z"):
+    def issue(self, name, authority, start="20200101000000Z", end="20900101000000Z",
+              address="127.0.0.1"):
         """Certificate and key, by an authority's certificate and key."""
         pair = self.path(name + ".crt"), self.path(name + ".key")
         request = self.path(name + ".csr")
         run(["openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-             "-nodes", "-subj", "/CN=" + name, "-addext", NAMES, "-keyout", pair[1],
+             "-nodes", "-subj", "/CN=" + name, "-addext", NAMES + address, "-keyout", pair[1],
              "-out", request])
         run(["openssl", "ca", "-batch", "-config", self.path("configuration"), "-cert",
              authority[0], "-keyfile", authority[1], "-in", request, "-startdate", start,

@@ -16,7 +16,8 @@ DEBIAN = pathlib.Path(os.environ.get("MARTLET_TEST_ETCD34_FOLDER", "/usr/bin"))
 
 
 class Etcd:
-    def __init__(self, members=3, folder=WHEEL, tls=False, flags=()):
+    def __init__(self, members=3, folder=WHEEL, tls=False, flags=(), host="127.0.0.1"):
+        self.host = host
         self.scratch = tempfile.mkdtemp(prefix="martlet-etcd-")
         self.program = str(folder / "etcd")
         self.flags = ["--max-txn-ops", "10000", "--log-level", "error", *flags]
@@ -24,7 +25,7 @@ class Etcd:
         self.port = free_ports(20 + 2 * members) + 20
         self.scheme = "https" if tls else "http"
         self.endpoints = [
-            f"{self.scheme}://127.0.0.1:{self.port + 2 * index}" for index in range(members)]
+            f"{self.scheme}://{host}:{self.port + 2 * index}" for index in range(members)]
         self.processes = [None] * members
         if tls:
             self.make_certificates()
@@ -34,7 +35,7 @@ class Etcd:
         maker = Maker(self.path("pki"))
         authority = maker.authority("ca")
         for name in ("server", "client"):
-            maker.issue(name, authority)
+            maker.issue(name, authority, address=self.host)
 
     def path(self, name):
         return os.path.join(self.scratch, name)

@@ -22,8 +22,8 @@ def blocks(name):
 
 class BlockTests(unittest.TestCase):
     def test_no_block_stands_there_untried(self):
-        with open(__file__) as file:
-            tried = set(re.findall(r'self\.paste\("([a-z-]+\.md)", (\d)', file.read()))
+        text = "".join(path.read_text() for path in ROOT.glob("Tests/EndToEnd/test_*runbooks.py"))
+        tried = set(re.findall(r'self\.paste\("([a-z-]+\.md)", (\d)', text))
         for name in os.listdir(ROOT / "docs" / "runbooks"):
             for number in range(len(blocks(name))):
                 self.assertIn((name, str(number)), tried)

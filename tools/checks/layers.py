@@ -19,7 +19,7 @@ LAYERS = [
     "Kinds FieldManagement",
     "ObjectCache NodeResources",
     "Admission",
-    "Access NodeGate Informers History",
+    "Access NodeGate Informers History Joining",
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",
     "Cluster MartletStore MartletPlugin",

@@ -25,6 +25,7 @@ extension GateClient {
     }
 
     func visibility(of range: KeyRange) -> Visibility {
+        if range == .prefix(Bytes("/martlet/servers/".utf8)) { return .everything }
         if readableKinds.contains(where: { Self.lies(range, in: $0) }) { return .everything }
         if case .agent = self, Self.lies(range, in: .pod) { return .boundPods }
         if Self.lies(range, in: .pod) { return .podSummaries }

@@ -9,6 +9,7 @@ public struct Martlet: AsyncParsableCommand {
         version: MartletVersion.text,
         subcommands: [
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
+            TokenCommand.self, NodeCommand.self,
             PluginsCommand.self, NetworkCommand.self,
             ImageCommand.self,
             HistoryCommand.self, DiffCommand.self, UndoCommand.self, ApplyCommand.self,

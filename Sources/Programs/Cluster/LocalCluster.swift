@@ -19,6 +19,11 @@ package struct LocalCluster {
 
     /// Returns when the cluster has stopped.
     package func run() throws {
+        guard !directory.isJoinedHost else {
+            throw CommandError(
+                "\(directory.path) belongs to one host of several: start it with `martlet server`"
+                    + " or `martlet agent`")
+        }
         // What is wrong with these is told before anything is laid out.
         if let store = shape.externalStore { _ = (try store.addresses(), try store.tls()) }
         try Files.makeDirectory(directory.path, mode: 0o700)

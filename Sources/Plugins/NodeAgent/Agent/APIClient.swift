@@ -5,14 +5,15 @@ public import NIOCore
 
 /// Posts to the Kubernetes API with the node's certificate, trying each server in turn.
 public final class APIClient: Sendable {
-    private let endpoints: [GRPCChannel.Endpoint]
+    private let endpoints: @Sendable () -> [GRPCChannel.Endpoint]
     private let tls: TLSClientOptions
     private let group: any EventLoopGroup
     /// A connection that no request is using.
     private let idle: Locked<HTTPClientConnection?> = Locked(nil)
 
     public init(
-        endpoints: [GRPCChannel.Endpoint], tls: TLSClientOptions, group: any EventLoopGroup
+        endpoints: @escaping @Sendable () -> [GRPCChannel.Endpoint], tls: TLSClientOptions,
+        group: any EventLoopGroup
     ) {
         self.endpoints = endpoints
         self.tls = tls
@@ -24,7 +25,7 @@ public final class APIClient: Sendable {
             method: "POST", target: path, headers: ["content-type": "application/json"])
         var response: HTTPClientResponse?
         if let connection = swapIdle(nil) { response = await send(request, body, on: connection) }
-        for endpoint in endpoints where (response?.status ?? 500) >= 500 {
+        for endpoint in endpoints() where (response?.status ?? 500) >= 500 {
             let connection: HTTPClientConnection? = try? await HTTPClientConnection.connect(
                 host: endpoint.host, port: endpoint.port, tls: tls, group: group)
             if let connection { response = await send(request, body, on: connection) }

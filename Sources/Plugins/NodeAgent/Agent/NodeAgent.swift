@@ -16,6 +16,8 @@ public final class NodeAgent: Sendable {
         public var hiddenPaths: [String]
         /// More labels for the Node object.
         public var labels: [(String, String)] = []
+        /// On a joined host, has a server create the Node. Nil lets the agent create it.
+        public var register: (@Sendable () async -> Void)?
         /// Nil gives pods the host's resolvers.
         public var clusterDNS: IPAddress?
         public var clusterDomain: String = "cluster.local"
@@ -81,7 +83,8 @@ public final class NodeAgent: Sendable {
         runtime.setEventHandler { [mailbox] in mailbox.post(.runtime($0)) }
         let reporter = NodeReporter(
             access: access, nodeName: configuration.nodeName, facts: facts, state: nodeState,
-            runtime: runtime, storageDirectory: storage.directory, labels: configuration.labels)
+            runtime: runtime, storageDirectory: storage.directory, labels: configuration.labels,
+            register: configuration.register)
         let watcher = PodWatcher(
             store: store, nodeName: configuration.nodeName, mailbox: mailbox)
         await withTaskCancellationHandler {

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Keyspace
 import Kinds
 import NodeResources
 import Objects
@@ -28,6 +29,7 @@ struct NodeReporter: Sendable {
     let runtime: any ContainerRuntime
     let storageDirectory: String
     let labels: [(String, String)]
+    let register: (@Sendable () async -> Void)?
 
     func run() async {
         var lastStatus: MonotonicTime?
@@ -53,6 +55,8 @@ struct NodeReporter: Sendable {
         do {
             found = try await access.get(key)
         } catch {
+            // That is how a removed host learns of its removal.
+            if error.code == .permissionDenied { await register?() }
             return false
         }
         state.update { [found] in $0.object = found }
@@ -71,6 +75,10 @@ struct NodeReporter: Sendable {
                 for (key, value) in allLabels where node.label(key) != value {
                     node.setLabel(key, value)
                 }
+            } else if let register {
+                await register()
+                found = try? await access.get(key)
+                continue
             } else {
                 guard let fresh = fresh(wall) else { return false }
                 node = fresh

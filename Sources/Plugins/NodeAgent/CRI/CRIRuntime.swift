@@ -51,11 +51,12 @@ public final class CRIRuntime: ContainerRuntime {
     /// Connects to the runtime and adopts what an earlier agent left in it.
     public init(
         _ backend: Backend, directory: String, nodeName: String, clusterID: String,
-        podRange: IPNetwork?, group: any EventLoopGroup, log: @escaping @Sendable (String) -> Void
+        podRange: IPNetwork?, node: NodeNetwork = NodeNetwork(), group: any EventLoopGroup,
+        log: @escaping @Sendable (String) -> Void
     ) async throws {
         try Files.makeDirectories(directory)
         let network = try PodNetwork(
-            clusterID: clusterID, nodeName: nodeName, range: podRange, isIsolated: true)
+            clusterID: clusterID, nodeName: nodeName, range: podRange, isIsolated: true, node: node)
         let state = Watched(State())
         let address: UInt32
         switch backend {
@@ -68,11 +69,11 @@ public final class CRIRuntime: ContainerRuntime {
             }
             self.daemon = daemon
             client = CRIClient(socketPath: files.socket, group: group)
-            address = network.gateway
+            address = node.address?.v4 ?? network.gateway
         case .socket(let path):
             daemon = nil
             client = CRIClient(socketPath: path, group: group)
-            address = martlet_net_host_address()
+            address = node.address?.v4 ?? martlet_net_host_address()
         }
         version = try await Self.version(of: client)
         images = ImageStore(client, snapshotter: daemon?.files.snapshotter)

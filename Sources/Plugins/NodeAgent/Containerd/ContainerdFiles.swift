@@ -37,7 +37,9 @@ struct ContainerdFiles: Sendable {
         try Files.makeDirectories(root)
         try Files.makeDirectories(run + "/cni")
         try Files.replace(run + "/cni/10-martlet.conflist", with: cni(network).bytes())
-        try Files.replace(config, with: Bytes(toml(plugins: plugins).utf8))
+        let folders = network.node.cni ?? (configuration: run + "/cni", plugins: plugins)
+        let text: String = toml(plugins: folders.plugins, networks: folders.configuration)
+        try Files.replace(config, with: Bytes(text.utf8))
         Files.remove(run + "/hosts")
         for (host, entries) in Dictionary(grouping: mirrors, by: \.host) {
             // containerd tries each host in order and the server last.
@@ -56,10 +58,11 @@ struct ContainerdFiles: Sendable {
             "type": "host-local", "subnet": .string(network.range.description),
             "dataDir": .string(run + "/addresses"),
         ]
-        let bridge: JSON = [
+        var bridge: JSON = [
             "type": "bridge", "bridge": .string(network.bridge), "isDefaultGateway": true,
             "hairpinMode": true, "ipMasq": false, "ipam": ipam,
         ]
+        bridge["mtu"] = network.node.mtu.map(JSON.integer)
         let ports: JSON = ["type": "portmap", "capabilities": ["portMappings": true]]
         return [
             "cniVersion": "0.4.0", "name": .string(network.bridge), "plugins": [bridge, ports],
@@ -67,7 +70,7 @@ struct ContainerdFiles: Sendable {
     }
 
     /// A JSON string is also a TOML string.
-    private func toml(plugins: String) -> String {
+    private func toml(plugins: String, networks: String) -> String {
         """
         # Written by the node agent at each start.
         version = 2
@@ -96,8 +99,8 @@ struct ContainerdFiles: Sendable {
         [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
         Root = "\(run)/runc"
         [plugins."io.containerd.grpc.v1.cri".cni]
-        bin_dir = "\(plugins)"
-        conf_dir = "\(run)/cni"
+        bin_dir = \(JSON.string(plugins))
+        conf_dir = \(JSON.string(networks))
         [plugins."io.containerd.grpc.v1.cri".registry]
         config_path = "\(run)/hosts"
 

@@ -12,6 +12,7 @@ struct PodNetwork: Sendable {
     let isIsolated: Bool
     let range: IPNetwork
     let bridge: String
+    let node: NodeNetwork
     /// The bridge that all nodes shared in release 0.1, and this node's links on it.
     private let legacy: (bridge: String, linkPrefix: String)
     private let base: UInt32
@@ -22,8 +23,10 @@ struct PodNetwork: Sendable {
     private var owners: [UInt32: String] = [:]
 
     init(
-        clusterID: String, nodeName: String, range wanted: IPNetwork?, isIsolated: Bool
+        clusterID: String, nodeName: String, range wanted: IPNetwork?, isIsolated: Bool,
+        node: NodeNetwork = NodeNetwork()
     ) throws(RuntimeError) {
+        self.node = node
         let hash: UInt64 = Self.hash(clusterID)
         let slot: UInt32 = Self.slot(nodeName)
         let offset: UInt32 = UInt32(hash & 0x3ff) << 12
@@ -50,7 +53,7 @@ struct PodNetwork: Sendable {
     }
 
     func makeBridge() throws(RuntimeError) {
-        guard isIsolated else { return }
+        guard isIsolated, node.cni == nil else { return }
         let error: Int32 = unsafe martlet_net_bridge(bridge, gateway, prefixLength)
         guard error == 0 else {
             throw RuntimeError(

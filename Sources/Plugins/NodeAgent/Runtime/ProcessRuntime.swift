@@ -20,6 +20,7 @@ public final class ProcessRuntime: ContainerRuntime {
         public var isIsolated: Bool?
         /// The Node's `spec.podCIDR`. Nil derives a range from the cluster's id.
         public var podRange: IPNetwork?
+        public var node: NodeNetwork = NodeNetwork()
 
         public init(
             directory: String, nodeName: String, clusterID: String, shimPath: String,
@@ -85,7 +86,8 @@ public final class ProcessRuntime: ContainerRuntime {
             range: configuration.podRange, isIsolated: isIsolated)
         host = RuntimeHost(
             isolation: isIsolated ? .namespaces : .unprivileged, podRange: network.range,
-            address: PodNetwork.text(isIsolated ? network.gateway : martlet_net_host_address()),
+            address: configuration.node.address?.description
+                ?? PodNetwork.text(isIsolated ? network.gateway : martlet_net_host_address()),
             group: group, directory: configuration.directory,
             hiddenPaths: configuration.hiddenPaths, pool: pool)
         state = Locked(State(network: network))

@@ -45,20 +45,22 @@ public struct HostInterface: Sendable {
     public func create(for host: inout HostTopology) async throws(ProxyError) {
         // This fails when the interface has survived a crash. Any other cause shows just below.
         _ = try? await ip.run(["link", "add", name, "type", "bridge"])
-        try await ip.run(
-            ["-batch", "-"],
-            input: [
-                "address replace \(host.hostAddress)/32 dev \(name)", "link set \(name) up",
-                // Packets for unassigned pod addresses must not follow the default route.
-                "route replace \(host.clusterRange) dev \(name) src \(host.hostAddress)",
-            ])
+        var commands: [String] = [
+            "address replace \(host.hostAddress)/32 dev \(name)", "link set \(name) up",
+        ]
+        let source: IPAddress = host.sourceAddress ?? host.hostAddress
+        if !host.hasForeignPodInterfaces {
+            // Packets for unassigned pod addresses must not follow the default route.
+            commands.append("route replace \(host.clusterRange) dev \(name) src \(source)")
+        }
+        try await ip.run(["-batch", "-"], input: commands)
         let range: IPNetwork = host.serviceRange
         let isShared: Bool = Self.routes().contains {
             $0.interface != name && $0.conflicts(with: range)
         }
         if !isShared {
             _ = try? await ip.run(
-                ["route", "add", "\(range)", "dev", name, "src", "\(host.hostAddress)"])
+                ["route", "add", "\(range)", "dev", name, "src", "\(source)"])
         }
         host.ownsServiceRange = Self.routes().contains {
             $0.interface == name && $0.destination == range

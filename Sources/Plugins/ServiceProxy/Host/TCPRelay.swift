@@ -11,7 +11,17 @@ public enum TCPRelay {
     public static func listen(
         on address: AddressPort, targets: [AddressPort], group: any EventLoopGroup
     ) async throws -> any Channel {
-        try await ServerBootstrap(group: group)
+        try await listen(on: address, group: group) { targets }
+    }
+
+    /// For targets that change. The one that accepted last is tried first, so that only a few
+    /// connections wait for a silent one.
+    public static func listen(
+        on address: AddressPort, group: any EventLoopGroup,
+        targets: @escaping @Sendable () -> [AddressPort]
+    ) async throws -> any Channel {
+        let preferred: Locked<SocketAddress?> = Locked(nil)
+        return try await ServerBootstrap(group: group)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.backlog, value: 1024)
             .childChannelOption(.allowRemoteHalfClosure, value: true)
@@ -19,8 +29,14 @@ public enum TCPRelay {
             .childChannelOption(.socketOption(.so_keepalive), value: 1)
             .childChannelOption(.autoRead, value: false)
             .childChannelInitializer { client in
+                var ordered: [AddressPort] = targets()
+                let last: SocketAddress? = preferred.withLock { $0 }
+                if let index = ordered.firstIndex(where: { (try? $0.socketAddress()) == last }) {
+                    ordered.swapAt(0, index)
+                }
                 // The client's channel is not read before this has finished.
-                connect(targets[...], on: client.eventLoop).flatMapThrowing { server in
+                return connect(ordered[...], on: client.eventLoop).flatMapThrowing { server in
+                    preferred.withLock { $0 = server.remoteAddress }
                     try server.pipeline.syncOperations.addHandler(RelayHandler(peer: client))
                     try client.pipeline.syncOperations.addHandler(RelayHandler(peer: server))
                 }

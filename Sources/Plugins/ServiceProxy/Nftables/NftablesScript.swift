@@ -69,9 +69,11 @@ public struct NftablesScript: Sendable {
                 "\(outbound) oifname != \"lo\" masquerade random",
             ])
         // The DNS server and the API relay are for this host and its pods, not for its neighbours.
+        let stranger: String =
+            host.hasForeignPodInterfaces ? "ip saddr != \(pods)" : "iifname != \(podInterfaces)"
         lines += chain(
             "input", hook: "filter hook input priority 0",
-            ["ip daddr \(host.hostAddress) iifname != \"lo\" iifname != \(podInterfaces) drop"])
+            ["ip daddr \(host.hostAddress) iifname != \"lo\" \(stranger) drop"])
         return lines
     }
 

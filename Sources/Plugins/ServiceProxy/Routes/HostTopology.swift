@@ -25,6 +25,10 @@ public struct HostTopology: Sendable, Hashable {
     public var nodes: [Node]
     /// Where other machines reach this host. Node ports are open there too.
     public var externalAddress: IPAddress?
+    /// The source of the host's own packets to Services, where all hosts share `hostAddress`.
+    public var sourceAddress: IPAddress?
+    /// Whether the user's CNI plugins name the pods' interfaces and route to them.
+    public var hasForeignPodInterfaces: Bool = false
     /// False when another cluster on this host uses the range. Then cluster IPs serve only pods.
     public var ownsServiceRange: Bool = true
     /// False when the kernel does not translate replies between pods on one bridge.

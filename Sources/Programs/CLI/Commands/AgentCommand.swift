@@ -1,24 +1,48 @@
 import ArgumentParser
 import Basics
+import Joining
 
 /// `martlet agent`: one node agent.
 struct AgentCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "agent", abstract: "Run the agent of one node.",
-        discussion: "`martlet up` creates the data directory and starts the agents for you.")
+        discussion: """
+            With --server and a token, this host joins a cluster and runs pods, the Service proxy, \
+            DNS and ingress. On one machine, `martlet up` starts the agents for you.
+            """)
 
-    @Option(help: "Cluster data directory.")
-    var dataDir = ".martlet"
+    @Option(help: "Data directory. By default /var/lib/martlet with --server, else .martlet.")
+    var dataDir: String?
 
-    @Option(help: "Name of the node.")
-    var node = "node-1"
+    @Option(help: "Run only this agent of a prepared data directory. By default node-1.")
+    var node: String?
+
+    @OptionGroup(title: "Joining") var join: JoinFlags
 
     @OptionGroup var kubernetes: KubernetesFlags
 
+    func validate() throws {
+        if node != nil, let flag = join.given {
+            throw ValidationError("\(flag) does not go with --node; did you mean --node-name?")
+        }
+    }
+
     func run() async throws {
+        let home: DataDirectory = DataDirectory(dataDir ?? DataDirectory.hostDefault)
+        if join.given != nil || (node == nil && dataDir != nil && home.isJoinedHost) {
+            if let flag = join.given, join.server == nil, !home.isJoinedHost {
+                throw ValidationError("\(flag) needs --server")
+            }
+            var options: HostOptions = try join.options(.agent)
+            options.kubernetes = kubernetes.options
+            return try await reportingErrors {
+                try await JoinedHost(directory: home, options: options).run()
+            }
+        }
+        let node: String = node ?? "node-1"
         let link = SupervisorLink()
         try await reportingErrors(to: link) {
-            let directory = DataDirectory(dataDir)
+            let directory = DataDirectory(dataDir ?? ".martlet")
             let layout = try directory.readLayout()
             guard layout.nodes.contains(node) else {
                 throw CommandError("\(node) is no node of \(directory.path)")

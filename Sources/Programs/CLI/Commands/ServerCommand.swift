@@ -8,19 +8,22 @@ struct ServerCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "server", abstract: "Run one server of a cluster.",
         discussion: """
+            --cluster-init starts a cluster of several hosts, and --server joins one. Such a \
+            server is also a node.
+
             `martlet up` creates the data directory and starts the servers for you. With \
             --store-endpoints instead of --replica, this runs a control plane on an external etcd. \
             With neither, it runs a store member configured by etcd's flags and ETCD_ variables \
             (docs/etcd-flags.md).
             """)
 
-    @Option(help: "Cluster data directory.")
+    @Option(help: "Data directory. With --cluster-init or --server, /var/lib/martlet by default.")
     var dataDir: String?
 
     @Option(help: "Number of the replica to run.")
     var replica: Int?
 
-    @Option(help: "Port of the API, with --store-endpoints and without --replica.")
+    @Option(help: "Port of the API, with --cluster-init, --server or --store-endpoints.")
     var apiPort: Int?
 
     @Flag(
@@ -29,6 +32,8 @@ struct ServerCommand: AsyncParsableCommand {
             Requires bounded clock drift. Set it on all replicas or none.
             """)
     var readLeases = false
+
+    @OptionGroup(title: "Joining") var join: ServerJoinFlags
 
     @OptionGroup var checks: CheckOptions
 
@@ -46,8 +51,11 @@ struct ServerCommand: AsyncParsableCommand {
 
     func validate() throws {
         try kubernetes.retention.validate(with: external)
+        if replica != nil, let flag = join.given {
+            throw ValidationError("\(flag) does not go with --replica")
+        }
         guard let apiPort else { return }
-        guard replica == nil, external.store != nil else {
+        guard replica == nil, external.store != nil || runsHost else {
             throw ValidationError("--api-port needs --store-endpoints without --replica")
         }
         guard (1...65_535).contains(apiPort) else {
@@ -57,6 +65,7 @@ struct ServerCommand: AsyncParsableCommand {
 
     func run() async throws {
         if describeEtcdFlags { return print(EtcdFlagPage.text, terminator: "") }
+        if runsHost { return try await runHost() }
         let link = SupervisorLink()
         try await reportingErrors(to: link) {
             let stop = StopLatch()
@@ -74,6 +83,33 @@ struct ServerCommand: AsyncParsableCommand {
             } else {
                 try await memberProcess(link, until: stop)?.run(until: stop)
             }
+        }
+    }
+
+    private var runsHost: Bool {
+        let isJoined: Bool = dataDir.map { DataDirectory($0).isJoinedHost } ?? false
+        return replica == nil && (join.given != nil || isJoined)
+    }
+
+    private func runHost() async throws {
+        let directory: DataDirectory = DataDirectory(dataDir ?? DataDirectory.hostDefault)
+        if let stray = etcdFlags.first { throw ValidationError("Unknown option '\(stray)'") }
+        if let flag = join.given, !join.clusterInit, join.host.server == nil,
+            !directory.isJoinedHost
+        {
+            throw ValidationError("\(flag) needs --cluster-init or --server")
+        }
+        if join.restore != nil, external.store != nil {
+            throw ValidationError("--restore does not go with --store-endpoints")
+        }
+        var options: HostOptions = try join.options()
+        options.kubernetes = kubernetes.options
+        options.apiPort = apiPort.map { UInt16(clamping: $0) }
+        options.externalStore = external.store
+        options.serverArguments = checks.arguments + snapshots.arguments + external.arguments
+        if readLeases { options.serverArguments.append("--read-leases") }
+        try await reportingErrors {
+            try await JoinedHost(directory: directory, options: options).run()
         }
     }
 

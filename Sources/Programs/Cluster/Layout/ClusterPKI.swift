@@ -57,7 +57,10 @@ package struct ClusterPKI {
 
     /// Issues what this layout needs and writes the kubeconfig.
     package func issueAll(for layout: ClusterLayout, now: WallTime) throws {
-        let apiNames: [String] = try NetworkSettings.read(directory).apiServerNames
+        // The agent of a joined host renews the node's certificates.
+        let joined: HostSettings? = try HostSettings.read(directory)
+        var apiNames: [String] = try NetworkSettings.read(directory).apiServerNames
+        if let joined { apiNames += joined.tlsNames + layout.nodes }
         for replica in layout.replicas {
             let folder = directory.pkiPath + "/" + replica.name
             try Files.makeDirectory(folder, mode: 0o700)
@@ -72,7 +75,7 @@ package struct ClusterPKI {
         }
         let client = CertificateRequest(commonName: "root", isClient: true)
         try Self.write(store.issue(client, now: now), directory.pkiPath + "/client")
-        for node in layout.nodes {
+        for node in layout.nodes where joined == nil {
             let request = CertificateRequest(
                 commonName: "system:node:" + node, organizations: ["system:nodes"],
                 isClient: true)
@@ -84,12 +87,14 @@ package struct ClusterPKI {
                 isClient: true),
             now: now)
         let text = Kubeconfig(layout: layout, caPEM: api.pair.certificatePEM, admin: admin).text
-        if !layout.isStoreOnly {
+        if !layout.isStoreOnly, joined == nil {
             let network: CertificateRequest = CertificateRequest(
                 commonName: "system:network:" + hostName(), organizations: ["system:network"],
                 isClient: true)
             try Self.write(
                 api.issue(network, now: now), directory.pkiPath + "/" + NetworkProcess.name)
+        }
+        if !layout.isStoreOnly {
             try Files.write(directory.kubeconfigPath, text: text, mode: 0o600)
         }
     }

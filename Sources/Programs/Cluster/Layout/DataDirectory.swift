@@ -18,7 +18,8 @@ package struct DataDirectory: Sendable, Hashable {
     package var lockPath: String { path + "/lock" }
 
     package func replicaPath(_ number: Int) -> String { path + "/replica-\(number)" }
-    func nodePath(_ name: String) -> String { path + "/" + name }
+    /// The name of a joined host is the user's choice, and could be that of another folder.
+    func nodePath(_ name: String) -> String { path + "/" + (isJoinedHost ? "node" : name) }
     func pidPath(_ name: String) -> String { path + "/\(name).pid" }
 
     package var hasLayout: Bool { Files.exists(layoutPath) }

@@ -21,7 +21,7 @@ package struct LocalReplica {
     /// this folder.
     package func layOut(_ member: ReplicaMember, id: String) throws -> Bool {
         var layout = try directory.readLayout()
-        guard layout.holdsAllReplicas else { return false }
+        guard layout.holdsAllReplicas, !directory.isJoinedHost else { return false }
         guard !layout.replicas.contains(where: { $0.name == member.name }) else { return true }
         let number = layout.replicas.count + 1
         guard member.name == "replica-\(number)", let id = UInt64(id, radix: 16) else {

@@ -1,5 +1,6 @@
 import Basics
 import ClusterDNS
+import Joining
 import NIOCore
 import ServiceProxy
 
@@ -21,7 +22,7 @@ struct HostNetwork: Sendable {
             process.warn("the Service proxy, NetworkPolicies and DNS are off: they need root")
             return
         }
-        var host: HostTopology = settings.topology(process.layout)
+        var host: HostTopology = process.topology(settings)
         do {
             interface = try HostInterface(name: settings.interfaceName)
             try await interface?.create(for: &host)
@@ -37,6 +38,8 @@ struct HostNetwork: Sendable {
     func remove() async {
         await dns?.stop()
         try? await relay?.close()
+        // The pods of a joined host outlive its processes.
+        guard process.joined == nil else { return }
         do { try await policies?.remove() } catch { process.log.line("\(error)") }
         do { try await backend?.remove() } catch { process.log.line("\(error)") }
         do { try await interface?.remove() } catch { process.log.line("\(error)") }
@@ -69,14 +72,17 @@ struct HostNetwork: Sendable {
 
     private mutating func startRelay(_ settings: NetworkSettings, _ group: any EventLoopGroup) async
     {
-        let servers: [AddressPort] = process.layout.replicas.compactMap { replica in
-            IPAddress(replica.host).map { AddressPort($0, UInt16(clamping: replica.apiPort)) }
-        }
+        let servers: KnownServers = process.servers
         // A server that listens on all addresses needs no relay.
-        guard let first = servers.first, first.address.value != 0 else { return }
-        let address: AddressPort = AddressPort(settings.hostAddress, first.port)
+        guard let first = servers.all.first, first.host != "0.0.0.0" else { return }
+        let port: UInt16 = process.joined == nil ? first.port : HostSettings.relayPort
+        let address: AddressPort = AddressPort(settings.hostAddress, port)
         do {
-            relay = try await TCPRelay.listen(on: address, targets: servers, group: group)
+            relay = try await TCPRelay.listen(on: address, group: group) {
+                servers.all.compactMap { server in
+                    IPAddress(server.host).map { AddressPort($0, server.port) }
+                }
+            }
         } catch {
             process.warn("pods cannot reach the API: cannot listen on \(address): \(error)")
         }

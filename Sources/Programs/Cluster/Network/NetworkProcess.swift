@@ -1,7 +1,9 @@
+import Basics
 import ClusterDNS
 import HTTP
 import Informers
 import Ingress
+import Joining
 import Kinds
 import NIOCore
 import NIOPosix
@@ -16,6 +18,8 @@ package struct NetworkProcess: Sendable {
 
     let directory: DataDirectory
     let layout: ClusterLayout
+    let joined: HostSettings?
+    let servers: KnownServers
     let kubernetes: KubernetesOptions
     let link: SupervisorLink?
     let log: ProcessLog = ProcessLog()
@@ -27,9 +31,11 @@ package struct NetworkProcess: Sendable {
         self.kubernetes = kubernetes
         self.link = link
         layout = try directory.readLayout()
+        joined = try HostSettings.read(directory)
+        servers = try KnownServers(directory)
     }
 
-    /// A stop removes the rules. After a crash they go on working until the next start.
+    /// A stop under `martlet up` removes the rules. Otherwise they work on until the next start.
     package func run(until stop: StopLatch) async throws {
         let lock: DirectoryLock = try await waitForPredecessor()
         defer { lock.release() }
@@ -37,11 +43,8 @@ package struct NetworkProcess: Sendable {
         let settings: NetworkSettings = try NetworkSettings.read(directory)
         let group: any EventLoopGroup = MultiThreadedEventLoopGroup(
             numberOfThreads: System.coreCount)
-        let channel: GRPCChannel = GRPCChannel(
-            endpoints: layout.replicas.map {
-                GRPCChannel.Endpoint(host: $0.host, port: $0.apiPort)
-            },
-            tls: try clientTLS(), group: group)
+        let channel: GRPCChannel = try servers.channel(try clientTLS(), group)
+        let overlay: Overlay? = try makeOverlay(settings)
         let store: RemoteStore = RemoteStore(channel: channel)
         let cache: ObjectCache = ObjectCache(store: store, scope: .perKind, log: { log.line($0) })
         let network: HostNetwork = await HostNetwork(self, settings, group: group)
@@ -49,6 +52,8 @@ package struct NetworkProcess: Sendable {
         await stop.run(grace: .seconds(2)) {
             await withTaskGroup(of: Void.self) { tasks in
                 tasks.addTask { await network.policies?.run(cache: cache) }
+                tasks.addTask { await servers.follow(channel) }
+                tasks.addTask { await followNodes(cache, overlay, stop) }
                 tasks.addTask { await ingress?.run() }
                 tasks.addTask { await follow(cache, network) }
                 tasks.addTask { await network.proxy?.run(group: group, report: report) }
@@ -77,15 +82,16 @@ package struct NetworkProcess: Sendable {
         _ store: RemoteStore, _ cache: ObjectCache, _ group: any EventLoopGroup
     ) async -> IngressPlugin? {
         guard kubernetes.isEnabled(.ingress) else { return nil }
-        let host: String = ClusterLayout.Replica.loopback
+        let host: String = joined?.identity.address.description ?? ClusterLayout.Replica.loopback
         let asked: NetworkOptions = kubernetes.network
-        let options: IngressOptions = IngressOptions(
+        let local: IngressOptions = IngressOptions(
             listenAddresses: [host],
             port: asked.ingressPort ?? (asked.ingressTLSPort == 8080 ? nil : 8080),
             tlsPort: asked.ingressTLSPort ?? (asked.ingressPort == 8443 ? nil : 8443),
             statusAddresses: [host], hostName: hostName())
         let ingress: IngressPlugin = await IngressPlugin.start(
-            options, store: store, cache: cache, group: group, log: { log.line($0) })
+            joinedIngressOptions ?? local, store: store, cache: cache, group: group,
+            log: { log.line($0) })
         for failure in ingress.failures {
             let flag: String = failure.isTLS ? "--ingress-tls-port" : "--ingress-port"
             warn("the ingress \(failure.message); choose another port with \(flag)")

@@ -29,11 +29,18 @@ extension NetworkSettings {
         return host
     }
 
-    func systemNetwork(_ layout: ClusterLayout, _ options: KubernetesOptions) -> SystemNetwork {
+    func systemNetwork(
+        _ directory: DataDirectory, _ options: KubernetesOptions
+    ) throws(CommandError) -> SystemNetwork {
+        let layout: ClusterLayout = try directory.readLayout()
         var network: SystemNetwork = SystemNetwork(
             hostAddress: hostAddress, apiPort: layout.replicas[0].apiPort)
         if nameserver(options) == hostAddress { network.dnsServiceAddress = serviceRange.host(10) }
-        for node in layout.nodes { network.podRanges[node] = podRange(ofNode: node) }
+        if directory.isJoinedHost {
+            network.apiPort = Int(HostSettings.relayPort)
+        } else {
+            for node in layout.nodes { network.podRanges[node] = podRange(ofNode: node) }
+        }
         return network
     }
 }

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import HTTP
+import Joining
 import Keyspace
 import Kinds
 import NIOCore
@@ -31,30 +32,38 @@ package struct AgentProcess {
         async throws
     {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let tls = try clientTLS()
-        let endpoints = layout.replicas.map {
-            GRPCChannel.Endpoint(host: $0.host, port: $0.apiPort)
+        let joined: HostSettings? = try HostSettings.read(directory)
+        let servers: KnownServers = try KnownServers(directory)
+        let membership: HostMembership? = joined.map {
+            HostMembership(directory, $0, servers, link)
         }
-        let channel = GRPCChannel(endpoints: endpoints, tls: tls, group: group)
+        await membership?.repair(until: stop)
+        let tls = try clientTLS()
+        let channel: GRPCChannel = try servers.channel(tls, group)
         let store = RemoteStore(channel: channel)
         let network: NetworkSettings = try NetworkSettings.read(directory)
         let runtime: any ContainerRuntime = try await makeRuntime(
-            podRange: network.podRange(ofNode: node), group)
+            podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
+            joined?.nodeNetwork ?? NodeNetwork(), group)
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
         configuration.clusterDNS = network.nameserver(kubernetes)
-        configuration.api = APIClient(endpoints: endpoints, tls: tls, group: group)
+        configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, group: group)
+        if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
         configuration.log = { [log] in log.line($0) }
         let agent = NodeAgent(configuration, store: store, runtime: runtime)
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await agent.run() }
-            for endpoint in endpoints {
-                tasks.addTask { await keepTunnel(to: endpoint, tls, agent, group) }
+            tasks.addTask { await membership?.run() }
+            tasks.addTask {
+                await servers.runForEach(following: channel) { endpoint in
+                    await keepTunnel(to: endpoint, tls, agent, group)
+                }
             }
             tasks.addTask { await reportWhenReady(store) }
             await stop.wait()
-            if reason() == .signal { await agent.stopPods() }
+            if reason() == .signal, joined == nil { await agent.stopPods() }
             tasks.cancelAll()
         }
         await runtime.shutdown()
@@ -62,9 +71,9 @@ package struct AgentProcess {
         try? await group.shutdownGracefully()
     }
 
-    private func makeRuntime(podRange: IPNetwork?, _ group: any EventLoopGroup) async throws
-        -> any ContainerRuntime
-    {
+    private func makeRuntime(
+        podRange: IPNetwork?, _ network: NodeNetwork, _ group: any EventLoopGroup
+    ) async throws -> any ContainerRuntime {
         let settings: RuntimeSettings = try RuntimeSettings.read(directory)
         guard settings.kind == .process else {
             let backend: CRIRuntime.Backend =
@@ -73,7 +82,7 @@ package struct AgentProcess {
             return try await CRIRuntime(
                 backend, directory: directory.nodePath(node), nodeName: node,
                 clusterID: hexadecimal(layout.clusterID),
-                podRange: podRange, group: group, log: { [log] in log.line($0) })
+                podRange: podRange, node: network, group: group, log: { [log] in log.line($0) })
         }
         let program = try executablePath()
         let folder = program.prefix(upTo: program.lastIndex(of: "/") ?? program.startIndex)
@@ -82,11 +91,12 @@ package struct AgentProcess {
             clusterID: hexadecimal(layout.clusterID), shimPath: folder + "/martlet-shim",
             hiddenPaths: [directory.path])
         configuration.podRange = podRange
+        configuration.node = network
         return try await ProcessRuntime(configuration, group: group)
     }
 
     private func clientTLS() throws(CommandError) -> TLSClientOptions {
-        let base = "\(directory.pkiPath)/\(node)"
+        let base = "\(directory.pkiPath)/\(directory.isJoinedHost ? "node" : node)"
         let certificate = try CertificateFiles.shown(
             certificate: base + ".crt", key: base + ".key")
         return TLSClientOptions(

@@ -4,6 +4,7 @@ import Admission
 import Basics
 import EtcdAPI
 import HTTP
+import Joining
 import NIOCore
 import NodeGate
 import ObjectCache
@@ -19,6 +20,8 @@ struct ControlPlane {
     let kubernetes: KubernetesOptions
     var limits = HTTPLimits()
     var snapshotFolder: String?
+    /// Nil on an external etcd.
+    var admin: (any StoreAdmin)?
     /// Set by `serve`.
     let api: Locked<APIServer?> = Locked(nil)
 
@@ -36,7 +39,7 @@ struct ControlPlane {
         options.port = replica.apiPort
         let network: NetworkSettings = try NetworkSettings.read(directory)
         options.serviceRange = network.serviceRange.description
-        options.network = network.systemNetwork(try directory.readLayout(), kubernetes)
+        options.network = try network.systemNetwork(directory, kubernetes)
         options.log = { log.line($0) }
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
         options.auditLog = try kubernetes.access.openAuditLog(log)
@@ -53,13 +56,16 @@ struct ControlPlane {
         acceptDashboardSessions(&options)
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
+        let join: JoinService? = try await joinService(pipeline)
+        let handler: any HTTPHandler = withDashboard(server, group)
         let port = try await HTTPServer.start(
-            host: replica.host, port: replica.apiPort,
+            host: join == nil ? replica.host : "0.0.0.0", port: replica.apiPort,
             tls: try CertificateFiles.server(
                 directory.pkiPath, replica.name, "api", authority: "api-ca",
                 warn: { log.line($0) }),
-            group: group, limits: limits, handler: withDashboard(server, group),
-            onTunnel: { server.tunnels.accept($0, $1) }, log: { log.line($0) })
+            group: group, limits: limits, handler: join?.handler(before: handler) ?? handler,
+            onTunnel: { join?.isRevoked($0) == true ? $1.close() : server.tunnels.accept($0, $1) },
+            log: { log.line($0) })
         log.line("\(replica.name) serves the Kubernetes API on port \(port.port)")
         var told = ""
         while !stop.isRaised {
@@ -77,6 +83,7 @@ struct ControlPlane {
             }
         }
         Task { await stop.run(server.maintainAPIService) }
+        if let join { Task { await stop.run(join.run) } }
         return port
     }
 

@@ -30,7 +30,9 @@ package struct ServerProcess {
         let peerGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let running = try Replica.start(try configuration(peerGroup))
         let store = LocalStore(running)
-        let storePorts = try await startStorePorts(store, running, group)
+        let admin: ReplicaAdmin = ReplicaAdmin(
+            running, folder: directory.replicaPath(replica.number) + "/snapshots")
+        let storePorts = try await startStorePorts(store, running, admin, group)
         for port in storePorts {
             log.line("\(replica.name) serves etcd clients on port \(port.port)")
         }
@@ -42,7 +44,8 @@ package struct ServerProcess {
                 ? nil
                 : try await ControlPlane(
                     directory: directory, replica: replica, store: store, log: log,
-                    kubernetes: options.kubernetes, limits: limits, snapshotFolder: snapshots.folder
+                    kubernetes: options.kubernetes, limits: limits,
+                    snapshotFolder: snapshots.folder, admin: admin
                 ).withEncryption()
             apiPort = try await plane?.serve(group, until: stop)
             try noteBootstrap()
@@ -108,12 +111,11 @@ package struct ServerProcess {
     }
 
     private func startStorePorts(
-        _ store: LocalStore, _ running: Replica, _ group: any EventLoopGroup
+        _ store: LocalStore, _ running: Replica, _ admin: ReplicaAdmin,
+        _ group: any EventLoopGroup
     ) async throws -> [HTTPServer] {
         let handler = EtcdAPI.handler(
-            store: store,
-            admin: ReplicaAdmin(
-                running, folder: directory.replicaPath(replica.number) + "/snapshots"),
+            store: store, admin: admin,
             auth: LocalAuth(running), authOptions: options.auth, limits: options.requests,
             electionMilliseconds: running.electionMilliseconds,
             progressMilliseconds: options.progressMilliseconds,
@@ -162,14 +164,20 @@ package struct ServerProcess {
         _ store: LocalStore, _ running: Replica, _ stop: StopLatch
     ) async -> Bool {
         var hasReported = false
+        // A joining server is empty until the leader reaches it.
+        let isJoined: Bool = directory.isJoinedHost
+        let patience: MonotonicTime = .now().advanced(milliseconds: isJoined ? 10_000 : 0)
         while !stop.isRaised {
-            if running.status.isWaitingForReplacement, !hasReported {
+            if running.status.isWaitingForReplacement, !hasReported, patience <= .now() {
                 hasReported = true
                 log.line(
                     "\(replica.name) has no data, and its cluster has begun: no vote until replaced"
                         + " by `martlet store member replace \(replica.name)` or, if it never was"
                         + " a member, added")
-                link?.send(.empty)
+                let reason: String =
+                    "for data: the other servers must reach port \(replica.peerPort); after a lost"
+                    + " disk, run `martlet store member replace \(replica.name)` on one of them"
+                link?.send(isJoined ? .waiting(reason) : .empty)
             } else if (try? await store.range(RangeRequest(.key([0x2f]), limit: 1))) != nil {
                 return true
             }

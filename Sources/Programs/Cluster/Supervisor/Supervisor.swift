@@ -10,6 +10,8 @@ struct Supervisor {
     static let stopMilliseconds: UInt64 = 7_500
     /// Agents end their pods first, while the servers still take their last status.
     var agentStopMilliseconds: UInt64 = 4_500
+    /// Whether to exit when a child stops for good at the start, or is removed from its cluster.
+    var needsEveryChild: Bool = false
     /// The longest pause between two calls of `upkeep`.
     private static let upkeepMilliseconds: UInt64 = 3_600_000
 
@@ -142,6 +144,9 @@ struct Supervisor {
             children[index].state = .waiting(until: now.advanced(milliseconds: delay))
         case .leaveDead(let final):
             children[index].state = .final(final)
+            if needsEveryChild, !hasBeenReady || final == .foreignDirectory {
+                throw CommandError(children[index].lastWords ?? what, exitCode: final.rawValue)
+            }
             sayOnce("\(what); stays stopped; its log: \(log)", of: index)
         }
         let anyAlive = children.contains { child in

@@ -97,6 +97,7 @@ struct StoreRecover: ParsableCommand {
             _ = try layout.replica(replica)
             return replica
         }
+        if directory.isJoinedHost { return 1 }
         var best: (term: UInt64, index: UInt64, number: Int)?
         var whole = 0
         var notes: [String] = []
@@ -135,10 +136,14 @@ struct StoreRecover: ParsableCommand {
         return best.number
     }
 
+    private func isLocalCluster(_ layout: ClusterLayout) -> Bool {
+        layout.holdsAllReplicas && !DataDirectory(dataDir).isJoinedHost
+    }
+
     private func newLayout(
         _ old: ClusterLayout, _ survivor: Int
     ) throws(CommandError) -> ClusterLayout {
-        guard old.holdsAllReplicas else { return try memberAlone(old, survivor) }
+        guard isLocalCluster(old) else { return try memberAlone(old, survivor) }
         let count = replicas ?? old.replicas.count
         let hosts = old.replicas.prefix(count).map(\.host)
         var shape = ClusterShape(
@@ -219,7 +224,7 @@ struct StoreRecover: ParsableCommand {
         print("  writes that never reached replica-\(survivor): lost, also if acknowledged")
         print("the old folders are in \(aside)")
         let next =
-            layout.holdsAllReplicas
+            isLocalCluster(layout)
             ? "martlet up --data-dir \(dataDir)"
             : "start \(layout.replicas[0].name) with its flags, and add others as to any cluster"
         print(

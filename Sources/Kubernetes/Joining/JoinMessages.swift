@@ -1,0 +1,98 @@
+public import Basics
+
+/// The requests under `/martlet/join/`. See docs/formats/join.md.
+public enum JoinRoute: String, Sendable {
+    case authority, describe, register, remove
+    case createToken = "create-token"
+    case listTokens = "list-tokens"
+    case deleteToken = "delete-token"
+
+    static let prefix: String = "/martlet/join/"
+}
+
+/// How pod traffic travels between hosts.
+public enum PodNetworkMode: String, Codable, Sendable, CaseIterable {
+    case vxlan, direct, cni
+}
+
+/// The settings that a host takes over from the cluster.
+public struct ClusterDescription: Codable, Sendable {
+    public var clusterID: String
+    public var serviceCIDR: IPNetwork
+    public var clusterCIDR: IPNetwork
+    public var podNetwork: PodNetworkMode = .vxlan
+    public var proxyMode: String = ""
+    public var disabled: [String] = []
+    public var tlsNames: [String] = []
+    public var encryptsSecrets: Bool = false
+    /// Empty when the servers hold the state themselves.
+    public var storeEndpoints: [String] = []
+
+    public init(clusterID: String, serviceCIDR: IPNetwork, clusterCIDR: IPNetwork) {
+        self.clusterID = clusterID
+        self.serviceCIDR = serviceCIDR
+        self.clusterCIDR = clusterCIDR
+    }
+}
+
+/// A host as it presents itself.
+public struct HostIdentity: Codable, Sendable, Equatable {
+    public var name: String
+    public var role: HostRole
+    public var address: IPAddress
+    /// Of a server's replica, whose peer port is the next one.
+    public var storePort: UInt16 = 2379
+    public var labels: [String: String] = [:]
+    public var taints: [NodeTaint] = []
+    /// Chosen before the first request, so that a repeated join is not taken for a duplicate.
+    public var secret: String = randomHex(bytes: 32)
+    /// The cluster's signature of name, role and secret. It replaces the token after the join.
+    public var proof: String?
+    public var podCIDR: IPNetwork?
+
+    public init(name: String, role: HostRole, address: IPAddress) {
+        self.name = name
+        self.role = role
+        self.address = address
+    }
+
+    /// Tells this host from earlier ones of the same name. It is not secret.
+    var id: String { String(sha256(secret).prefix(32)) }
+}
+
+public struct JoinRequest: Codable, Sendable {
+    var host: HostIdentity
+    var token: String?
+
+    public init(_ host: HostIdentity, token: JoinToken? = nil) {
+        self.host = host
+        self.token = token?.description
+    }
+}
+
+public struct JoinResponse: Codable, Sendable {
+    public var cluster: ClusterDescription
+    public var proof: String
+    public var podCIDR: IPNetwork
+    public var servers: [ServerAddress]
+    /// The contents of files for the host's `pki` directory, by name.
+    public var files: [String: Bytes]
+}
+
+/// A token as it is stored and listed.
+public struct TokenRecord: Codable, Sendable {
+    public var id: String
+    public var role: HostRole
+    /// Seconds since 1970.
+    public var expires: Int64
+    public var description: String
+    var secretHash: String
+
+    public init(_ token: JoinToken, role: HostRole, expires: WallTime, description: String) {
+        id = token.id
+        secretHash = sha256(token.secret)
+        self.role = role
+        self.expires = expires.seconds
+        self.description = description
+    }
+}

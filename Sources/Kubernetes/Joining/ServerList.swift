@@ -1,0 +1,70 @@
+import Basics
+public import HTTP
+import Keyspace
+import Objects
+public import Store
+
+/// Where a server's API is.
+public struct ServerAddress: Codable, Sendable, Hashable, CustomStringConvertible {
+    /// Empty for a URL that the user gave.
+    public var name: String
+    public var host: String
+    public var port: UInt16
+
+    public init(name: String, host: String, port: UInt16) {
+        self.name = name
+        self.host = host
+        self.port = port
+    }
+
+    /// Parses `[https://]HOST[:PORT][/]`. The port defaults to 6443.
+    public init?(url: String) {
+        var rest: Substring = url.lowercased().trimmingPrefix("https://")
+        if rest.hasSuffix("/") { rest.removeLast() }
+        let host: String = String(rest.prefix { $0 != ":" })
+        let port: UInt16? = rest == host ? 6443 : UInt16(rest.dropFirst(host.count + 1))
+        guard let port, port > 0, NameRules.dnsSubdomain(host).isEmpty else { return nil }
+        self.init(name: "", host: host, port: port)
+    }
+
+    public var description: String { "https://\(host):\(port)" }
+    public var endpoint: GRPCChannel.Endpoint { GRPCChannel.Endpoint(host: host, port: Int(port)) }
+}
+
+/// The cluster's servers, which every host may read through the node gate.
+public struct ServerList: Sendable {
+    private static let prefix: Bytes = Bytes("/martlet/servers/".utf8)
+
+    private let store: any Store
+
+    public init(_ store: any Store) { self.store = store }
+
+    static func key(_ name: String) -> Bytes { prefix + name.utf8 }
+
+    /// Reports the list now and after each change, until the task is cancelled.
+    public func follow(_ body: ([ServerAddress]) -> Void) async {
+        await store.follow(Self.prefix) { body(Self.decode($0)) }
+    }
+
+    func all() async throws -> [ServerAddress] {
+        Self.decode(try await store.records(under: Self.prefix))
+    }
+
+    func publish(_ server: ServerAddress) async throws {
+        let value: Bytes = try JoinCoding.encode(server)
+        try await store.apply([.put(key: Self.key(server.name), value: value, lease: 0)])
+    }
+
+    /// Drops the servers that a restore or `martlet store member remove` has left behind.
+    func dropFormerMembers() async throws {
+        // A server is a member before it is listed, so the members must be read second.
+        let listed: [String] = try await all().map(\.name)
+        let members: [String] = try await store.status().members.map(\.name)
+        guard !members.isEmpty else { return }
+        try await store.apply(Set(listed).subtracting(members).map { .delete(key: Self.key($0)) })
+    }
+
+    private static func decode(_ records: [KeyValue]) -> [ServerAddress] {
+        records.compactMap { try? JoinCoding.decode($0.value) as ServerAddress }
+    }
+}

@@ -1,0 +1,105 @@
+import Basics
+public import Informers
+import Kinds
+import Objects
+import Views
+
+/// Keeps the routes to other hosts' pods in step with the Nodes. They outlive the process.
+public final class Overlay: Sendable {
+    private let plan: OverlayPlan
+    private let mtu: Int64
+    private let ip: HostProgram
+    private let bridge: HostProgram
+    /// By node name. Nil until the Nodes have been listed.
+    private let peers: Locked<[String: OverlayPlan.Peer]?> = Locked(nil)
+    private let wakeups = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+
+    public init(_ plan: OverlayPlan, mtu: Int64) throws(ProxyError) {
+        self.plan = plan
+        self.mtu = mtu
+        ip = try HostProgram("ip", package: "iproute2")
+        bridge = try HostProgram("bridge", package: "iproute2")
+    }
+
+    public func observe(_ changes: [Change]) {
+        let hasChanged: Bool = peers.withLock { peers in
+            var hasChanged: Bool = peers == nil
+            if hasChanged { peers = [:] }
+            for change in changes where change.kind == .node {
+                let peer: OverlayPlan.Peer? = change.new.flatMap { plan.peer(CoreV1.Node($0)) }
+                if peers?[change.latest.name] != peer { hasChanged = true }
+                peers?[change.latest.name] = peer
+            }
+            return hasChanged
+        }
+        if hasChanged { wakeups.continuation.yield() }
+    }
+
+    /// Runs until the task is cancelled. `warn` is told each new failure.
+    public func run(warn: (String) -> Void) async {
+        async let timer: Void = scheduleChecks()
+        var applied: Set<OverlayPlan.Peer>?
+        var lastFailure: String = ""
+        for await _ in wakeups.stream {
+            guard let known = peers.withLock({ $0 }) else { continue }
+            let wanted: Set<OverlayPlan.Peer> = Set(known.values)
+            // The kernel drops routes when their interface goes down.
+            let present: Set<IPNetwork> = Set(HostInterface.routes().map(\.destination))
+            if applied?.allSatisfy({ present.contains($0.podRange) }) == false { applied = nil }
+            guard wanted != applied else { continue }
+            do throws(ProxyError) {
+                if applied == nil || applied == [] { try await createDevice() }
+                try await apply(wanted, over: applied ?? [])
+                (applied, lastFailure) = (wanted, "")
+            } catch {
+                let hint: String = plan.device == nil ? " (direct routes need one subnet)" : ""
+                let failure: String = "some pods on other hosts are unreachable\(hint): \(error)"
+                if failure != lastFailure { warn(failure) }
+                (applied, lastFailure) = (nil, failure)
+            }
+        }
+        await timer
+    }
+
+    private func scheduleChecks() async {
+        while (try? await Task.sleep(for: .seconds(5))) != nil { wakeups.continuation.yield() }
+    }
+
+    private func createDevice() async throws(ProxyError) {
+        guard let device = plan.device else { return }
+        let (local, mac): (String, String) = (
+            "local \(plan.own.address) ", OverlayPlan.mac(plan.own)
+        )
+        let existing: String = (try? await ip.run(["-details", "link", "show", device])) ?? ""
+        var commands: [String] = []
+        if !existing.contains(local) || !existing.contains(mac) {
+            if !existing.isEmpty { commands.append("link delete \(device)") }
+            commands.append(
+                "link add \(device) address \(mac) type vxlan id 1 \(local)dstport 8472 nolearning")
+        }
+        commands.append("address replace \(plan.own.podRange.base)/32 dev \(device)")
+        commands.append("link set \(device) mtu \(mtu) up")
+        try await ip.run(["-batch", "-"], input: commands)
+    }
+
+    private func apply(
+        _ wanted: Set<OverlayPlan.Peer>, over applied: Set<OverlayPlan.Peer>
+    ) async throws(ProxyError) {
+        let added: [OverlayPlan.Peer] = wanted.subtracting(applied).sorted {
+            $0.address < $1.address
+        }
+        let ranges: Set<IPNetwork> = Set(wanted.map(\.podRange))
+        var commands: [String] = added.flatMap(plan.routes)
+        let listed: String = try await ip.run([
+            "route", "show", "root", "\(plan.clusterRange)", "proto", OverlayPlan.routeProtocol,
+        ])
+        for line in listed.split(separator: "\n") {
+            guard let range = IPNetwork(String(line.prefix { $0 != " " })), !ranges.contains(range)
+            else { continue }
+            commands.append("route delete \(range) proto \(OverlayPlan.routeProtocol)")
+        }
+        let entries: [String] = added.compactMap(plan.forwarding)
+        if !entries.isEmpty { try await bridge.run(["-force", "-batch", "-"], input: entries) }
+        try await ip.run(["-force", "-batch", "-"], input: commands)
+    }
+}

@@ -1,0 +1,172 @@
+public import ArgumentParser
+import Basics
+import Glibc
+public import Joining
+import Objects
+
+extension HostRole: ExpressibleByArgument {}
+extension PodNetworkMode: ExpressibleByArgument {}
+
+/// The flags with which a server or an agent becomes one host of several.
+struct JoinFlags: ParsableArguments {
+    @Option(help: ArgumentHelp("Join through this server: https://HOST:6443.", valueName: "url"))
+    var server: String?
+
+    @Option(help: "Token from `martlet token create`. By default from MARTLET_TOKEN.")
+    var token: String?
+
+    @Option(help: "File that holds the token.")
+    var tokenFile: String?
+
+    @Option(help: "Name of the node. By default the host name.")
+    var nodeName: String?
+
+    @Option(
+        name: [.long, .customLong("node-address")],
+        help: "IPv4 address at which other hosts reach this one. By default detected.")
+    var nodeIp: String?
+
+    @Option(help: ArgumentHelp("Label of a new Node; repeatable.", valueName: "key=value"))
+    var nodeLabel: [String] = []
+
+    @Option(help: ArgumentHelp("Taint of a new Node; repeatable.", valueName: "key[=value]:effect"))
+    var nodeTaint: [String] = []
+
+    @Option(help: "With --pod-network cni: the configuration. By default /etc/cni/net.d.")
+    var cniConfDir: String?
+
+    @Option(help: "With --pod-network cni: the plugins. By default /opt/cni/bin.")
+    var cniBinDir: String?
+
+    @OptionGroup var runtime: RuntimeFlags
+
+    /// One of these flags, if any was given.
+    var given: String? {
+        let flags: KeyValuePairs<String, String?> = [
+            "--server": server, "--token": token, "--token-file": tokenFile,
+            "--node-name": nodeName, "--node-ip": nodeIp, "--node-label": nodeLabel.first,
+            "--node-taint": nodeTaint.first, "--cni-conf-dir": cniConfDir,
+            "--cni-bin-dir": cniBinDir, "--runtime": runtime.runtime,
+            "--container-runtime-endpoint": runtime.containerRuntimeEndpoint,
+            "--registry-mirror": runtime.registryMirror.first,
+        ]
+        return flags.first { $0.value != nil }?.key
+    }
+
+    func validate() throws { _ = try options(.agent) }
+
+    func options(_ role: HostRole) throws -> HostOptions {
+        var options: HostOptions = HostOptions(role: role)
+        options.server = server.flatMap { ServerAddress(url: $0) }
+        if let server, options.server == nil {
+            throw ValidationError("--server is https://HOST[:PORT], not \(server)")
+        }
+        guard token == nil || tokenFile == nil else {
+            throw ValidationError("pass --token or --token-file, not both")
+        }
+        options.token = token
+        if token == nil, let variable = unsafe getenv("MARTLET_TOKEN") {
+            options.token = unsafe String(cString: variable)
+        }
+        options.tokenPath = tokenFile
+        options.name = nodeName
+        if let nodeIp {
+            guard let address = IPAddress(nodeIp), !address.isIPv6, !address.isLoopback else {
+                throw ValidationError(
+                    "--node-ip is an IPv4 address outside loopback, not \(nodeIp)")
+            }
+            options.address = address
+        }
+        for text in commaSeparated(nodeLabel) {
+            let key: String = String(text.prefix { $0 != "=" })
+            let value: String = String(text.dropFirst(key.count + 1))
+            let problems: [String] = NameRules.qualifiedName(key) + NameRules.labelValue(value)
+            if let problem = key == text ? "expected KEY=VALUE" : problems.first {
+                throw ValidationError("--node-label \(text): \(problem)")
+            }
+            options.labels[key] = value
+        }
+        for text in commaSeparated(nodeTaint) {
+            guard let taint = NodeTaint(text) else {
+                throw ValidationError(
+                    "--node-taint is KEY[=VALUE]:NoSchedule|PreferNoSchedule|NoExecute, not \(text)"
+                )
+            }
+            if options.taints.contains(where: { $0.key == taint.key && $0.effect == taint.effect })
+            {
+                throw ValidationError("--node-taint \(text) repeats a key and effect")
+            }
+            options.taints.append(taint)
+        }
+        options.cniConfiguration = cniConfDir.map { DataDirectory($0).path }
+        options.cniPlugins = cniBinDir.map { DataDirectory($0).path }
+        options.runtime = runtime.request
+        return options
+    }
+}
+
+/// The further flags of a server that is one host of several.
+struct ServerJoinFlags: ParsableArguments {
+    @Flag(help: "Start a cluster that other hosts can join, unless this host has one.")
+    var clusterInit: Bool = false
+
+    @OptionGroup var host: JoinFlags
+
+    @Option(help: "Further name or address for the API's certificate; repeatable.")
+    var tlsSan: [String] = []
+
+    @Option(help: "Pod traffic between hosts, fixed at --cluster-init. By default vxlan.")
+    var podNetwork: PodNetworkMode?
+
+    @Option(help: "Store client port; the peer port is the next one. By default 2379.")
+    var storePort: UInt16?
+
+    @Option(
+        help: ArgumentHelp(
+            "With --cluster-init: start from this snapshot and the keys in the data directory.",
+            valueName: "file"))
+    var restore: String?
+
+    /// One of these flags, if any was given.
+    var given: String? {
+        let flags: KeyValuePairs<String, Bool> = [
+            "--cluster-init": clusterInit, "--tls-san": !tlsSan.isEmpty,
+            "--pod-network": podNetwork != nil, "--store-port": storePort != nil,
+        ]
+        return flags.first { $0.value }?.key ?? host.given
+    }
+
+    func validate() throws {
+        if clusterInit, host.server != nil {
+            throw ValidationError("pass --cluster-init on the first server and --server on others")
+        }
+        if clusterInit, host.token != nil || host.tokenFile != nil {
+            throw ValidationError(
+                "--cluster-init takes no token; run `martlet token create` once it is ready")
+        }
+        if restore != nil, !clusterInit { throw ValidationError("--restore needs --cluster-init") }
+        if let storePort, storePort == 0 || storePort == .max {
+            throw ValidationError("--store-port is 1 to 65534, not \(storePort)")
+        }
+        for name in tlsNames where IPAddress(name) == nil {
+            guard NameRules.dnsSubdomain(String(name.trimmingPrefix("*."))).isEmpty else {
+                throw ValidationError("--tls-san \(name) is not a DNS name or an IP address")
+            }
+        }
+    }
+
+    func options() throws -> HostOptions {
+        var options: HostOptions = try host.options(.server)
+        options.tlsNames = tlsNames
+        options.podNetwork = podNetwork
+        options.storePort = storePort
+        options.snapshotToRestore = restore
+        return options
+    }
+
+    private var tlsNames: [String] { commaSeparated(tlsSan).map { $0.lowercased() } }
+}
+
+private func commaSeparated(_ values: [String]) -> [String] {
+    values.flatMap { $0.split(separator: ",").map(String.init) }
+}

@@ -1,0 +1,93 @@
+import ArgumentParser
+import Basics
+import Glibc
+import Joining
+
+/// How the commands that manage hosts find their server.
+struct ServerDirectoryFlags: ParsableArguments {
+    @Option(help: "Data directory of a server.")
+    var dataDir: String = DataDirectory.hostDefault
+
+    func open() throws -> HostAdministration { try HostAdministration(DataDirectory(dataDir)) }
+}
+
+/// `martlet token`
+struct TokenCommand: ParsableCommand {
+    static let configuration: CommandConfiguration = CommandConfiguration(
+        commandName: "token", abstract: "Manage the tokens with which hosts join.",
+        subcommands: [Create.self, List.self, Delete.self])
+
+    struct Create: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Print a new token. It cannot be shown again.")
+
+        @OptionGroup var directory: ServerDirectoryFlags
+
+        @Option(help: "What may join. A server token gives full control of the cluster.")
+        var role: HostRole = .agent
+
+        @Option(help: "Lifetime, such as 10m, 24h or 30d.")
+        var ttl: String = "24h"
+
+        @Option(help: "A note for `martlet token list`.")
+        var description: String = ""
+
+        private var seconds: Int64 { Int64(clamping: SnapshotOptions.seconds(ttl) ?? 0) }
+
+        func validate() throws {
+            guard (1...3_650 * 86_400).contains(seconds) else {
+                throw ValidationError("--ttl is a time from 1s to 3650d, such as 24h, not \(ttl)")
+            }
+        }
+
+        func run() async throws {
+            try await reportingErrors {
+                let cluster: HostAdministration = try directory.open()
+                let token: JoinToken = try await cluster.createToken(
+                    role: role, seconds: seconds, description: description)
+                print(token)
+                guard isatty(STDOUT_FILENO) == 1 else { return }
+                print("\nOn the new host:")
+                print("  martlet \(role) --server \(cluster.server) --token \(token)")
+            }
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "List the tokens, without their secrets.")
+
+        @OptionGroup var directory: ServerDirectoryFlags
+
+        func run() async throws {
+            try await reportingErrors {
+                var rows: [[String]] = [["ID", "ROLE", "EXPIRES", "DESCRIPTION"]]
+                for token in try await directory.open().tokens() {
+                    let end: WallTime = WallTime(seconds: token.expires)
+                    let expiry: String = end <= .now() ? "expired" : end.rfc3339
+                    let note: String = token.description.filter { !$0.isNewline }
+                    rows.append([token.id, token.role.rawValue, expiry, note])
+                }
+                print(table(rows))
+            }
+        }
+    }
+
+    struct Delete: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Delete a token. Hosts that joined with it stay.")
+
+        @OptionGroup var directory: ServerDirectoryFlags
+
+        @Argument(help: "The token or its id.")
+        var token: String
+
+        func run() async throws {
+            try await reportingErrors {
+                let id: String = JoinToken(token)?.id ?? token
+                try await directory.open().deleteToken(id)
+                print("token \(id) deleted")
+            }
+        }
+    }
+}

@@ -1,0 +1,30 @@
+import Admission
+import Basics
+import Joining
+import ServiceProxy
+
+extension ControlPlane {
+    /// Nil under `martlet up`, which no host can join.
+    func joinService(_ pipeline: WritePipeline) async throws -> JoinService? {
+        guard let host = try HostSettings.read(directory), let own = host.ownServer else {
+            return nil
+        }
+        let layout: ClusterLayout = try directory.readLayout()
+        let network: NetworkSettings = try NetworkSettings.read(directory)
+        var cluster: ClusterDescription = ClusterDescription(
+            clusterID: hexadecimal(layout.clusterID), serviceCIDR: network.serviceRange,
+            clusterCIDR: network.clusterRange)
+        cluster.podNetwork = host.podNetwork
+        cluster.proxyMode = network.proxyMode.rawValue
+        cluster.disabled = kubernetes.disabled.map(\.rawValue).sorted()
+        cluster.tlsNames = host.tlsNames
+        cluster.storeEndpoints = layout.externalStore?.endpoints ?? []
+        let keys: SharedKeys = SharedKeys(directory)
+        cluster.encryptsSecrets = keys.hasSecretsKey
+        return try await JoinService(
+            cluster: cluster, own: own,
+            credentials: HostCredentials(try ClusterPKI(directory, now: .now()).api),
+            pipeline: pipeline, admin: admin, serverFiles: { try keys.read() },
+            log: { [log] in log.line($0) })
+    }
+}

@@ -1,0 +1,47 @@
+package import Basics
+package import Joining
+
+/// What the flags of a joining host ask for. Nil or empty means the remembered value or the default.
+package struct HostOptions: Sendable {
+    package var role: HostRole
+    package var server: ServerAddress?
+    package var token: String?
+    package var tokenPath: String?
+    package var name: String?
+    package var address: IPAddress?
+    package var labels: [String: String] = [:]
+    package var taints: [NodeTaint] = []
+    package var cniConfiguration: String?
+    package var cniPlugins: String?
+    package var runtime: RuntimeSettings.Request = RuntimeSettings.Request()
+    package var kubernetes: KubernetesOptions = KubernetesOptions()
+
+    // Only servers have these.
+    package var podNetwork: PodNetworkMode?
+    package var tlsNames: [String] = []
+    package var apiPort: UInt16?
+    package var storePort: UInt16?
+    package var externalStore: ExternalStore?
+    package var snapshotToRestore: String?
+    /// Further flags of the server process.
+    package var serverArguments: [String] = []
+
+    package init(role: HostRole) { self.role = role }
+
+    /// Only the first start reads the token, so its file may be deleted afterwards.
+    func readToken() throws(CommandError) -> JoinToken {
+        var text: String? = token
+        if let tokenPath {
+            // A token is ASCII, so this also reads the UTF-16 that PowerShell writes.
+            let bytes: Bytes = try Files.read(tokenPath).filter { $0 != 0 && $0 < 0xfe }
+            text = String(decoding: bytes, as: UTF8.self)
+        }
+        guard let text else { throw CommandError("--server needs --token or --token-file") }
+        guard let parsed = JoinToken(text) else {
+            throw CommandError(
+                "\(tokenPath ?? "--token") does not hold a valid token; pass the whole line that"
+                    + " `martlet token create` prints")
+        }
+        return parsed
+    }
+}

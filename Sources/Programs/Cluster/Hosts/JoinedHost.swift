@@ -1,0 +1,80 @@
+import Basics
+import Host
+import Joining
+
+/// One host of a cluster of several: prepares its data directory and supervises its processes.
+package struct JoinedHost {
+    private let directory: DataDirectory
+    private let options: HostOptions
+
+    package init(directory: DataDirectory, options: HostOptions) {
+        self.directory = directory
+        self.options = options
+    }
+
+    /// Returns after a signal. Pods, interfaces and packet rules stay for the next start.
+    package func run() async throws {
+        guard NetworkSettings.hasHostAddress else {
+            throw CommandError("a cluster of several hosts needs root and the package iproute2")
+        }
+        try Host.Files.makeDirectories(directory.path)
+        let lock: DirectoryLock = try DirectoryLock(path: directory.lockPath, holder: "martlet")
+        defer { lock.release() }
+        var setup: HostSetup = try HostSetup(directory, options)
+        try await setup.run()
+        try supervise(setup.host)
+    }
+
+    private func supervise(_ host: HostSettings) throws {
+        var renewal: CertificateRenewal = CertificateRenewal(directory: directory, issuedAt: .now())
+        var supervisor: Supervisor = try Supervisor(
+            program: try executablePath(), dataDirectory: directory.path, children: children(host),
+            whenServing: { () throws(CommandError) in
+                var layout: ClusterLayout = try directory.readLayout()
+                guard !layout.isBootstrapped else { return }
+                layout.isBootstrapped = true
+                try directory.write(layout)
+            }, whenReady: { announce(host) },
+            upkeep: { if options.role == .server { renewal.renewIfDue(now: .now()) } })
+        supervisor.needsEveryChild = true
+        try supervisor.run()
+    }
+
+    private func children(_ host: HostSettings) -> [ChildProcess] {
+        var shared: [String] = ["--data-dir", directory.path] + options.kubernetes.arguments
+        for name in host.disabled where KubernetesOptions.Component(rawValue: name) != nil {
+            shared.append("--disable=\(name)")
+        }
+        func child(
+            _ name: String, _ role: ChildProcess.Role, _ folder: String, _ arguments: [String]
+        ) -> ChildProcess {
+            ChildProcess(
+                name: name, role: role, arguments: [name] + arguments + shared,
+                logPath: "\(folder)/\(name).log", pidPath: directory.pidPath(name))
+        }
+        let node: String = host.identity.name
+        var all: [ChildProcess] = [
+            child("agent", .agent, directory.nodePath(node), ["--node", node]),
+            child(NetworkProcess.name, .network, directory.path + "/network", []),
+        ]
+        if options.role == .server {
+            let arguments: [String] = ["--replica", "1"] + options.serverArguments
+            all.insert(
+                child("server", .server(replica: 1), directory.replicaPath(1), arguments), at: 0)
+        }
+        return all
+    }
+
+    private func announce(_ host: HostSettings) {
+        let identity: HostIdentity = host.identity
+        guard let own = host.ownServer else {
+            return say("ready: agent \(identity.name) at \(identity.address)")
+        }
+        let flag: String =
+            directory.path == DataDirectory.hostDefault ? "" : " --data-dir \(directory.path)"
+        say("to add a host: martlet token create\(flag)")
+        say(
+            "ready: server \(identity.name) at \(own);"
+                + " next: KUBECONFIG=\(directory.kubeconfigPath) kubectl get nodes")
+    }
+}
