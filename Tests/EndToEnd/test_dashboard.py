@@ -222,8 +222,28 @@ class Dashboard(unittest.TestCase):
         for path, text in [("/r/secrets", "cannot list"), ("/store", "cannot get path")]:
             self.go(path)
             self.see(text)
+        with self.page.context.expect_page() as opened:
+            self.page.get_by_role("link", name="ConfigMaps").click(modifiers=["Control"])
+        self.expect(opened.value.locator("main")).to_contain_text("fixed")
         self.click("Sign out", "aside")
         self.see("Sign in to Martlet")
+        self.expect(opened.value.locator("main")).to_contain_text("Sign in to Martlet")
+
+    def test_proxied_pages_cannot_read_the_token(self):
+        script = ("<body><script>try { document.write(sessionStorage.token) } "
+                  "catch (error) { document.write(error.name) }</script>")
+        with open(self.cluster.scratch + "/index.html", "w") as file:
+            file.write(script)
+        self.kubectl("run site --image=busybox --command -- busybox httpd -f -p 8099 -h",
+                     self.cluster.scratch)
+        self.addCleanup(self.kubectl, "delete pod site --now --wait=false")
+        self.kubectl("create role open --verb=get --resource=pods/proxy")
+        self.kubectl("create rolebinding open --role=open --user=system:anonymous")
+        path = "/api/v1/namespaces/default/pods/site:8099/proxy/"
+        Client(self.cluster).until(path, 200)
+        self.page.goto(self.origin + path)
+        self.addCleanup(self.go, "/")
+        self.see("SecurityError", "body")
 
     def test_requests_that_are_refused(self):
         client = Client(self.cluster, self.page.evaluate("sessionStorage.token"))

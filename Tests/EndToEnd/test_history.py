@@ -173,6 +173,25 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
         [container] = self.get("deploy app")["spec"]["template"]["spec"]["containers"]
         self.assertEqual(container["image"], "one")
 
+    def test_undo_of_a_pod_a_retained_volume_and_a_taken_port(self):
+        common = {"accessModes": ["ReadWriteOnce"], "storageClassName": "manual"}
+        size = {"storage": "1Gi"}
+        self.kubectl("create -f -", input=manifest("PersistentVolume", "kept", spec={
+            **common, "capacity": size, "hostPath": {"path": self.cluster.scratch},
+        }) + manifest("PersistentVolumeClaim", "kept", spec={
+            **common, "resources": {"requests": size}}))
+        bound = "wait pvc/kept pv/kept --for=jsonpath={.status.phase}=Bound"
+        for line in [bound, "run kept --image=a",
+                     "create service nodeport kept --tcp=80 --node-port=30009"]:
+            self.kubectl(line)
+        spec = self.get("pod kept")["spec"]
+        self.kubectl("delete pvc,pod,svc kept")
+        self.kubectl("create service nodeport other --tcp=80 --node-port=30009")
+        for kind, note in [("pvc", "bound again"), ("pod", "starts again"), ("svc", "new address")]:
+            self.assertIn(note, self.martlet(f"undo {kind}/kept --yes").out)
+        self.kubectl(bound)
+        self.assertEqual(self.get("pod kept")["spec"], spec)
+
     def test_undo_goes_through_admission(self):
         for line in ["create ns tight", "-n tight create secret generic s",
                      "-n tight delete secret s", "-n tight create quota q --hard=secrets=0"]:

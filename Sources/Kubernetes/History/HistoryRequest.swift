@@ -34,6 +34,16 @@ public struct HistoryRequest: Sendable {
         let name: String = String(path.dropFirst(Self.pathPrefix.count))
         let isPost: Bool = ["undo", "apply", "parse"].contains(name)
         guard method == (isPost ? "POST" : "GET") else { throw .methodNotAllowed() }
+        do {
+            return try await call(name, body)
+        } catch {
+            // A compaction may have removed the oldest revisions while they were being read.
+            guard error.code == 410 else { throw error }
+            return try await call(name, body)
+        }
+    }
+
+    private func call(_ name: String, _ body: Bytes) async throws(APIError) -> JSON {
         switch name {
         case "history": return try await history(try await Past(store))
         case "diff": return try await diff(try await Past(store))

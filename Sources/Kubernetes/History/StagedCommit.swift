@@ -65,8 +65,9 @@ final class StagedCommit {
     func commit() async throws(APIError) -> Bool {
         guard !options.isDryRun, writes.contains(where: { $0.mutation != nil }) else { return true }
         let response = try await request.pipeline.commit(staged: writes, options, session)
-        guard case .committed(_, let last) = response else { return false }
+        guard case .committed(let first, let last) = response else { return false }
         revision = last
+        AuditAnnotations.add("history.martlet/revisions", "\(first)-\(last)")
         return true
     }
 
