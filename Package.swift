@@ -350,7 +350,7 @@ let package = Package(
             [
                 "Controllers", "Scheduler", "TestSupport", "Basics", "Keyspace", "Store",
                 "Documents", "Objects",
-                "Informers",
+                "Informers", "Kinds", "Views",
             ]),
         tests(
             "Scheduler",

@@ -127,6 +127,16 @@ class Workloads(PodTools, unittest.TestCase):
         self.kubectl("delete", name)
         wait_for("the pods are gone", lambda: not self.pods("slow"))
 
+    def test_a_pod_that_is_declared_failed_stays_failed(self):
+        name = self.start(job("doomed", IDLE, backoffLimit=0))
+        self.expect(name, ".status.ready", 1)
+        pod = self.pods("doomed")[0]["metadata"]["name"]
+        self.kubectl("patch", "pod", pod, "--subresource=status", "-p",
+                     json.dumps({"status": {"phase": "Failed"}}))
+        self.event(pod, "Killing")
+        self.expect(name, ".status.conditions[*].type", "FailureTarget Failed")
+        self.assertEqual(self.status(pod)["phase"], "Failed")
+
     def test_drain_honours_a_budget(self):
         self.addCleanup(self.kubectl, "uncordon", "node-1", "node-2")
         self.kubectl("cordon", "node-2")

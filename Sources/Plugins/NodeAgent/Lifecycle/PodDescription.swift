@@ -22,6 +22,7 @@ public struct PodDescription: Sendable, Hashable {
     var size: PodSize
     public var usesHostNetwork: Bool
     public var isBeingDeleted: Bool
+    var hasFinalPhase: Bool
     /// From the deletion; before one, from the spec.
     public var graceSeconds: Int64
     public var activeDeadlineSeconds: Int64?
@@ -48,6 +49,7 @@ public struct PodDescription: Sendable, Hashable {
         }
         usesHostNetwork = spec["hostNetwork"]?.boolValue ?? false
         isBeingDeleted = pod.isBeingDeleted
+        hasFinalPhase = PodLifecycle.isFinal(pod.status["phase"]?.stringValue ?? "")
         let grace: Int64 =
             pod.deletionGracePeriodSeconds ?? spec["terminationGracePeriodSeconds"]?.intValue ?? 30
         graceSeconds = grace.boundedSeconds

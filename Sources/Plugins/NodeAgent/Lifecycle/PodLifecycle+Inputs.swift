@@ -23,6 +23,8 @@ extension PodLifecycle {
         if changed.metadata != pod.metadata, volumes == .done, pod.hasAPIVolumes {
             volumesDue = now
         }
+        // A final phase that someone else wrote stands, and the containers stop.
+        if changed.hasFinalPhase, !Self.isFinal(phase) { wasOver = true }
         pod = changed
         return advance(now: now)
     }
