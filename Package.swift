@@ -170,10 +170,16 @@ let package = Package(
         floor(
             "Kubernetes/Objects", ["Basics", "Documents", "Keyspace", "Store", "Views", "CYAML"]),
         floor("Kubernetes/CEL", ["Basics", "Documents", "Objects", "RE2"]),
-        floor("Kubernetes/Kinds", objects + [x509, asn1]),
+        floor("Kubernetes/CustomSchemas", ["Basics", "Documents", "Objects", "CEL", "RE2"]),
+        floor("Kubernetes/Kinds", objects + ["CEL", "CustomSchemas", x509, asn1]),
         floor("Kubernetes/FieldManagement", objects),
         floor("Kubernetes/ObjectCache", objects + ["Kinds"]),
-        floor("Kubernetes/Admission", objects + ["Kinds", "FieldManagement", "ObjectCache"]),
+        floor(
+            "Kubernetes/Admission",
+            objects + ["Kinds", "FieldManagement", "ObjectCache", "HTTP", "Streams"]),
+        floor(
+            "Kubernetes/CustomResources",
+            objects + ["CustomSchemas", "Kinds", "ObjectCache", "Admission", "Streams"]),
         floor(
             "Kubernetes/Access",
             objects + ["Host", "Kinds", "ObjectCache", "Admission", "PKI", crypto]),
@@ -183,7 +189,10 @@ let package = Package(
             objects + ["Kinds", "NodeResources", "ObjectCache", "Admission"]),
         floor(
             "Kubernetes/Informers",
-            objects + ["CCrashGuard", "Host", "Kinds", "ObjectCache", "Admission"]),
+            objects + [
+                "CCrashGuard", "Host", "Kinds", "ObjectCache", "Admission", "CustomResources",
+                "Streams",
+            ]),
         floor(
             "Kubernetes/History",
             objects + ["Kinds", "FieldManagement", "ObjectCache", "Admission"]),
@@ -198,7 +207,7 @@ let package = Package(
             "Plugins/APIServer",
             objects + [
                 "Kinds", "ObjectCache", "Access", "Admission", "FieldManagement", "HTTP", "Streams",
-                "History", nioPosix, nioCore,
+                "History", "CustomResources", nioPosix, nioCore,
             ]),
         floor("Plugins/Controllers", plugin + ["Access", "PKI"]),
         floor("Plugins/Scheduler", plugin + network + ["Streams"]),
@@ -331,6 +340,7 @@ let package = Package(
         tests("CEL", ["CEL", "Basics", "Documents", "RE2"]),
         tests("History", objects + ["History", "Admission"]),
         tests("Dashboard", ["Dashboard", "Basics", "Admission", "TestSupport"]),
+        tests("CustomSchemas", ["CustomSchemas", "Documents", "Objects"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("Kinds", objects + ["Kinds"]),
         tests("PKI", ["PKI", "Basics"]),

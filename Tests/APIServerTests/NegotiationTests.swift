@@ -91,7 +91,9 @@ import Testing
         let cluster = try await TestCluster()
         let document = await cluster.ask("GET", "/openapi/v2").json
         let missing = Kinds.builtIn.filter {
-            document.path("definitions", "io.k8s." + $0.message, "description") == nil
+            document.path(
+                "definitions", "io.k8s." + $0.message.replacing("_", with: "-"), "description")
+                == nil
         }
         #expect(missing == [])
         let group = await cluster.ask("GET", "/apis/autoscaling").json

@@ -8,6 +8,7 @@ private let object: JSON = ["spec": ["replicas": 3, "names": ["b", "a"], "empty"
 private func evaluate(_ source: String) throws -> CELValue {
     var environment = CELEnvironment(variables: ["object": .dyn, "authorizer": .authorizer])
     environment.allowMutationTypes()
+    environment.allowsBindings = true
     let authorizer = CELValue.authorizer {
         CELAccessDecision(isAllowed: $0.verb == "get", reason: $0.path ?? $0.resource + $0.name)
     }
@@ -50,7 +51,7 @@ private let truths: [String] = [
     "!format.dns1123LabelPrefix().validate('a-').hasValue()",
     "authorizer.group('').resource('pods').name('a').check('get').reason() == 'podsa'",
     "!authorizer.serviceAccount('a', 'b').path('/healthz').check('put').allowed()",
-    "jsonpatch.escapeKey('a/~b') == 'a~1~0b'",
+    "jsonpatch.escapeKey('a/~b') == 'a~1~0b'", "cel.bind(x, 1 + 1, x * x) == 4",
 ]
 
 @Suite struct LanguageTests {

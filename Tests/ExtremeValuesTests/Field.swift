@@ -16,7 +16,7 @@ struct Field {
 
     static func all(in message: SchemaMessage, under steps: [SchemaField] = []) -> [Field] {
         message.properties.flatMap { field -> [Field] in
-            if steps.contains(where: { $0 === field }) { return [] }
+            if steps.contains(where: { $0.type == field.type }) { return [] }
             if let inner = field.message { return all(in: inner, under: steps + [field]) }
             let values = extremes(of: field.type)
             return values.isEmpty ? [] : [Field(steps: steps + [field], extremes: values)]

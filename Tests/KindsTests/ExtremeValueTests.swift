@@ -26,6 +26,8 @@ import Testing
     }
 
     private func value(_ field: SchemaField, _ random: inout SeededRandom) -> JSON {
+        // Schemas contain schemas, so most must be leaves.
+        if field.message?.shortName == "JSONSchemaProps", random.below(4) > 0 { return [:] }
         if let schema = field.message { return message(schema, &random) }
         let choices: [JSON] =
             switch field.type {

@@ -7,7 +7,7 @@ import Testing
 @Suite struct RegistryTests {
     @Test func kindsComeAndGoAtRunTime() throws {
         let registry = KindRegistry([])
-        for kind in Kinds.builtIn { try registry.register(kind) }
+        for kind in Kinds.builtIn { try registry.register(versions: [kind]) }
         let widget = ResourceKind(
             group: "example.com", version: "v1", kind: "Widget", plural: "widgets",
             storagePath: "example.com/widgets"
@@ -16,7 +16,7 @@ import Testing
         }
         let key = widget.key(namespace: "a", name: "b")
         let generation = registry.generation
-        try registry.register(widget)
+        try registry.register(versions: [widget])
         #expect(registry.generation > generation)
         #expect(registry.parse(key: key)?.kind == widget)
         #expect(registry.find(apiVersion: "example.com/v1", kind: "Widget") == widget)
@@ -30,7 +30,7 @@ import Testing
     @Test func keyPrefixesMayNotOverlap() {
         let rival = ResourceKind(group: "example.com", version: "v1", kind: "S", plural: "services")
         #expect(throws: KindRegistry.Conflict.self) {
-            try KindRegistry(Kinds.builtIn).register(rival)
+            try KindRegistry(Kinds.builtIn).register(versions: [rival])
         }
     }
 

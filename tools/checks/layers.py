@@ -16,9 +16,11 @@ LAYERS = [
     "EtcdAPI PKI Views CRI",
     "Objects",
     "CEL",
+    "CustomSchemas",
     "Kinds FieldManagement",
     "ObjectCache NodeResources",
     "Admission",
+    "CustomResources",
     "Access NodeGate Informers History Joining",
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",

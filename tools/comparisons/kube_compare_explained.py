@@ -5,8 +5,6 @@ import re
 # Reason, pattern of the request, pattern of the difference.
 EXPLAINED = [
     # Missing in Martlet.
-    ("CEL expressions in device selectors are not compiled",
-     r"", r"cel\.expression: .*compilation failed"),
     ("managedFields use the stored version of Events and HorizontalPodAutoscalers",
      r" (events.k8s.io/v1 Event|autoscaling/v1 Horiz)", r"managedFields|conflict"),
     ("an apply of an Event ignores an empty reporter",
@@ -51,7 +49,21 @@ EXPLAINED = [
      r'/(status/replicas=-1|minReplicas=0|nodeName=""|clusterIP=.*|spec/nodeAffinity/.*)$',
      r"^only (upstream reports (status\.\w+Replicas|spec\.metrics|spec)"
      r"|Martlet reports (spec\.ports|nodeAffinity)):"),
+    ("a deleted CustomResourceDefinition is marked like any other object",
+     r" CustomResourceDefinition/.*: delete",
+     r"^\.(metadata\.(deletionGrace|finalizers|generation)|status\.conditions\[\d\]\.message)"),
+    ("a schema's integer bounds are not rounded to floating point",
+     r" CustomResourceDefinition/", r"upstream 9223372036854776000, Martlet 9223372036854775807"),
+    ("an apply may repeat a validation rule",
+     r" CustomResourceDefinition/.*: apply", r"^upstream 500, .*(x-kubernetes-validations|rule=)"),
+    ("one server adds a follow-up error to the rejection of a definition",
+     r" CustomResourceDefinition/.*/(type|name|storage|x-kubernetes-preserve-unknown-fields)=",
+     r"^only \w+ reports \S*(\.default|\.type|spec\.version|storedVersions|-validations): "),
+    ("rules are skipped when an embedded resource has an empty kind or version",
+     r'/(kind|apiVersion)=""$', r"^only Martlet reports <nil>: .*rules were not checked"),
     # Peculiar to the peer.
+    ("upstream rejects selectable fields that vary by version unless the schemas do too",
+     r" CustomResourceDefinition/", r"selectableFields: .*may only be set when"),
     ("the 1.34 peer still prints a Secrets column", r" ServiceAccount/.*: table", r"^\.c"),
     ("upstream prints a cell that has no column", r" IPAddress/.*: table", r"^\.cells: "),
     ("upstream's dry run neither checks nor really allocates node ports",

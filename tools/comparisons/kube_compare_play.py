@@ -1,6 +1,7 @@
 """The requests that tools/kube-compare sends for one manifest."""
 
 import random
+import time
 from collections.abc import Callable
 from typing import Any
 from urllib.parse import quote
@@ -9,8 +10,9 @@ from kube_compare_differences import Report
 from kube_compare_manifests import Edit, Manifest, sample_edits
 from kube_compare_servers import Response, Server
 
-EXTENSION_GROUPS = ("admissionregistration.", "apiextensions.", "apiregistration.")
+EXTENSION_GROUPS = ("admissionregistration.", "apiregistration.")
 TABLE = "json;as=Table;v=v1;g=meta.k8s.io"
+DEFINITION = "CustomResourceDefinition"
 DRY = "?dryRun=All"
 
 
@@ -71,6 +73,9 @@ class Player:
             self.compare(f"create {edit}", "POST", collection + DRY, edit.applied(body))
         self.apply("apply new", path, body, force=False)
         if self.compare("create", "POST", collection, body):
+            if body["kind"] == DEFINITION:
+                self.establish(path)
+                status = None
             if is_respelled(body, self.servers[0].send("GET", path).body):
                 self.label += " (respelled)"
             self.compare("table", "GET", f"{path}?includeObject=None", media=TABLE)
@@ -80,9 +85,24 @@ class Player:
                 self.change_status(path, {"status": status}, chance)
             policy = chance.choice(["Orphan", "Background", "Foreground"])
             self.compare(f"delete {policy}", "DELETE", f"{path}{DRY}&propagationPolicy={policy}")
+            if body["kind"] == DEFINITION:
+                return  # Later manifests are of its kind.
             self.compare("delete", "DELETE", path)
         self.prepare("DELETE", f"{path}?gracePeriodSeconds=0")
         self.prepare("PATCH", path, {"metadata": {"finalizers": None}}, "merge-patch+json")
+
+    def establish(self, path: str) -> None:
+        """Martlet's controllers are off, so its definition gets the peer's status."""
+        for _ in range(100):
+            body = self.servers[0].send("GET", path).body
+            status = body["status"]
+            # Names accepted, established and, in a protected group, approved.
+            wanted = 3 if body["spec"]["group"].endswith((".k8s.io", ".kubernetes.io")) else 2
+            if sum(one["status"] == "True" for one in status["conditions"] or []) >= wanted:
+                break
+            time.sleep(0.1)
+        self.servers[1].send("PATCH", f"{path}/status?fieldManager=kube-apiserver",
+                             {"status": status}, "merge-patch+json")
 
     def new_namespace(self, body: dict[str, Any]) -> str:
         """Keeps one manifest's quota or limits away from the next."""

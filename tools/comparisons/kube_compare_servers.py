@@ -31,7 +31,8 @@ class Response:
 
 
 class Server:
-    def __init__(self, port: int, pki: Path) -> None:
+    def __init__(self, port: int, pki: Path, pid: int) -> None:
+        self.pid = pid
         context = ssl.create_default_context(cafile=pki / "api-ca.crt")
         encoded = re.findall(r"client-\w+-data: (\S+)", (pki.parent / "kubeconfig").read_text())
         (pki / "admin.pem").write_bytes(b"\n".join(map(base64.b64decode, encoded)))
@@ -61,8 +62,9 @@ def missing_peer() -> str | None:
                 None)
 
 
-def start_servers(stack: ExitStack) -> tuple[Server, Server]:
-    """Returns kube-apiserver and Martlet, which share Martlet's certificates."""
+def start_servers(stack: ExitStack, as_deployed: bool = False) -> tuple[Server, Server]:
+    """Returns kube-apiserver and Martlet, which share Martlet's certificates. `as_deployed`
+    turns on Martlet's controllers and the peer's watch cache and fairness."""
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube-compare-")))
     pki = folder / "martlet/pki"
     log = stack.enter_context((folder / "log").open("w"))
@@ -72,11 +74,11 @@ def start_servers(stack: ExitStack) -> tuple[Server, Server]:
         processes.append(stack.enter_context(subprocess.Popen(command, stdout=log, stderr=log)))
         return processes[-1]
 
-    def connect(port: int) -> Server:
+    def connect(port: int, pid: int) -> Server:
         deadline = time.monotonic() + 180
         while time.monotonic() < deadline and all(one.poll() is None for one in processes):
             with suppress(OSError):
-                server = Server(port, pki)
+                server = Server(port, pki, pid)
                 if server.send("GET", "/readyz").code == 200:
                     server.connection.close()
                     return server
@@ -87,22 +89,23 @@ def start_servers(stack: ExitStack) -> tuple[Server, Server]:
     stack.callback(start(
         Path(os.environ.get("MARTLET_TEST_BINARIES", release)) / "martlet", "up",
         f"--data-dir={folder}/martlet", "--replicas=1", "--nodes=0", "--api-port=17443",
-        "--store-port=17379", "--disable=scheduler,controllers,proxy,dns,ingress").terminate)
+        "--store-port=17379",
+        "--disable=proxy,dns,ingress" + ("" if as_deployed else ",scheduler,controllers")).terminate)
     stack.callback(start(
         peer("etcd"), f"--data-dir={folder}/etcd", "--unsafe-no-fsync", "--log-level=error",
         "--listen-client-urls=http://127.0.0.1:16379", "--listen-peer-urls=http://127.0.0.1:16380",
         "--advertise-client-urls=http://127.0.0.1:16379").kill)
-    martlet = connect(17443)
+    martlet = connect(17443, processes[0].pid)
     stack.callback(start(
         peer("kube-apiserver"), "--etcd-servers=http://127.0.0.1:16379", "--secure-port=16443",
         "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--allow-privileged",
         "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
         f"--client-ca-file={pki}/api-ca.crt", f"--tls-cert-file={pki}/replica-1/api.crt",
         f"--tls-private-key-file={pki}/replica-1/api.key", "--service-account-issuer=compare",
-        f"--service-account-key-file={pki}/replica-1/api.crt", "--watch-cache=false",
-        "--enable-priority-and-fairness=false",
+        f"--service-account-key-file={pki}/replica-1/api.crt", f"--watch-cache={as_deployed}",
+        f"--enable-priority-and-fairness={as_deployed}",
         # Martlet does not taint a Node when it is created.
         "--disable-admission-plugins=TaintNodesByCondition",
         f"--service-account-signing-key-file={pki}/replica-1/api.key",
         "--feature-gates=" + ",".join(f"{name}=true" for name in FEATURES)).kill)
-    return connect(16443), martlet
+    return connect(16443, processes[-1].pid), martlet

@@ -16,6 +16,8 @@ public struct CELEnvironment: Sendable {
     /// Resolves the name in `Name{field: value}`.
     public var constructibleType: @Sendable (String) -> CELObjectType? = { _ in nil }
     public var checking: Checking = .kubernetes
+    /// Allows `cel.bind(name, value, body)`, as device selectors do.
+    public var allowsBindings: Bool = false
 
     public init(variables: [String: CELType] = [:]) { self.variables = variables }
 

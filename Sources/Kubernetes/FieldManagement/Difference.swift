@@ -14,11 +14,17 @@ struct Difference {
         if old == new || (old == nil && new == .null) { return }
         let parts: [Part]
         // An applied null replaces an empty value, so it concerns that value's owners.
-        switch new == .null && old == [:] ? Shape.atomic : shape {
+        switch new == .null && old == [:] ? Shape.atomic : shape.fitted(to: old).fitted(to: new) {
         case .atomic:
             if new == nil { removed = .leaf } else { changed = .leaf }
+            if old != nil, new != nil, case .custom = shape, old?.objectValue != new?.objectValue {
+                // An object replaces another type or is replaced by one, with all its members.
+                let inner: [Part] = Self.members(old?.objectValue, new?.objectValue, shape)
+                changed = FieldSet(isMember: true, children: inner.map { ($0, $1.changed) })
+                removed = FieldSet(isMember: false, children: inner.map { ($0, $1.removed) })
+            }
             return
-        case .record, .map: parts = Self.members(old?.objectValue, new?.objectValue, shape)
+        case .record, .map, .custom: parts = Self.members(old?.objectValue, new?.objectValue, shape)
         case .list(let field): parts = Self.items(old?.elements ?? [], new?.elements ?? [], field)
         }
         changed = FieldSet(isMember: old == nil, children: parts.map { ($0, $1.changed) })
@@ -41,8 +47,8 @@ struct Difference {
         return parts
     }
 
-    private static func items(_ old: [JSON], _ new: [JSON], _ field: SchemaField) -> [Part] {
-        let shape: Shape = Shape(elementOf: field)
+    private static func items(_ old: [JSON], _ new: [JSON], _ field: KeyedList) -> [Part] {
+        let shape: Shape = field.element
         var remaining: [ExactString: [JSON]] = field.group(old)
         var parts: [Part] = []
         for (step, after) in field.group(new) {

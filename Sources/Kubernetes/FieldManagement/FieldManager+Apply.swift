@@ -61,7 +61,7 @@ extension FieldManager {
     private func clientSideFields(_ live: JSON) -> FieldSet {
         guard let text = lastApplied(live), let json = try? JSON.parse(text),
             let applied = try? RequestBody.configuration(
-                json, apiVersion: kind.apiVersion, kind: kind.kind),
+                json, apiVersion: kind.apiVersion, kind: kind.kind, custom: kind.custom),
             let fields = try? shape.claims(applied)
         else { return .empty }
         let drift: Difference = Difference(from: applied, to: live, shape)

@@ -23,7 +23,9 @@ public struct FieldManager: Sendable {
         self.now = now
     }
 
-    var shape: Shape { .record(Schema.message(of: kind)) }
+    var shape: Shape {
+        kind.custom.map { Shape.custom($0.schema) } ?? .record(Schema.message(of: kind))
+    }
 
     /// Gives this manager the fields that a create (`old` is nil), update or patch changes.
     ///
@@ -85,6 +87,7 @@ public struct FieldManager: Sendable {
     private func canWrite(_ section: String, _ field: String) -> Bool {
         if section == "f:metadata", Self.systemMetadata.contains(field) { return false }
         switch subresource {
+        case .status where kind.custom != nil: return section == "f:status"
         case .status, .approval: return section == "f:status" || section == "f:metadata"
         case .ephemeralContainers: return section == "f:spec" && field == "f:ephemeralContainers"
         case .resize:

@@ -13,13 +13,13 @@ extension Shape {
         var parts: [(step: PathStep, shape: Shape, value: JSON)] = []
         switch self {
         case .atomic: return .leaf
-        case .record, .map:
+        case .record, .map, .custom:
             guard let object = value.objectValue, !object.isEmpty else { return .leaf }
             for one in object { parts.append((.field(one.key), self[one.key], one.value)) }
         case .list(let field):
             guard let items = value.arrayValue else { return .leaf }
             for item in items {
-                parts.append((field.step(of: item), Shape(elementOf: field), item))
+                parts.append((field.step(of: item), field.element, item))
             }
         }
         var children: [FieldSet.Child] = []
@@ -29,6 +29,7 @@ extension Shape {
                 throw ConfigurationError(reason: "an element omits all key fields of the list")
             }
             let text: String = step.text
+            let isRecord: Bool = declares(step)
             guard isRecord || seen.insert(ExactString(text)).inserted else {
                 throw ConfigurationError(reason: "duplicate entries for key \(step.description)")
             }
@@ -45,10 +46,10 @@ extension Shape {
     /// `live` with the applied values laid over it.
     func merge(_ applied: JSON, into live: JSON?) -> JSON {
         guard let live else { return applied }
-        switch self {
+        switch applied.isNull ? self : fitted(to: applied) {
         case .atomic: return applied
         case .list(let field): return .array(Self.merge(applied.elements, live.elements, field))
-        case .record, .map:
+        case .record, .map, .custom:
             guard var result = live.objectValue, !result.isEmpty else { return applied }
             for member in applied.objectValue ?? JSONObject() {
                 result[member.key] = self[member.key].merge(member.value, into: result[member.key])
@@ -59,8 +60,8 @@ extension Shape {
 
     /// The applied items keep their order. The other items stay in front of the applied item that
     /// they preceded, and in front of new ones.
-    private static func merge(_ applied: [JSON], _ live: [JSON], _ field: SchemaField) -> [JSON] {
-        let shape: Shape = Shape(elementOf: field)
+    private static func merge(_ applied: [JSON], _ live: [JSON], _ field: KeyedList) -> [JSON] {
+        let shape: Shape = field.element
         let steps: [ExactString] = applied.map { ExactString(field.step(of: $0).text) }
         let claimed: Set<ExactString> = Set(steps)
         let existing: [ExactString: [JSON]] = field.group(live)
@@ -98,17 +99,18 @@ extension Shape {
             let was: FieldSet = before[text]
             let now: FieldSet = owned[text]
             let isDropped: Bool =
-                isRecord ? !was.isEmpty && now.isEmpty : was.isMember && !now.isMember
+                declares(step) ? !was.isEmpty && now.isEmpty : was.isMember && !now.isMember
             return isDropped ? nil : shape.prune(part, before: was, owned: now)
         }
         switch (self, value) {
-        case (.record, .object(var object)), (.map, .object(var object)):
+        case (.record, .object(var object)), (.map, .object(var object)),
+            (.custom, .object(var object)):
             for member in object.members {
                 object[member.key] = survivor(member.value, .field(member.key), self[member.key])
             }
             return .object(object)
         case (.list(let field), .array(let items)):
-            let shape: Shape = Shape(elementOf: field)
+            let shape: Shape = field.element
             return .array(items.compactMap { survivor($0, field.step(of: $0), shape) })
         default: return value
         }

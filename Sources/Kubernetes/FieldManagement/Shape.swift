@@ -8,7 +8,17 @@ enum Shape {
     case record(SchemaMessage)
     case map(SchemaField)
     /// A keyed list or a set.
-    case list(SchemaField)
+    case list(KeyedList)
+    /// A value of a custom resource: it has parts if it is an object. Nil where it is undeclared.
+    case custom((any StructuralSchema)?)
+
+    init(custom schema: (any StructuralSchema)?) {
+        switch schema?.mergeRule {
+        case .atomic: self = .atomic
+        case .items(let keys): self = .list(.custom(schema?.elementSchema, keys: keys))
+        case .members, nil: self = .custom(schema)
+        }
+    }
 
     init(_ field: SchemaField?) {
         guard let field else {
@@ -19,7 +29,8 @@ enum Shape {
         case .single: self.init(elementOf: field)
         case .map: self = field.mapType == "atomic" ? .atomic : .map(field)
         case .repeated:
-            self = field.listType == "map" || field.listType == "set" ? .list(field) : .atomic
+            self =
+                field.listType == "map" || field.listType == "set" ? .list(.field(field)) : .atomic
         }
     }
 
@@ -32,13 +43,35 @@ enum Shape {
         }
     }
 
-    var isRecord: Bool { if case .record = self { true } else { false } }
+    /// Whether the part is a declared field, rather than an entry of a map or list.
+    func declares(_ step: PathStep) -> Bool {
+        switch (self, step) {
+        case (.record, _): true
+        case (.custom(let schema?), .field(let key)):
+            schema.propertySchema(key) != nil || (schema.isResource && key == "metadata")
+        default: false
+        }
+    }
+
+    /// Custom resources are merged before their types are validated, and may be untyped. A value
+    /// of another type has no parts.
+    func fitted(to value: JSON?) -> Shape {
+        switch (self, value) {
+        case (_, nil), (.custom, .object?), (.list, .array?): self
+        case (.custom, _), (.list(.custom), _): .atomic
+        default: self
+        }
+    }
 
     /// The shape of a member of a record or map.
     subscript(key: String) -> Shape {
         switch self {
         case .record(let message): Shape(message.property(key))
         case .map(let field): Shape(elementOf: field)
+        case .custom(let schema?) where schema.isResource && key == "metadata":
+            Schema.objectMeta.map { Shape.record($0) } ?? .atomic
+        case .custom(let schema):
+            Shape(custom: schema?.propertySchema(key) ?? schema?.elementSchema)
         case .atomic, .list: .atomic
         }
     }
@@ -53,16 +86,39 @@ enum Shape {
     }
 }
 
-extension SchemaField {
+enum KeyedList {
+    case field(SchemaField)
+    case custom((any StructuralSchema)?, keys: [String])
+
+    var element: Shape {
+        switch self {
+        case .field(let field): Shape(elementOf: field)
+        case .custom(let item, _): Shape(custom: item)
+        }
+    }
+
+    private var listKeys: [String] {
+        switch self {
+        case .field(let field): field.listKeys
+        case .custom(_, let keys): keys
+        }
+    }
+
+    private func defaultValue(_ key: String) -> JSON? {
+        switch self {
+        case .field(let field):
+            field.message?.property(key)?.defaultValue.flatMap { try? JSON.parse($0) }
+        case .custom(let item, _): item?.propertySchema(key)?.defaultValue
+        }
+    }
+
     /// What identifies an item of this keyed list or set.
     func step(of item: JSON) -> PathStep {
         if listKeys.isEmpty { return .value(item) }
         var keys: [JSONObject.Member] = []
         for key in listKeys {
             var value: JSON? = item[key]
-            if value?.isNull ?? true, let text = message?.property(key)?.defaultValue {
-                value = try? JSON.parse(text)
-            }
+            if value?.isNull ?? true { value = defaultValue(key) ?? value }
             if let value { keys.append(JSONObject.Member(key: key, value: value)) }
         }
         return .keys(keys)

@@ -30,7 +30,8 @@ extension HistoryRequest {
             for (kind, name, json) in objects {
                 do throws(APIError) {
                     try await authorizer.require(user, name.access("get"))
-                    let old: Object? = try await past.object(name, at: past.newest)
+                    let old: Object? = try await past.object(name, at: past.newest)?
+                        .presented(as: kind)
                     if old != nil, try flag("createOnly") { throw .alreadyExists(kind, name.name) }
                     let new = Object(kind: name.kind, json: try merge(json, kind, into: old))
                     try await commit.add(new, over: old, isApply: true)
@@ -89,7 +90,8 @@ extension HistoryRequest {
             throw .conflict(kind, old.name)
         }
         var configuration: JSON = kind.toStorage(
-            try RequestBody.configuration(manifest, apiVersion: kind.apiVersion, kind: kind.kind))
+            try RequestBody.configuration(
+                manifest, apiVersion: kind.apiVersion, kind: kind.kind, custom: kind.custom))
         for added in kind.toStorage([:]).objectValue ?? JSONObject()
         where configuration[added.key] == added.value { configuration[added.key] = nil }
         // Claiming kubectl's annotation keeps it, and the field manager then updates it.

@@ -13,7 +13,7 @@ public import Objects
 /// The objects are shared with the process's cache. Results are sorted by namespace and name.
 public struct ClusterView: Sendable {
     public private(set) var revision: Int64 = 0
-    public let kinds: [ResourceKind]
+    public private(set) var kinds: [ResourceKind] = []
     private let namesOnly: [ResourceKind]
     private var tables: [ResourceKind: ObjectTable] = [:]
     /// Objects of any kind that have an owner.
@@ -29,12 +29,21 @@ public struct ClusterView: Sendable {
 
     /// Of the kinds in `namesOnly` the view holds metadata with the name and nothing else.
     public init(kinds: [ResourceKind], namesOnly: [ResourceKind] = []) {
-        self.kinds = kinds
         self.namesOnly = namesOnly
-        for kind in kinds {
+        setKinds(kinds)
+        tables[.pod]?.register(.node)
+    }
+
+    /// Added kinds start empty. The objects of removed kinds are forgotten, not reported deleted.
+    mutating func setKinds(_ wanted: [ResourceKind]) {
+        for kind in Set(kinds).subtracting(wanted) {
+            _ = replaceAll([kind], with: [])
+            tables[kind] = nil
+        }
+        for kind in wanted where !holds(kind) {
             tables[kind] = ObjectTable(indexes: [.namespace, Self.controller, Self.orphan])
         }
-        tables[.pod]?.register(.node)
+        kinds = wanted
     }
 
     /// Maintains these indexes for `all(_:index:key:)`, which otherwise scans the kind.

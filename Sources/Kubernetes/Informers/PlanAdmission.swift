@@ -29,6 +29,8 @@ struct PlanAdmission {
     let now: WallTime
 
     func admit(_ plan: Plan) async -> Outcome {
+        var options: WriteOptions = self.options
+        options.keepsStoredVersion = true
         var outcome = Outcome(plan: plan)
         let session = AdmissionSession(cache: pipeline.cache, freshness: .cached)
         let ownKey: Bytes? = owner?.key

@@ -1,5 +1,6 @@
 public import Admission
 public import ObjectCache
+public import Streams
 
 /// What the plugins of one process share.
 public struct PluginEnvironment: Sendable {
@@ -7,6 +8,8 @@ public struct PluginEnvironment: Sendable {
     public var cache: ObjectCache?
     /// Applied to the plugins' writes.
     public var admission: AdmissionChain = .standard
+    /// Reaches conversion webhooks.
+    public var backends: BackendClient?
     /// Where crashes are recorded; nil for nowhere.
     public var crashDirectory: String?
     /// Called with true when a plugin starts leading, and with false when it stops.

@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 import Objects
 
 /// Every call of a reconciler goes through the crash guard.
@@ -6,6 +7,7 @@ extension PluginHost {
     func observe(_ changes: [Change]) {
         let now: WallTime = .now()
         for change in changes {
+            if change.kind == .customResourceDefinition { hasStaleKinds = true }
             let subject: String = CrashGuard.subject(change.latest)
             let skipOld: Set<String> = crashGuard.skippers(of: change.old)
             let skipNew: Set<String> = crashGuard.skippers(of: change.new)

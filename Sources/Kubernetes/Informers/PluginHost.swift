@@ -1,6 +1,8 @@
 import Admission
 import Basics
+import CustomResources
 import Keyspace
+import Kinds
 import ObjectCache
 public import Objects
 public import Store
@@ -14,7 +16,7 @@ public final class PluginHost {
     public struct Configuration: Sendable {
         /// Names the leadership key and the log lines.
         public var plugin: String
-        /// Kinds of the view.
+        /// Kinds of the view. With CustomResourceDefinitions among them, it also holds their kinds.
         public var kinds: [ResourceKind]
         /// Kinds of which the view holds the names only.
         public var namesOnly: [ResourceKind] = []
@@ -52,6 +54,11 @@ public final class PluginHost {
     var eventLease: (id: Int64, until: MonotonicTime)?
     /// Plans to commit one by one, after a commit of several was refused as a whole.
     var soloPlans = 0
+    private let customKinds: CustomKindCatalog
+    /// A definition changed since the view's kinds were set.
+    var hasStaleKinds: Bool = false
+    /// Kinds of deleted definitions that the view still holds.
+    private var retiredKinds: Set<ResourceKind> = []
     var jobs: BackgroundJobs?
 
     public init(
@@ -64,6 +71,8 @@ public final class PluginHost {
             configuration.environment.cache
             ?? ObjectCache(store: store, namesOnly: configuration.namesOnly, log: configuration.log)
         pipeline = WritePipeline(cache: cache, plugins: configuration.environment.admission)
+        customKinds = CustomKindCatalog(
+            cache: cache, backends: configuration.environment.backends, log: configuration.log)
         crashGuard = CrashGuard(
             directory: configuration.environment.crashDirectory, name: configuration.plugin,
             log: configuration.log)
@@ -138,6 +147,8 @@ public final class PluginHost {
         }
         while true {
             try catchUp(updates, renewal)
+            if !retiredKinds.isEmpty, queue.isEmpty { hasStaleKinds = true }
+            while hasStaleKinds { try await updateKinds(updates, renewal) }
             for key in jobs?.takeFinished() ?? [] { queue.add(key) }
             queue.advance(to: .now())
             if queue.isEmpty {
@@ -155,6 +166,22 @@ public final class PluginHost {
         try Task.checkCancellation()
         if renewal.isLost { throw LeadershipLost() }
         for update in updates.take() { observe(view.apply(update)) }
+    }
+
+    /// Nothing is reconciled until the view holds every established kind: otherwise a namespace
+    /// could seem empty. A deleted kind stays until its objects' dependents have been reconciled.
+    private func updateKinds(_ updates: CacheSubscription, _ renewal: LeaseRenewal) async throws {
+        try await customKinds.synchronize(.cached)
+        let current: [ResourceKind] = configuration.kinds + Kinds.all.filter { $0.custom != nil }
+        var retired: Set<ResourceKind> = Set(view.kinds).subtracting(current)
+        if queue.isEmpty { retired.subtract(retiredKinds) }
+        guard let pending: [CacheUpdate] = updates.setKinds(current + retired) else {
+            await updates.wakeup.wait()
+            return try catchUp(updates, renewal)
+        }
+        (hasStaleKinds, retiredKinds) = (false, retired)
+        view.setKinds(current + retired)
+        observe(pending.flatMap { view.apply($0) })
     }
 
     /// Waits until the view shows everything up to `revision`.

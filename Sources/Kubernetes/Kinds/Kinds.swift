@@ -1,4 +1,5 @@
 public import Basics
+import Documents
 public import Keyspace
 public import Objects
 
@@ -22,6 +23,7 @@ public enum Kinds {
         .role, .clusterRole, .roleBinding, .clusterRoleBinding,
         .storageClass, .csiDriver, .csiNode, .csiStorageCapacity, .volumeAttachment,
         .volumeAttributesClass,
+        .customResourceDefinition,
         .priorityClass,
         .lease,
         .runtimeClass,
@@ -58,6 +60,15 @@ extension ResourceKind {
 }
 
 extension Object {
+    /// The kind of a cached custom resource may be of another version, or of an earlier revision of
+    /// the definition. This one has the current rules for the object's own version.
+    public var latestKind: ResourceKind {
+        guard kind.custom != nil else { return kind }
+        let apiVersion: String = json["apiVersion"]?.stringValue ?? ""
+        return Kinds.registry.latest(kind, apiVersion: apiVersion)
+            ?? Kinds.all.first { $0 == kind } ?? kind
+    }
+
     /// Decodes what the store holds under a key of a known kind.
     public static func decode(_ keyValue: KeyValue) throws(ObjectError) -> Object {
         guard let place = ResourceKind.parse(key: keyValue.key) else {

@@ -48,6 +48,13 @@ public final class CacheSubscription: Sendable {
         }
     }
 
+    /// Changes the kinds, in a cache with the scope `registry`. Returns the updates that bring a
+    /// view of them up to date, or nil if the caller must wait for `wakeup` and call again.
+    public func setKinds(_ kinds: [ResourceKind]) -> [CacheUpdate]? {
+        guard let (feed, inbox) = sources.first else { return nil }
+        return feed.withState { $0.resubscribe(inbox, to: Set(kinds)) }
+    }
+
     /// Asks for an update with the store's revision, even if no object changed.
     public func requestProgress() {
         for source in sources { source.feed.requestProgress() }

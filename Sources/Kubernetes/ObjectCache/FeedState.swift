@@ -18,7 +18,8 @@ struct FeedState: Sendable {
     /// The set of kinds changed, which the feed's task must learn.
     var needsTask: Bool = false
     private var version: UInt64 = 0
-    private var prefixes: [ArraySlice<UInt8>: ResourceKind] = [:]
+    /// A definition that is recreated with another scope gives a prefix a second kind.
+    private var prefixes: [ArraySlice<UInt8>: [ResourceKind]] = [:]
 
     init(limits: ObjectCache.Limits) {
         self.limits = limits
@@ -35,7 +36,7 @@ struct FeedState: Sendable {
         if let known: CachedKind = kinds[kind] { return known }
         let cached: CachedKind = CachedKind()
         kinds[kind] = cached
-        prefixes[kind.prefix().start[...]] = kind
+        prefixes[kind.prefix().start[...], default: []].append(kind)
         needsTask = true
         return cached
     }
@@ -44,7 +45,9 @@ struct FeedState: Sendable {
     func kind(of key: Bytes) -> ResourceKind? {
         for end in key.indices.dropFirst("/registry/".utf8.count)
         where key[end] == UInt8(ascii: "/") {
-            if let kind: ResourceKind = prefixes[key[...end]] { return kind }
+            guard let found: [ResourceKind] = prefixes[key[...end]] else { continue }
+            if found.count == 1 { return found[0] }
+            return found.first { $0.isNamespaced == key[(end + 1)...].contains(UInt8(ascii: "/")) }
         }
         return nil
     }
@@ -53,7 +56,9 @@ struct FeedState: Sendable {
         for (kind, cached) in kinds where cached.sweepsLeft == 0 && cached.watches.isEmpty {
             if subscriptions.values.contains(where: { $0.contains(kind) }) { continue }
             kinds[kind] = nil
-            prefixes[kind.prefix().start[...]] = nil
+            let prefix: ArraySlice<UInt8> = kind.prefix().start[...]
+            prefixes[prefix]?.removeAll { $0 == kind }
+            if prefixes[prefix]?.isEmpty == true { prefixes[prefix] = nil }
             needsTask = true
         }
     }
@@ -130,6 +135,21 @@ struct FeedState: Sendable {
         }
         if inbox.isAttached { inbox.position = max(inbox.position, revision) }
         return inbox.isAttached || !inbox.events.isEmpty ? inbox.take() : nil
+    }
+
+    /// Changes a subscription's kinds. Returns its queued events followed by a snapshot of the added
+    /// kinds at the same revision, or nil while those are loading.
+    mutating func resubscribe(_ inbox: Inbox, to wanted: Set<ResourceKind>) -> [CacheUpdate]? {
+        let added: Set<ResourceKind> = wanted.subtracting(subscriptions[inbox] ?? [])
+        var objects: [ResourceKind: [CachedObject]] = [:]
+        for kind in added {
+            let cached: CachedKind = use(kind)
+            if cached.isLoaded { objects[kind] = Array(cached.table.objects.values) }
+        }
+        guard isLive, inbox.isAttached, objects.count == added.count else { return nil }
+        subscriptions[inbox] = wanted
+        inbox.position = revision
+        return [.events(inbox.take()), .snapshot(objects, revision: revision)]
     }
 
     func poll(subscription inbox: Inbox) -> CacheUpdate? {

@@ -40,7 +40,8 @@ public struct ControllerService: Sendable {
 
     /// Runs until the task is cancelled.
     public func run() async {
-        var host = PluginHost.Configuration(plugin: "controllers", kinds: Kinds.all)
+        var host = PluginHost.Configuration(
+            plugin: "controllers", kinds: Kinds.all.filter { $0.custom == nil })
         host.namesOnly = [.event]
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
@@ -88,6 +89,7 @@ public struct ControllerService: Sendable {
             DeploymentController(), ReplicaSetController(), GarbageCollector(),
             NodeLifecycleController(), TaintEvictionController(), PodCollector(),
             EndpointsController(), EndpointsMirror(), ResourceQuotaController(),
+            DefinitionController(),
         ]
         return all + workloads
     }

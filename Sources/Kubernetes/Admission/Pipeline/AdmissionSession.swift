@@ -11,6 +11,8 @@ public final class AdmissionSession {
     public var warnings: [String] = []
     /// Applies to the first read, which brings the whole cache up to date.
     private var freshness: ObjectCache.Freshness
+    /// Whether reads include every completed write, as they do in a second attempt.
+    let isConfirmed: Bool
     private(set) var hasRead = false
     /// By namespace.
     var ledgers: [String: QuotaLedger] = [:]
@@ -20,6 +22,7 @@ public final class AdmissionSession {
     public init(cache: ObjectCache, freshness: ObjectCache.Freshness) {
         self.cache = cache
         self.freshness = freshness
+        isConfirmed = freshness == .current
     }
 
     public func object(

@@ -10,7 +10,7 @@ public struct AdmittedWrite: Sendable {
     public let object: Object
     public let key: Bytes
     let value: Bytes
-    let effect: Effect
+    var effect: Effect
     /// The first one guards the object's own key.
     public var guards: [CommitRequest.Guard]
     /// The lease that the key expires with; only Events have one.

@@ -8,6 +8,8 @@ public struct WriteOptions: Sendable {
     public var isDryRun = false
     /// The object comes from server-side apply and already carries its `managedFields`.
     public var isApply = false
+    /// A custom resource is not migrated, so the write never waits for a conversion webhook.
+    public var keepsStoredVersion = false
     /// What the request was authorized as. An update that turns into a create is checked again.
     public var authorized: AccessRequest?
     /// Added to the same commit. If one of these guards fails, the write fails with 409.

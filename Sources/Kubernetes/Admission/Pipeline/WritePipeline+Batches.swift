@@ -28,7 +28,7 @@ extension WritePipeline {
     public func admit(
         _ write: ObjectWrite, _ options: WriteOptions, _ session: AdmissionSession, now: WallTime
     ) async throws(APIError) -> AdmittedWrite {
-        switch write {
+        switch try await versioned(write) {
         case .create(let object):
             return try await admitCreate(object, options, session, now: now)
         case .replace(let old, let json):
@@ -40,7 +40,7 @@ extension WritePipeline {
             case .unchanged: return try AdmittedWrite(request, effect: .nothing)
             case .update(let marked):
                 request.object = marked
-                return try AdmittedWrite(request)
+                return try await AdmittedWrite.stored(request)
             }
         }
     }
@@ -92,7 +92,9 @@ extension WritePipeline {
         }
         let new = Object(kind: old.kind, json: json)
         // Only the writer knows whether a change of metadata needs a new generation.
-        if json["spec"] != nil, new.spec == old.spec, new.generation >= old.generation {
+        if old.kind.custom == nil, json["spec"] != nil, new.spec == old.spec,
+            new.generation >= old.generation
+        {
             Self.copyMetadata(["generation"], from: json, to: &current.json)
         }
         if new.isBeingDeleted, new.deletionTimestamp != old.deletionTimestamp {

@@ -20,6 +20,7 @@ extension WritePipeline {
         }
         let isNamed: Bool = !MetaV1.ObjectMeta(json["metadata"] ?? .null).name.isEmpty
         return try await run(options, mustBeNew: isNamed) { session async throws(APIError) in
+            let kind: ResourceKind = try await latest(kind, session)
             var random = SystemRandomNumberGenerator()
             let now = WallTime.now()
             let begun = try Strategy.beginCreate(
@@ -40,15 +41,19 @@ extension WritePipeline {
         _ options: WriteOptions, edit: (Object) throws(APIError) -> JSON
     ) async throws(APIError) -> WriteResult {
         try await run(options) { session async throws(APIError) in
-            guard let old = try await read(kind, namespace, name) else {
+            guard let stored = try await read(kind, namespace, name) else {
                 throw APIError.notFound(kind, name)
             }
+            let old: Object = try await stored.presented(as: latest(kind, session))
             let request = try await reviewUpdate(
                 old, try edit(old), subresource, options, session, now: .now())
             if subresource == Subresource.none {
                 session.warnings += Strategy.warnings(kind, request.object, old: old.json)
             }
-            return try await charge(request, session)
+            var write: AdmittedWrite = try await charge(request, session)
+            // An update without changes still migrates an object to the storage version.
+            if write.effect == .nothing, write.object.json != stored.json { write.effect = .put }
+            return write
         }
     }
 
@@ -59,9 +64,10 @@ extension WritePipeline {
         var combined = options
         combined.isDryRun = options.isDryRun || deletion.isDryRun
         return try await run(combined) { session async throws(APIError) in
-            guard let old = try await read(kind, namespace, name) else {
+            guard let stored = try await read(kind, namespace, name) else {
                 throw APIError.notFound(kind, name)
             }
+            let old: Object = try await stored.presented(as: latest(kind, session))
             let decision = try Strategy.prepareDelete(
                 kind, old: old, options: deletion, now: .now())
             return try await admit(.delete(old, decision), combined, session, now: .now())
@@ -89,7 +95,7 @@ extension WritePipeline {
             }
             let object: Object = write.object
             var result = WriteResult(
-                key: write.key, value: write.value, revision: object.revision,
+                key: write.key, value: try await write.servedValue(), revision: object.revision,
                 isGone: write.effect == .remove, warnings: session.warnings)
             if options.isDryRun || write.effect == .nothing { return result }
             if object.kind == .event { write.lease = try await eventLeases.current(store) }

@@ -82,7 +82,7 @@ public struct WritePipeline: Sendable {
     func charge(
         _ request: AdmissionRequest, _ session: AdmissionSession
     ) async throws(APIError) -> AdmittedWrite {
-        let write = try AdmittedWrite(request)
+        let write = try await AdmittedWrite.stored(request)
         if write.effect == .put { try await QuotaLedger.charge(request, session) }
         session.warnings += request.warnings
         return write

@@ -17,6 +17,7 @@ public enum CELSchemaKind: Sendable {
 }
 
 extension CELSchema {
+    /// Valid while the schema lives. It does not retain the schema, which may own its programs.
     public var celType: CELType? {
         switch celKind {
         case .hidden: return nil
@@ -31,7 +32,9 @@ extension CELSchema {
         case .list: return celElement?.celType.map { .list($0) }
         case .map: return celElement?.celType.map { .map(.string, $0) }
         case .object:
-            var object: CELObjectType = CELObjectType("object") { self.celProperty($0)?.celType }
+            var object: CELObjectType = CELObjectType("object") { [weak self] in
+                self?.celProperty($0)?.celType
+            }
             object.identity = ObjectIdentifier(self)
             return .object(object)
         }

@@ -8,6 +8,11 @@ extension Checker {
             if global(children[0]) != nil { return Node(.constant(.bool(true)), type: .bool) }
             return select(field, .presence, in: children[0])
         }
+        if name == "bind", environment.allowsBindings, isMember, children.count == 4,
+            children[0].qualifiedName == "cel", let expansion = try? Self.expandBinding(syntax)
+        {
+            return check(expansion)
+        }
         if isMember, let macro = Macro(rawValue: name == "exists_one" ? "existsOne" : name),
             let count: Int = macro.variableCount(arguments: children.count - 1)
         {
@@ -25,6 +30,15 @@ extension Checker {
         isInFormatCall = wasInFormatCall
         return specialForm(name, isMember: isMember, arguments, syntax)
             ?? function(name, isMember: isMember, arguments, syntax)
+    }
+
+    /// `cel.bind(name, value, body)` is `optional.of(value).optMap(name, body).value()`.
+    private static func expandBinding(_ syntax: Syntax) throws(SourceIssue) -> Syntax {
+        let (parts, offset): ([Syntax], Int) = (syntax.children, syntax.offset)
+        let value = try Syntax(.call("optional.of", isMember: false), [parts[2]], at: offset)
+        let body = try Syntax(
+            .call("optMap", isMember: true), [value, parts[1], parts[3]], at: offset)
+        return try Syntax(.call("value", isMember: true), [body], at: offset)
     }
 
     /// The operators that are not strict functions of their arguments.

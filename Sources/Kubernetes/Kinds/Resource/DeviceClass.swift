@@ -1,3 +1,4 @@
+import CEL
 import Documents
 public import Objects
 
@@ -23,11 +24,10 @@ extension ResourceKind {
 }
 
 extension ValidatedField {
-    /// The CEL expressions are not compiled.
     func checkDeviceSelectors() {
         atMost(items: 32)
         for selector in items {
-            selector["cel"].requirePresent()?["expression"].require()
+            selector["cel"].requirePresent()?["expression"].require(selectorProblems)
             selector["cel"]["expression"].atMost(bytes: 10240)
         }
     }
@@ -56,5 +56,23 @@ extension ValidatedField {
         let identifier: Field = holding(text: parts.last ?? "")
         identifier.require(TextRules.identifier)
         identifier.atMost(bytes: 32)
+    }
+}
+
+private func selectorProblems(_ expression: String) -> [String] {
+    let byDomain: CELType = .map(.string, .map(.string, .dyn))
+    let fields: [String: CELType] = [
+        "driver": .string, "allowMultipleAllocations": .bool, "attributes": byDomain,
+        "capacity": byDomain,
+    ]
+    var environment: CELEnvironment = CELEnvironment(variables: [
+        "device": .object(CELObjectType("kubernetes.DRADevice", fields: fields))
+    ])
+    environment.allowsBindings = true
+    do {
+        let type: CELType = try environment.compile(expression).resultType
+        return type == .bool || type == .dyn ? [] : ["must evaluate to bool, not \(type)"]
+    } catch {
+        return ["compilation failed: \(error)"]
     }
 }

@@ -27,10 +27,18 @@ public enum YAML {
 
     static func error(_ reason: String) -> JSONError { JSONError("yaml: " + reason, at: 0) }
 
+    /// Describes the keys that a mapping has twice, by their lines.
+    public static func repeatedKeys(in bytes: Bytes) throws(JSONError) -> [String] {
+        var composer: Composer = Composer(events: try YAMLEvents(bytes))
+        _ = try composer.value(try composer.events.next(), depth: 0)
+        return composer.repeatedKeys
+    }
+
     /// Builds values from events. An alias is charged its full size as soon as it is read.
     private struct Composer {
         let events: YAMLEvents
         var duplicates: [String] = []
+        var repeatedKeys: [String] = []
         var anchors: [String: JSON] = [:]
         var path: [String] = []
         var copiedNodes: Int = 0
@@ -91,6 +99,7 @@ public enum YAML {
                 }
                 let name: String = key.stringValue ?? key.description
                 let step: String = (path.isEmpty ? "" : ".") + name
+                let line: Int = events.line
                 let member: JSON = try child(step, depth: depth) ?? .null
                 if name == "<<", case .scalar(let scalar) = event.content, scalar.isPlain {
                     try merge(member, into: &object)
@@ -98,6 +107,8 @@ public enum YAML {
                 }
                 if !written.insert(ExactString(name)).inserted, duplicates.count < JSON.faultsMax {
                     duplicates.append(InputLimits.shortened(path.joined() + step))
+                    let shown: String = InputLimits.shortened(name)
+                    repeatedKeys.append("line \(line): key \"\(shown)\" already set in map")
                 }
                 object.replace(name, with: member)
             }

@@ -22,6 +22,8 @@ import Documents
     private static let tagDirectivesMax: Int = 100
     private static let tagBytesMax: Int = 256
 
+    /// Where the latest event begins.
+    private(set) var line: Int = 0
     private let parser: UnsafeMutablePointer<yaml_parser_t>
     private let input: UnsafeMutablePointer<UInt8>
 
@@ -56,6 +58,7 @@ import Documents
             throw YAML.error("line \(line): \(problem ?? "invalid document")")
         }
         defer { unsafe yaml_event_delete(&event) }
+        line = unsafe event.start_mark.line + 1
         let type: yaml_event_type_t = unsafe event.type
         switch type {
         case YAML_STREAM_START_EVENT, YAML_DOCUMENT_START_EVENT: return try next()

@@ -9,6 +9,7 @@ public final class KindRegistry: Sendable {
 
     private final class Index: Sendable {
         let generation: Int
+        let all: [ResourceKind]
         let served: [ResourceKind]
         let stored: [ResourceKind]
         let byPlural: [String: [ResourceKind]]
@@ -17,10 +18,11 @@ public final class KindRegistry: Sendable {
 
         init(_ kinds: [ResourceKind], generation: Int) {
             self.generation = generation
-            served = kinds
-            stored = kinds.filter(\.ownsKeys)
+            all = kinds
+            served = kinds.filter { $0.custom?.isServed ?? true }
+            stored = kinds.filter { $0.custom?.isStorage ?? $0.ownsKeys }
             byPlural = Dictionary(grouping: kinds, by: \.plural)
-            byKind = Dictionary(grouping: kinds, by: \.kind)
+            byKind = Dictionary(grouping: served, by: \.kind)
             byPrefix = Dictionary(uniqueKeysWithValues: stored.map { ($0.prefixBytes[...], $0) })
         }
     }
@@ -38,27 +40,39 @@ public final class KindRegistry: Sendable {
     /// Grows with each change, so that derived documents can be cached.
     public var generation: Int { index.generation }
 
-    public func register(_ kind: ResourceKind) throws(Conflict) {
+    /// Adds the versions of one kind, in place of the ones that it had.
+    public func register(versions: [ResourceKind]) throws(Conflict) {
         let existing: ResourceKind? = state.withLock { index in
-            if let other = index.served.first(where: { Self.collide($0, kind) }) { return other }
-            index = Index(index.served + [kind], generation: index.generation + 1)
+            let rest: [ResourceKind] = index.all.filter { $0 != versions.first }
+            for kind in versions {
+                if let other = rest.first(where: { Self.collide($0, kind) }) { return other }
+            }
+            index = Index(rest + versions, generation: index.generation + 1)
             return nil
         }
         if let existing {
-            throw Conflict(description: "\(kind) has the same name or key prefix as \(existing)")
+            throw Conflict(
+                description: "\(versions[0]) has the same name or key prefix as \(existing)")
         }
+    }
+
+    /// The registered kind for one version of a custom kind, whether or not it is served.
+    public func latest(_ kind: ResourceKind, apiVersion: String) -> ResourceKind? {
+        index.byPlural[kind.plural]?.first { $0 == kind && $0.apiVersion == apiVersion }
     }
 
     /// Removes a kind and the versions that convert to it.
     public func unregister(_ kind: ResourceKind) {
         state.withLock { index in
-            let rest: [ResourceKind] = index.served.filter { $0 != kind && $0.storageKind != kind }
+            let rest: [ResourceKind] = index.all.filter { $0 != kind && $0.storageKind != kind }
             index = Index(rest, generation: index.generation + 1)
         }
     }
 
     public func find(group: String, version: String, plural: String) -> ResourceKind? {
-        index.byPlural[plural]?.first { $0.group == group && $0.version == version }
+        index.byPlural[plural]?.first {
+            $0.group == group && $0.version == version && $0.custom?.isServed != false
+        }
     }
 
     public func find(apiVersion: String, kind: String) -> ResourceKind? {

@@ -59,5 +59,9 @@ public struct KindRules: Sendable {
     /// Fields of the stored form that selectors may use, besides name and namespace.
     public var selectableFields: [SelectableField] = []
 
+    public var scale: ScalePaths = ScalePaths()
+    /// A warning for every response about this version.
+    public var deprecation: String?
+
     public init() {}
 }

@@ -4,7 +4,8 @@ public import Keyspace
 
 /// One kind of API object with its names, its place in the store and its rules.
 ///
-/// Kinds are singletons: identity is equality.
+/// Built-in kinds are singletons. Custom kinds are equal if they have the same keys in the store,
+/// so caches treat all versions and all revisions of a definition as one kind.
 public final class ResourceKind: Sendable, Hashable {
     public enum Storage: Sendable {
         case stored
@@ -30,10 +31,13 @@ public final class ResourceKind: Sendable, Hashable {
     public let subresources: [Subresource]
     /// Between `/registry/` and the namespace or name.
     public let storagePath: String
-    /// The message of the schema tables, such as `api.core.v1.Pod`.
+    /// The message of the schema tables, such as `api.core.v1.Pod`; empty for custom kinds.
     public let message: String
     public let storage: Storage
     public let rules: KindRules
+    /// Nil for built-in kinds.
+    public let custom: (any CustomVersion)?
+    private let isCustom: Bool
     /// `v1` or `apps/v1`.
     public let apiVersion: String
 
@@ -46,7 +50,7 @@ public final class ResourceKind: Sendable, Hashable {
         shortNames: [String] = [],
         categories: [String] = [], isNamespaced: Bool = true, verbs: [String] = allVerbs,
         subresources: [Subresource] = [], storagePath: String? = nil, storage: Storage = .stored,
-        configure: (inout KindRules) -> Void = { _ in }
+        custom: (any CustomVersion)? = nil, configure: (inout KindRules) -> Void = { _ in }
     ) {
         self.group = group
         self.version = version
@@ -59,6 +63,8 @@ public final class ResourceKind: Sendable, Hashable {
         self.verbs = verbs
         self.subresources = subresources
         self.storage = storage
+        self.custom = custom
+        isCustom = custom != nil
         apiVersion = group.isEmpty ? version : "\(group)/\(version)"
         var rules = KindRules()
         if case .converted(let target, _, _) = storage {
@@ -69,15 +75,13 @@ public final class ResourceKind: Sendable, Hashable {
         }
         configure(&rules)
         self.rules = rules
-        let package =
-            group.isEmpty ? "core" : String(group.prefix { $0 != "." })
-        message = "api.\(package).\(version).\(kind)"
+        message = custom == nil ? Schema.prefix(of: apiVersion) + kind : ""
         prefixBytes = Bytes("/registry/\(self.storagePath)/".utf8)
     }
 
     let prefixBytes: Bytes
 
-    public var listKind: String { kind + "List" }
+    public var listKind: String { custom?.listKind ?? kind + "List" }
     /// `pods` or `deployments.apps`, as errors name resources.
     public var qualifiedPlural: String { group.isEmpty ? plural : "\(plural).\(group)" }
     /// `Pod` or `Deployment.apps`, as validation errors name kinds.
@@ -113,7 +117,7 @@ public final class ResourceKind: Sendable, Hashable {
     /// Whether objects of this kind are kept in the store, in this version or another.
     public var isStored: Bool { if case .computed = storage { false } else { true } }
     var ownsKeys: Bool { if case .stored = storage { true } else { false } }
-    var hasGeneration: Bool { !rules.generationFields.isEmpty }
+    var hasGeneration: Bool { isCustom || !rules.generationFields.isEmpty }
 
     /// The version that the store holds.
     public var storageKind: ResourceKind {
@@ -134,9 +138,14 @@ public final class ResourceKind: Sendable, Hashable {
         return result
     }
 
-    public static func == (left: ResourceKind, right: ResourceKind) -> Bool { left === right }
+    public static func == (left: ResourceKind, right: ResourceKind) -> Bool {
+        guard left.isCustom, right.isCustom else { return left === right }
+        return left.storagePath == right.storagePath && left.isNamespaced == right.isNamespaced
+    }
 
-    public func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+    public func hash(into hasher: inout Hasher) {
+        if isCustom { hasher.combine(storagePath) } else { hasher.combine(ObjectIdentifier(self)) }
+    }
 }
 
 extension ResourceKind: CustomStringConvertible {

@@ -139,6 +139,9 @@ struct ProtobufDecoder {
         case (.message(let index), .bytes(let range)):
             var object = JSONObject()
             try decode(range, Schema.messages[index], into: &object)
+            if Schema.messages[index].isUnion {
+                return object["schema"] ?? object.members.first?.value ?? .null
+            }
             return Schema.messages[index].isStringList ? object["items"] ?? [] : .object(object)
         default: throw Self.wrongType(field)
         }

@@ -50,8 +50,11 @@ public struct ProtobufEncoder {
 
 extension ProtobufWriter {
     fileprivate mutating func fields(_ json: JSON, _ schema: SchemaMessage) {
-        for field in schema.fields {
-            let isWhole: Bool = field.isInline || schema.isStringList
+        if schema.isUnion, json.objectValue != nil, let allows = schema.property("allows") {
+            integer(allows.number, 1)
+        }
+        for field in schema.isUnion ? [schema.alternative(for: json)] : schema.fields {
+            let isWhole: Bool = field.isInline || schema.isStringList || schema.isUnion
             guard let member: JSON = isWhole ? json : json[field.name], !member.isNull else {
                 continue
             }

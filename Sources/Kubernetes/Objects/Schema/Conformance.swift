@@ -19,7 +19,7 @@ struct Conformance {
     private var isPartial: Bool = false
     private var messagesLeft: Int = InputLimits.messagesMax
     private var path: [Step] = []
-    /// `unknown field "spec.foo"`, in document order.
+    /// Paths such as `spec.foo`, in document order.
     private(set) var unknownFields: [String] = []
 
     static func conform(
@@ -75,6 +75,10 @@ struct Conformance {
         _ json: inout JSON, _ message: SchemaMessage, owner: SchemaMessage?
     ) throws(TypeMismatch) {
         if message.isStringList { return try conform(&json, message.fields[0], message) }
+        if message.isUnion { return try conform(&json, message.alternative(for: json), message) }
+        guard path.count < InputLimits.depthMax else {
+            throw TypeMismatch(message: "\(fieldPath): exceeded max depth")
+        }
         guard case .object(let object) = json else {
             throw mismatch(json, message.goName, owner)
         }
@@ -97,7 +101,7 @@ struct Conformance {
             defer { path.removeLast() }
             guard let field = message.property(member.key) else {
                 if unknownFields.count < JSON.faultsMax {
-                    unknownFields.append("unknown field \"\(fieldPath)\"")
+                    unknownFields.append(fieldPath)
                 }
                 continue
             }
@@ -215,7 +219,8 @@ struct Conformance {
                         + "\(owner.shortName).\(goPath) of type int32")
             }
         case (.intOrString, .string): return
-        case (.double, .integer), (.double, .double): return
+        case (.double, .integer), (.double, .double):
+            if let whole: Int64 = json.intValue { json = .integer(whole) }
         case (.bytes, .string(let text)):
             if case .failure(let error) = Base64.decode(text) {
                 throw TypeMismatch(message: error.description)

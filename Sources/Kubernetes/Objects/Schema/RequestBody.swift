@@ -21,17 +21,21 @@ public enum RequestBody {
     ) throws(APIError) -> (json: JSON, warnings: [String]) {
         try decode(
             contentType: contentType, body, apiVersion: kind.apiVersion, kind: kind.kind,
-            fieldValidation: fieldValidation)
+            custom: kind.custom, fieldValidation: fieldValidation)
     }
 
     /// A body that holds an object of a kind that is not stored: Binding, Scale, DeleteOptions …
     public static func decode(
         contentType: String, _ body: Bytes, apiVersion: String, kind: String,
-        fieldValidation: FieldValidation = .warn
+        custom: (any CustomVersion)? = nil, fieldValidation: FieldValidation = .warn
     ) throws(APIError) -> (json: JSON, warnings: [String]) {
+        if custom != nil, contentType.hasPrefix(mediaTypes[2]) {
+            throw .unsupportedMediaType(mediaTypes.dropLast())
+        }
         let raw = try parse(contentType: contentType, body, kind: kind)
         return try conform(
-            raw.json, apiVersion: apiVersion, kind: kind, fieldValidation: fieldValidation,
+            raw.json, apiVersion: apiVersion, kind: kind, custom: custom,
+            fieldValidation: fieldValidation,
             duplicates: raw.duplicates)
     }
 
@@ -53,50 +57,51 @@ public enum RequestBody {
         duplicates: [String] = []
     ) throws(APIError) -> (json: JSON, warnings: [String]) {
         try conform(
-            json, apiVersion: kind.apiVersion, kind: kind.kind, fieldValidation: fieldValidation,
+            json, apiVersion: kind.apiVersion, kind: kind.kind, custom: kind.custom,
+            fieldValidation: fieldValidation,
             duplicates: duplicates)
     }
 
     /// Checks the body of a server-side apply. Values become canonical, but no field is added or
     /// dropped, because each one is a claim of ownership.
     public static func configuration(
-        _ json: JSON, apiVersion: String, kind: String
+        _ json: JSON, apiVersion: String, kind: String, custom: (any CustomVersion)? = nil
     ) throws(APIError) -> JSON {
-        guard json["apiVersion"]?.stringValue == apiVersion, json["kind"]?.stringValue == kind,
-            let message = Schema.message(apiVersion: apiVersion, kind: kind)
+        guard json["apiVersion"]?.stringValue == apiVersion, json["kind"]?.stringValue == kind
         else {
             throw .badRequest(
                 "an applied configuration must have apiVersion \(apiVersion) and kind \(kind)")
         }
         var json: JSON = json
         var faults: [String] = []
-        do throws(TypeMismatch) {
-            try Conformance.conform(&json, to: message, isPartial: true, unknownFields: &faults)
+        do {
+            faults = try prune(
+                &json, apiVersion: apiVersion, kind: kind, custom: custom, isPartial: true)
         } catch {
             throw .badRequest("invalid apply configuration: \(error.message)")
         }
         guard faults.isEmpty else {
-            let list: String = faults.joined(separator: ", ")
-            throw .badRequest("invalid apply configuration: field not declared in schema: \(list)")
+            let list: [String] = faults.map { ".\($0): field not declared in schema" }
+            throw .badRequest("invalid apply configuration: " + list.joined(separator: ", "))
         }
         return json
     }
 
     /// The same as `conform(_:expected:)` for a kind that is not stored.
     public static func conform(
-        _ json: JSON, apiVersion: String, kind: String, fieldValidation: FieldValidation,
+        _ json: JSON, apiVersion: String, kind: String, custom: (any CustomVersion)? = nil,
+        fieldValidation: FieldValidation,
         duplicates: [String] = []
     ) throws(APIError) -> (json: JSON, warnings: [String]) {
-        guard let message = Schema.message(apiVersion: apiVersion, kind: kind) else {
-            throw .internalError("no schema for \(apiVersion), kind \(kind)")
-        }
         try checkType(json, apiVersion: apiVersion, kind: kind)
         let version = apiVersion.split(separator: "/").last.map(String.init) ?? ""
         let subject = "\(kind) in version \"\(version)\" cannot be handled as a \(kind)"
         var json = json
         var faults: [String] = []
-        do throws(TypeMismatch) {
-            try Conformance.conform(&json, to: message, unknownFields: &faults)
+        do {
+            faults = try prune(
+                &json, apiVersion: apiVersion, kind: kind, custom: custom, isPartial: false
+            ).map { "unknown field \"\($0)\"" }
         } catch {
             throw .badRequest("\(subject): \(error.message)")
         }

@@ -9,6 +9,9 @@ public enum Schema {
         return result
     }()
 
+    public static let objectMeta: SchemaMessage? = message(
+        "apimachinery.pkg.apis.meta.v1.ObjectMeta")
+
     /// A message by its full name, such as `api.core.v1.Pod`.
     public static func message(_ name: String) -> SchemaMessage? {
         indexByName[name].map { messages[$0] }
@@ -25,7 +28,8 @@ public enum Schema {
         return messages.contains { $0.name.hasPrefix(package) }
     }
 
-    private static func prefix(of apiVersion: String) -> String {
+    /// The package of a built-in group version, with its final dot.
+    public static func prefix(of apiVersion: String) -> String {
         let parts = apiVersion.split(separator: "/")
         let group = parts.count > 1 ? String(parts[0].prefix { $0 != "." }) : "core"
         let roots: [String: String] = [

@@ -115,6 +115,8 @@ public final class SchemaMessage: Sendable {
     public let isKind: Bool
     /// JSON has an array of strings, which protobuf wraps in this message.
     public let isStringList: Bool
+    /// JSON has the value of one field: `schema` if it is an object, otherwise the other one.
+    public let isUnion: Bool
     /// The properties that have an `impliedValue`.
     let impliedProperties: [SchemaField]
     private let propertiesByName: [String: SchemaField]
@@ -137,12 +139,19 @@ public final class SchemaMessage: Sendable {
         self.fields = fields.sorted { $0.number < $1.number }
         self.properties = properties
         isStringList = name.hasSuffix(".ExtraValue")
+        isUnion = name.hasPrefix(
+            "apiextensions_apiserver.pkg.apis.apiextensions.v1.JSONSchemaPropsOr")
         impliedProperties = properties.filter { $0.impliedValue != nil }
         propertiesByName = Dictionary(uniqueKeysWithValues: properties.map { ($0.name, $0) })
     }
 
     /// The field of this name in JSON.
     public func property(_ name: String) -> SchemaField? { propertiesByName[name] }
+
+    /// The field of a union that holds this value.
+    func alternative(for json: JSON) -> SchemaField {
+        fields[(fields[0].name == "schema") == (json.objectValue != nil) ? 0 : 1]
+    }
 
     func field(number: UInt64) -> SchemaField? { fields.first { $0.number == number } }
 }

@@ -25,6 +25,7 @@ struct SchemaParser {
         "apimachinery.pkg.util.intstr.IntOrString": .intOrString,
         "apimachinery.pkg.runtime.RawExtension": .raw,
         "apimachinery.pkg.apis.meta.v1.FieldsV1": .raw,
+        "apiextensions_apiserver.pkg.apis.apiextensions.v1.JSON": .raw,
     ]
 
     static func parse(_ data: StaticString) -> [SchemaMessage] {

@@ -35,10 +35,8 @@ extension Strategy {
         defaultAndRestore(kind, &json, old: old.json, subresource)
         kind.rules.prepareUpdate(&json, update)
         if kind.hasGeneration, !subresource.writesStatus {
-            keepStoredSpelling(kind, &json, old: old.json)
-            if kind.rules.generationFields.contains(where: {
-                value(json, $0) != value(old.json, $0)
-            }) {
+            if kind.custom == nil { keepStoredSpelling(kind, &json, old: old.json) }
+            if isNewGeneration(kind, json, old: old.json) {
                 json.set(.integer(old.generation.saturatingAdd(1)), at: "metadata", "generation")
             }
         }
@@ -47,15 +45,26 @@ extension Strategy {
         return json
     }
 
-    private static func value(_ json: JSON, _ path: [String]) -> JSON? {
-        path.reduce(Optional(json)) { $0?[$1] }
+    private static func isNewGeneration(_ kind: ResourceKind, _ json: JSON, old: JSON) -> Bool {
+        guard kind.custom != nil else {
+            return kind.rules.generationFields.contains { json[path: $0] != old[path: $0] }
+        }
+        var content: JSON = json
+        content["metadata"] = old["metadata"]
+        return content != old
     }
 
     /// A status update changes only status and metadata; other updates leave the status alone.
     private static func defaultAndRestore(
         _ kind: ResourceKind, _ json: inout JSON, old: JSON, _ subresource: Subresource
     ) {
-        if subresource.writesStatus {
+        if subresource.writesStatus, kind.custom != nil {
+            var result: JSON = old
+            result["status"] = json["status"]
+            result.set(json.path("metadata", "managedFields"), at: "metadata", "managedFields")
+            kind.rules.defaults(&result)
+            json = result
+        } else if subresource.writesStatus {
             var result: JSON = old
             result["metadata"] = json["metadata"]
             var part: JSON = ["status": json["status"] ?? [:]]

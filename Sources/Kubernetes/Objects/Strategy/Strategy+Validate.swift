@@ -44,7 +44,8 @@ extension Strategy {
         _ kind: ResourceKind, _ json: JSON, _ update: KindRules.Update
     ) -> [FieldError] {
         let errors: [FieldError] = allErrors(kind, json, update)
-        if errors.isEmpty { return [] }
+        // The schema of a custom kind skips unchanged values itself.
+        if errors.isEmpty || kind.custom != nil { return errors }
         // A truncated list could hide a new error behind old ones.
         if errors.count == ValidatedField.errorsMax, json["spec"] != update.old["spec"] {
             return errors

@@ -29,7 +29,9 @@ public enum Strategy {
         var json: JSON = json
         try Metadata.prepareCreate(
             kind, &json, namespace: namespace, now: now, uid: uid, nameSuffix: nameSuffix)
-        if kind.hasSubresource(.status), !kind.rules.keepsStatusOnCreate { json["status"] = [:] }
+        if kind.hasSubresource(.status), !kind.rules.keepsStatusOnCreate {
+            json["status"] = kind.custom == nil ? .object(JSONObject()) : nil
+        }
         kind.rules.defaults(&json)
         return json
     }

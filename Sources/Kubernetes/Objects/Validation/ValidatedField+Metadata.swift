@@ -34,6 +34,20 @@ extension ValidatedField {
         }
     }
 
+    /// Checks an object that a custom resource's schema marks as an embedded resource.
+    public func checkEmbeddedResource() {
+        self["apiVersion"].require {
+            $0.count(where: { $0 == "/" }) > 1 ? ["must be a version or group/version"] : []
+        }
+        self["kind"].require { NameRules.dns1035Label($0.lowercased()) }
+        let metadata: ValidatedField = self["metadata"]
+        if metadata["name"].exists { metadata["name"].check(NameRules.pathSegment) }
+        if metadata["namespace"].exists { metadata["namespace"].check(NameRules.dnsLabel) }
+        metadata["labels"].checkLabels()
+        metadata["annotations"].checkAnnotations()
+        metadata["ownerReferences"].checkOwners()
+    }
+
     public func checkFinalizerPrefix() {
         if !text.contains("/"), !["kubernetes", "orphan", "foregroundDeletion"].contains(text) {
             invalid("name is neither a standard finalizer name nor is it fully qualified")

@@ -21,9 +21,9 @@ enum Descriptions {
 
     private static let text: String = """
         * An object of the Kubernetes API.
-        .apiVersion The API group and version that this object is written in.
+        .apiVersion APIVersion defines the API group and version that this object is written in.
         .kind The type of this object.
-        .metadata The name, labels and other data that every object has.
+        .metadata Standard object's metadata, such as the name and labels.
         .spec The state that you ask for.
         .status The state that the cluster last reported. Controllers write it.
         ObjectMeta Identifies an object and records its lifecycle.
@@ -35,7 +35,7 @@ enum Descriptions {
         .uid Tells this object from earlier ones of the same name. Set by the server.
         .resourceVersion Changes on every write. Send it back to make an update conditional.
         .generation Counts changes to the spec.
-        .creationTimestamp When the server created the object.
+        .creationTimestamp CreationTimestamp is a timestamp that the server sets on creation.
         .deletionTimestamp Set while the object is being deleted.
         .finalizers Deletion waits until controllers have removed all of these.
         .ownerReferences The object is garbage collected once all of these owners are gone.
@@ -150,6 +150,7 @@ enum Descriptions {
         PodDisruptionBudget Limits how many pods of a group evictions may take down at once.
         Eviction A request to delete a pod if its disruption budget allows it.
         Binding A scheduler's request to assign a pod to a node.
+        CustomResourceDefinition Adds a kind to the API, with its names, versions and schemas.
         PriorityClass A named pod priority. Higher priorities may preempt lower ones.
         RuntimeClass A container runtime configuration that pods can select.
         Service A stable address and DNS name that forward to a set of pods.

@@ -21,6 +21,7 @@ enum Discovery {
         let group: String
         let version: String
         let kind: String
+        private(set) var isCustom: Bool = false
 
         init(_ group: String, _ version: String, _ kind: String) {
             self.group = group
@@ -28,8 +29,25 @@ enum Discovery {
             self.kind = kind
         }
 
+        init(_ kind: ResourceKind) {
+            self.init(kind.group, kind.version, kind.kind)
+            isCustom = kind.custom != nil
+        }
+
+        init(listOf kind: ResourceKind) {
+            self.init(kind.group, kind.version, kind.listKind)
+            isCustom = kind.custom != nil
+        }
+
         var message: String {
-            "api.\(group.isEmpty ? "core" : group.prefix { $0 != "." }).\(version).\(kind)"
+            Schema.prefix(of: group.isEmpty ? version : "\(group)/\(version)") + kind
+        }
+
+        /// The name of its definition in OpenAPI.
+        var publicName: String {
+            guard isCustom else { return OpenAPI.publicName(message) }
+            let domain: String = group.split(separator: ".").reversed().joined(separator: ".")
+            return "\(domain).\(version).\(kind)"
         }
 
         var json: JSON {
@@ -37,14 +55,14 @@ enum Discovery {
         }
     }
 
-    /// The versions of each group, in the order of the registry. A version that stores its objects
-    /// comes first and is the preferred one.
+    /// The versions of each group, the preferred one first. Built-in groups come in the order of the
+    /// registry, and then the custom ones by name.
     private static var groups: [[GroupVersion]] {
         let served: [ResourceKind] = Kinds.served + UsageKinds.all
-        return distinct(served.map(\.group)).map { group in
-            let kinds: [ResourceKind] = served.filter { $0.group == group }
-            let stored: [ResourceKind] = kinds.filter { $0.storageKind == $0 }
-            return distinct((stored + kinds).map(\.version)).map { version in
+        let byGroup: [String: [ResourceKind]] = Dictionary(grouping: served, by: \.group)
+        return distinct(Kinds.builtIn.map(\.group) + byGroup.keys.sorted()).map { group in
+            let kinds: [ResourceKind] = byGroup[group] ?? []
+            return distinct(kinds.map(\.version)).sorted(by: VersionOrder.precedes).map { version in
                 GroupVersion(
                     group: group, version: version,
                     kinds: kinds.filter { $0.version == version }.sorted { $0.plural < $1.plural })
@@ -113,7 +131,8 @@ enum Discovery {
             if !kind.shortNames.isEmpty { resource["shortNames"] = strings(kind.shortNames) }
             if !kind.categories.isEmpty { resource["categories"] = strings(kind.categories) }
             if kind.isStored {
-                resource["storageVersionHash"] = .string(storageVersionHash(kind.storageKind))
+                let stored: ResourceKind = Kinds.all.first { $0 == kind.storageKind } ?? kind
+                resource["storageVersionHash"] = .string(storageVersionHash(stored))
             }
             resources.append(resource)
             for part in kind.subresources {
@@ -206,7 +225,7 @@ enum Discovery {
         case .binding: KindName("", "v1", "Binding")
         case .eviction: KindName("policy", "v1", "Eviction")
         case .token: KindName("authentication.k8s.io", "v1", "TokenRequest")
-        default: KindName(kind.group, kind.version, kind.kind)
+        default: KindName(kind)
         }
     }
 

@@ -54,16 +54,18 @@ extension OpenAPI {
         var item: JSON = ["parameters": .array(variables.map { parameter($0, in: "path") })]
         for verb in verbs {
             guard let (method, action, query) = Self.operations[verb] else { continue }
-            var json: JSON = operation(Discovery.responseKind(kind, part), action, query)
+            let body: Discovery.KindName = Discovery.responseKind(kind, part)
+            let schema: JSON = reference(verb == "list" ? Discovery.KindName(listOf: kind) : body)
+            var json: JSON = operation(body, schema, action, query)
             json["operationId"] = .string(action + name)
             item[method] = json
         }
         return item
     }
 
-    private func operation(_ kind: Discovery.KindName, _ action: String, _ query: [String]) -> JSON
-    {
-        let schema: JSON = reference(kind.message + (action == "list" ? "List" : ""))
+    private func operation(
+        _ kind: Discovery.KindName, _ schema: JSON, _ action: String, _ query: [String]
+    ) -> JSON {
         var response: JSON = ["description": "OK"]
         switch version {
         case .v2: response["schema"] = schema
@@ -75,7 +77,8 @@ extension OpenAPI {
         ]
         var parameters: [JSON] = query.map { parameter($0, in: "query") }
         if ["post", "put", "patch"].contains(action) {
-            let types: [String] = action == "patch" ? PatchBody.mediaTypes : ["*/*"]
+            let types: [String] =
+                action == "patch" ? PatchBody.mediaTypes(isCustom: kind.isCustom) : ["*/*"]
             let body: JSON = action == "patch" ? ["type": "object"] : schema
             switch version {
             case .v2:

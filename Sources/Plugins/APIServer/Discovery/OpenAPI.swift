@@ -12,14 +12,14 @@ struct OpenAPI {
 
     init(_ version: Version, kinds: [ResourceKind]) {
         self.version = version
-        self.kinds = kinds.filter { Schema.message($0.message) != nil }
+        self.kinds = kinds.filter { $0.custom != nil || Schema.message($0.message) != nil }
         for kind in self.kinds {
             let parts: [Subresource] = kind.subresources.filter { !$0.isConnection }
             var names: [Discovery.KindName] = (parts + [.none]).map {
                 Discovery.responseKind(kind, $0)
             }
-            names.append(Discovery.KindName(kind.group, kind.version, kind.listKind))
-            for name in names { kindsByMessage[name.message] = name }
+            names.append(Discovery.KindName(listOf: kind))
+            for name in names where !name.isCustom { kindsByMessage[name.message] = name }
         }
         for name in ["DeleteOptions", "Status"] {
             kindsByMessage["apimachinery.pkg.apis.meta.v1." + name] = .init("", "v1", name)
@@ -63,7 +63,7 @@ struct OpenAPI {
 
     private var schemas: JSON {
         var found: Set<String> = []
-        var waiting = kindsByMessage.keys.compactMap { Schema.message($0) }
+        var waiting = (kindsByMessage.keys + [Self.objectMeta]).compactMap { Schema.message($0) }
         var used: Set<SchemaType> = []
         while let message = waiting.popLast() {
             guard found.insert(message.name).inserted else { continue }
@@ -91,17 +91,27 @@ struct OpenAPI {
         for (name, schema) in named.sorted(by: { $0.name < $1.name }) {
             object.append(Self.publicName(name), schema)
         }
+        for kind in kinds.sorted(by: { ($0.apiVersion, $0.kind) < ($1.apiVersion, $1.kind) }) {
+            for (name, schema) in customSchemas(kind) where !object.contains(name) {
+                object.append(name, schema)
+            }
+        }
         return .object(object)
     }
 
-    private static func publicName(_ message: String) -> String { "io.k8s." + message }
+    static func publicName(_ message: String) -> String {
+        "io.k8s." + String(message.map { $0 == "_" ? "-" : $0 })
+    }
 
-    func reference(_ message: String) -> JSON {
-        let place: String = version == .v2 ? "#/definitions/" : "#/components/schemas/"
-        return ["$ref": .string(place + Self.publicName(message))]
+    func reference(_ message: String) -> JSON { reference(named: Self.publicName(message)) }
+    func reference(_ kind: Discovery.KindName) -> JSON { reference(named: kind.publicName) }
+
+    private func reference(named name: String) -> JSON {
+        ["$ref": .string((version == .v2 ? "#/definitions/" : "#/components/schemas/") + name)]
     }
 
     private func schema(of message: SchemaMessage) -> JSON {
+        if message.isUnion { return [:] }
         if message.isStringList { return ["type": "array", "items": ["type": "string"]] }
         var properties = JSONObject()
         if message.isKind {
@@ -155,6 +165,8 @@ struct OpenAPI {
 
     private func element(_ field: SchemaField, isMember: Bool) -> JSON {
         switch field.type {
+        // These keywords of a schema take any JSON, while other raw fields take objects.
+        case .raw where ["default", "enum", "example"].contains(field.name): return [:]
         case .string: return ["type": "string"]
         case .int32: return ["type": "integer", "format": "int32"]
         case .int64: return ["type": "integer", "format": "int64"]

@@ -61,9 +61,12 @@ struct APIResponse: Sendable {
     {
         guard let kind, contentType == "application/json" else { return self }
         var copy = self
-        if let notice = Self.deprecations[kind] { copy.warnings.insert(notice, at: 0) }
+        if let notice = kind.rules.deprecation ?? Self.deprecations[kind] {
+            copy.warnings.insert(notice, at: 0)
+        }
         let accept: String? = request.head.headers.first("accept")
-        guard let wanted = try? Representation(accept: accept, query: query), wanted.media != .json
+        guard let wanted = try? Representation(accept: accept, query: query, kind: kind),
+            wanted.media != .json
         else { return copy }
         if let document {
             guard let encoded = try? wanted.encode(document) else { return copy }

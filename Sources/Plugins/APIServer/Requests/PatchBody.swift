@@ -16,13 +16,21 @@ struct PatchBody: Sendable {
         "application/strategic-merge-patch+json", applyType,
     ]
 
+    /// Custom resources have no patch strategies.
+    static func mediaTypes(isCustom: Bool) -> [String] {
+        isCustom ? [mediaTypes[0], mediaTypes[1], applyType] : mediaTypes
+    }
+
+    private let custom: (any CustomVersion)?
     private let form: Form
     private let validation: FieldValidation
     private var duplicates: [String] = []
 
     init(_ context: RequestContext) throws(APIError) {
         let type: String = context.mediaType
-        guard Self.mediaTypes.contains(type) else { throw .unsupportedMediaType(Self.mediaTypes) }
+        custom = context.customBody
+        let supported: [String] = Self.mediaTypes(isCustom: custom != nil)
+        guard supported.contains(type) else { throw .unsupportedMediaType(supported) }
         validation = try context.fieldValidation()
         let json: JSON
         do {
@@ -58,7 +66,8 @@ struct PatchBody: Sendable {
         }
         do {
             return try RequestBody.conform(
-                patched, apiVersion: apiVersion, kind: kind, fieldValidation: validation,
+                patched, apiVersion: apiVersion, kind: kind, custom: custom,
+                fieldValidation: validation,
                 duplicates: duplicates)
         } catch {
             throw .invalid(kind: "", group: "", .invalid("patch", "", error.message))

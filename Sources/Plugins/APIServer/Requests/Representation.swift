@@ -22,7 +22,7 @@ struct Representation: Sendable, Hashable {
     static let json = Representation()
 
     /// The first of the client's choices that this server can give.
-    init(accept: String?, query: QueryParameters) throws(APIError) {
+    init(accept: String?, query: QueryParameters, kind: ResourceKind? = nil) throws(APIError) {
         if let text = query["includeObject"] {
             guard let included = IncludedObject(rawValue: text) else {
                 throw .badRequest(
@@ -41,6 +41,7 @@ struct Representation: Sendable, Hashable {
                 let pair = part.split(separator: "=", maxSplits: 1).map(trimmed)
                 if pair.count == 2 { parameters[pair[0]] = pair[1] }
             }
+            if media == .protobuf, kind?.custom != nil, parameters["as"] == nil { continue }
             guard let shape = parameters["as"] else { return }
             guard parameters["g"] == "meta.k8s.io", let version = parameters["v"],
                 version == "v1" || (version == "v1beta1" && media != .protobuf)

@@ -11,6 +11,9 @@ extension RequestContext {
     var namespace: String { kind.isNamespaced ? info.namespace : "" }
     var mediaType: String { trimmed(contentType.prefix { $0 != ";" }).lowercased() }
 
+    /// Set if the body is a custom resource.
+    var customBody: (any CustomVersion)? { info.subresource == "scale" ? nil : kind.custom }
+
     func writeOptions() throws(APIError) -> WriteOptions {
         var options = WriteOptions(user: identity.info, fieldManager: try fieldManager())
         options.isDryRun = try isDryRun()
@@ -51,7 +54,7 @@ extension RequestContext {
     ) throws(APIError) -> (json: JSON, warnings: [String]) {
         try RequestBody.decode(
             contentType: contentType, body, apiVersion: apiVersion ?? kind.apiVersion,
-            kind: name ?? kind.kind, fieldValidation: fieldValidation())
+            kind: name ?? kind.kind, custom: customBody, fieldValidation: fieldValidation())
     }
 
     /// The body of a server-side apply.
@@ -70,9 +73,12 @@ extension RequestContext {
             validation == .ignore
             ? [] : duplicates.map { "duplicate field \"\($0)\"" }
         if validation == .strict, !faults.isEmpty {
-            throw .badRequest("error strict decoding YAML: " + faults.joined(separator: ", "))
+            let lines: [String] = (try? YAML.repeatedKeys(in: body)) ?? faults
+            throw .badRequest("error strict decoding YAML: " + lines.joined(separator: ", "))
         }
-        return (try RequestBody.configuration(json, apiVersion: apiVersion, kind: kind), faults)
+        let configuration: JSON = try RequestBody.configuration(
+            json, apiVersion: apiVersion, kind: kind, custom: customBody)
+        return (configuration, faults)
     }
 
     /// The body must be about the object that the path names.

@@ -34,9 +34,16 @@ extension ResourceService {
     }
 
     func listPage(_ context: RequestContext) async throws(APIError) -> Page {
-        let query = context.query
+        let selection: Selection = try Selection(context)
+        var page: Page = try await storedPage(selection, context.query)
+        page.items = try await selection.presented(page.items)
+        return page
+    }
+
+    private func storedPage(
+        _ selection: Selection, _ query: QueryParameters
+    ) async throws(APIError) -> Page {
         let options = try ResourceVersionOptions(query, isWatch: false)
-        let selection = try Selection(context)
         var limit: Int64 = 0
         if let text = query["limit"] {
             guard let number = Int64(text) else {

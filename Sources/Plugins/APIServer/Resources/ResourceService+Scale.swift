@@ -4,7 +4,7 @@ import Kinds
 import Objects
 
 extension ResourceService {
-    /// The `scale` subresource: `autoscaling/v1 Scale` over `spec.replicas`.
+    /// The `scale` subresource: `autoscaling/v1 Scale` over the kind's `ScalePaths`.
     func scale(_ context: RequestContext) async throws(APIError) -> APIResponse {
         let (kind, info) = (context.kind, context.info)
         if info.verb == "get" {
@@ -38,13 +38,14 @@ extension ResourceService {
                 )
             }
             var json: JSON = options.isApply ? [:] : old.json
-            json.set(options.isApply ? replicas : replicas ?? 0, at: "spec", "replicas")
+            let path: [String] = kind.rules.scale.specReplicas
+            json[path: path] = options.isApply ? replicas : replicas ?? 0
             guard options.isApply else { return json }
             // Applying a Scale changes only the count and its owners.
             var merged: JSON = try Self.merge(json, into: old, context, .scale, options)
-            var spec: JSON = old.spec
-            spec["replicas"] = merged.path("spec", "replicas")
-            merged["spec"] = spec
+            let count: JSON? = merged[path: path]
+            merged["spec"] = old.json["spec"]
+            merged[path: path] = count
             return merged
         }
         return APIResponse(json: Self.scaleJSON(try context.item(result).object()))
@@ -57,15 +58,19 @@ extension ResourceService {
             "uid": .string(object.uid), "resourceVersion": .string(String(object.revision)),
         ]
         metadata["creationTimestamp"] = object.metadata["creationTimestamp"]
-        var status: JSON = ["replicas": object.status["replicas"] ?? 0]
+        if !object.kind.isNamespaced { metadata["namespace"] = nil }
+        let paths: ScalePaths = object.kind.rules.scale
+        var status: JSON = ["replicas": object.json[path: paths.statusReplicas] ?? 0]
         var terms: JSON? = object.spec["selector"]
         if object.kind == .replicationController { terms = ["matchLabels": terms ?? [:]] }
-        if let selector = try? LabelSelector(object: terms) {
+        if object.kind.custom != nil {
+            status["selector"] = paths.selectorText.flatMap { object.json[path: $0] }
+        } else if let selector = try? LabelSelector(object: terms) {
             status["selector"] = .string(selector.description)
         }
         return [
             "kind": "Scale", "apiVersion": "autoscaling/v1", "metadata": metadata,
-            "spec": ["replicas": object.spec["replicas"] ?? 0], "status": status,
+            "spec": ["replicas": object.json[path: paths.specReplicas] ?? 0], "status": status,
         ]
     }
 }

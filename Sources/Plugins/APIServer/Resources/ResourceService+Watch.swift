@@ -26,10 +26,10 @@ extension ResourceService {
         metrics.watchStarted()
         defer { metrics.watchEnded() }
         var session: WatchSession = WatchSession(
-            kind: selection.kind, representation: context.representation, writer: writer)
+            selection: selection, representation: context.representation, writer: writer)
         session.start()
         do {
-            for keyValue in initial { try await session.send("ADDED", keyValue) }
+            try await session.sendInitial(initial)
             initial = []
             if isStreamingList { try await session.sendBookmark(start, endsInitial: true) }
             try await session.flush()
@@ -86,7 +86,20 @@ extension ResourceService {
             try await Task.sleep(for: .seconds(2))
             watch.cancel()
         }
+        // When a definition changes, the watch delivers what it has and the client reconnects.
+        let isReplaced: Locked<Bool> = Locked(false)
+        let replacement: Task<Void, any Error>? = session.kind.custom.map { custom in
+            Task {
+                await custom.waitUntilReplaced()
+                try Task.checkCancellation()
+                isReplaced.withLock { $0 = true }
+                watch.requestProgress()
+                try await Task.sleep(for: .seconds(2))
+                watch.cancel()
+            }
+        }
         defer {
+            replacement?.cancel()
             timer.cancel()
             watch.cancel()
         }
@@ -105,6 +118,7 @@ extension ResourceService {
                 try await session.sendBookmark(max(start, batch.revision), endsInitial: false)
             }
             try await session.flush()
+            if batch.events.isEmpty, isReplaced.withLock({ $0 }) { return }
         } while MonotonicTime.now() < deadline
     }
 }

@@ -52,7 +52,7 @@ struct ResourceService: Sendable {
         var request = RangeRequest(.key(kind.key(namespace: namespace, name: name)))
         request.isSerializable = isSerializable
         guard let keyValue = try await range(request).keyValues.first else { return nil }
-        return try StoredItem(kind: kind, keyValue: keyValue)
+        return try await StoredItem.presented([StoredItem(kind: kind, keyValue: keyValue)]).first
     }
 
     func readExisting(

@@ -12,6 +12,8 @@ struct Selection: Sendable {
     let range: KeyRange
     let selector: ObjectSelector
     let isEverything: Bool
+    /// Fields of a custom resource, which exist only after conversion and defaulting.
+    let customFields: FieldSelector?
 
     init(_ context: RequestContext) throws(APIError) {
         let kind: ResourceKind = context.kind
@@ -31,7 +33,8 @@ struct Selection: Sendable {
         let name: String? = Self.takeEquality("metadata.name", from: &fields)
         let node: String? = kind == .pod ? Self.takeEquality("spec.nodeName", from: &fields) : nil
         var filter: (@Sendable (CachedObject) -> Bool)?
-        if !fields.isEverything {
+        customFields = kind.custom == nil || fields.isEverything ? nil : fields
+        if !fields.isEverything, kind.custom == nil {
             filter = { [fields] cached in
                 cached.object.map { fields.matches(object: $0.json) } ?? false
             }

@@ -9,15 +9,16 @@ import Objects
 struct WatchSession {
     private static let flushBytes: Int = 64 << 10
 
-    let kind: ResourceKind
+    let selection: Selection
+    var kind: ResourceKind { selection.kind }
     let representation: Representation
     let writer: HTTPResponseWriter
     /// A table's columns go out with the first event only.
     private var hasSentHeaders: Bool = false
     private var out: Bytes = []
 
-    init(kind: ResourceKind, representation: Representation, writer: HTTPResponseWriter) {
-        self.kind = kind
+    init(selection: Selection, representation: Representation, writer: HTTPResponseWriter) {
+        self.selection = selection
         self.representation = representation
         self.writer = writer
     }
@@ -33,13 +34,48 @@ struct WatchSession {
 
     /// An object that leaves the selection is shown as it last was, at the event's revision.
     mutating func send(_ event: CacheEvent) async throws {
+        if kind.custom != nil { return try await sendCustom(event) }
         guard var keyValue: KeyValue = (event.new ?? event.old)?.keyValue else { return }
         keyValue.modRevision = event.revision
         let type: String = event.new == nil ? "DELETED" : event.old == nil ? "ADDED" : "MODIFIED"
         try await send(type, keyValue)
     }
 
-    mutating func send(_ type: String, _ keyValue: KeyValue) async throws {
+    mutating func sendInitial(_ keyValues: [KeyValue]) async throws {
+        let shown: [KeyValue] = kind.custom == nil ? keyValues : try await presented(keyValues)
+        for keyValue in shown { try await send("ADDED", keyValue) }
+    }
+
+    private mutating func sendCustom(_ event: CacheEvent) async throws {
+        var (old, new): (KeyValue?, KeyValue?) = (event.old?.keyValue, event.new?.keyValue)
+        if let stored: KeyValue = new { new = try await presented([stored]).first }
+        if let stored: KeyValue = old, new == nil || selection.customFields != nil {
+            old = try await presented([stored]).first
+        }
+        guard var keyValue: KeyValue = new ?? old else { return }
+        keyValue.modRevision = event.revision
+        try await send(new == nil ? "DELETED" : old == nil ? "ADDED" : "MODIFIED", keyValue)
+    }
+
+    /// A failed conversion ends the watch, so that the client does not miss the event.
+    private mutating func presented(_ keyValues: [KeyValue]) async throws -> [KeyValue] {
+        do throws(APIError) {
+            var items: [StoredItem] = []
+            for keyValue in keyValues {
+                items.append(try StoredItem(kind: kind, keyValue: keyValue))
+            }
+            return try await selection.presented(items).map {
+                KeyValue(
+                    key: [], value: $0.stored.value, createRevision: 0, modRevision: $0.revision,
+                    version: 0)
+            }
+        } catch {
+            try await sendError(error)
+            throw error
+        }
+    }
+
+    private mutating func send(_ type: String, _ keyValue: KeyValue) async throws {
         let start: Int = out.count
         do throws(APIError) {
             try representation.appendEvent(

@@ -1,6 +1,7 @@
 public import Access
 public import Admission
 import Basics
+import CustomResources
 public import HTTP
 import Kinds
 import NIOCore
@@ -47,6 +48,7 @@ public final class APIServer: Sendable {
     let usage: UsageService
     let options: Options
     let service: ResourceService
+    let customKinds: CustomKindCatalog
     private let health: HealthChecks
     private let metrics = Metrics()
     private let documents: Documents
@@ -72,12 +74,14 @@ public final class APIServer: Sendable {
             access: access,
             metrics: metrics,
             tunnels: tunnels)
+        customKinds = CustomKindCatalog(cache: cache, backends: backends, log: options.log)
         health = HealthChecks(store: store)
         documents = Documents()
     }
 
     /// Makes the first namespaces and the Service of the API itself; call until it succeeds.
     public func bootstrap() async throws(APIError) {
+        customKinds.follow()
         try await Bootstrap(service: service, apiPort: options.port, network: options.network).run()
     }
 
@@ -124,7 +128,10 @@ public final class APIServer: Sendable {
             }
         }
         audit?.end(&response, failure)
-        response?.negotiated(request, query, kind).send(to: writer)
+        // The request itself may have loaded a custom kind.
+        let served =
+            kind ?? Kinds.find(group: info.group, version: info.version, plural: info.resource)
+        response?.negotiated(request, query, served).send(to: writer)
         let code: Int = failure?.code ?? response?.status ?? 200
         metrics.requestEnded(
             info, isKnown: kind != nil, code: code,
@@ -141,7 +148,7 @@ public final class APIServer: Sendable {
             return try await path(request, info, query)
         }
         if info.group == UsageKinds.group { return try await usage.respond(request.head) }
-        guard let kind else { throw .unknownPath }
+        let kind: ResourceKind = try await resolve(info, known: kind)
         return try await service.handle(
             try context(request, info, query, identity, kind), writer)
     }
@@ -154,7 +161,8 @@ public final class APIServer: Sendable {
             info: info, query: query, request: request, identity: identity,
             representation: info.subresource == "log" || info.connection != nil
                 ? .json
-                : try Representation(accept: request.head.headers.first("accept"), query: query),
+                : try Representation(
+                    accept: request.head.headers.first("accept"), query: query, kind: kind),
             kind: kind)
     }
 
@@ -180,6 +188,9 @@ public final class APIServer: Sendable {
                 metrics.text(
                     revision: status?.revision ?? 0, fileBytes: status?.fileBytes ?? 0))
         default:
+            if info.path.hasPrefix("/apis") || info.path.hasPrefix("/openapi") {
+                await refreshDiscovery()
+            }
             return try documents.respond(info.path, query, request.head.headers)
         }
     }

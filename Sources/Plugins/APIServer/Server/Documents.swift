@@ -17,6 +17,8 @@ final class Documents: Sendable {
         "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
     private static let swaggerType = "application/com.github.proto-openapi.spec.v2"
     private let cache = Locked<[String: Document]>([:])
+    /// By the path of a group version.
+    private let builtInHashes = Locked<[String: String]>([:])
 
     func has(_ path: String) -> Bool { path == "/" || make(path) != nil }
 
@@ -38,7 +40,10 @@ final class Documents: Sendable {
         }
         let found: Document = document(path) { make().bytes() + [0x0a] }
         var response = reply(found, headers)
-        if path.hasPrefix("/openapi/v3/"), query["hash"] == found.etag {
+        if path.hasPrefix("/openapi/v3/"), let given: String = query["hash"],
+            Discovery.groupVersions.contains(where: { path.hasSuffix($0.path) && hash($0) == given }
+            )
+        {
             response.headers.set("cache-control", "public, immutable")
         }
         return response
@@ -89,11 +94,22 @@ final class Documents: Sendable {
         var paths: JSON = [:]
         for groupVersion in Discovery.groupVersions where groupVersion.group != UsageKinds.group {
             let path = "/openapi/v3/" + groupVersion.path
-            // Clients fetch few of the documents, so only the hashes are kept here.
-            let etag = Self.hash(OpenAPI(.v3, kinds: groupVersion.kinds).document.bytes() + [0x0a])
+            let etag: String = hash(groupVersion)
             paths[groupVersion.path] = ["serverRelativeURL": .string("\(path)?hash=\(etag)")]
         }
         return ["paths": paths]
+    }
+
+    /// Changes with a version 3 document. Custom schemas are large, so they are not decoded for it.
+    private func hash(_ groupVersion: Discovery.GroupVersion) -> String {
+        let builtIn: [ResourceKind] = groupVersion.kinds.filter { $0.custom == nil }
+        let key: String = builtIn.isEmpty ? "" : groupVersion.path
+        let base: String =
+            builtInHashes.withLock { $0[key] }
+            ?? Self.hash(OpenAPI(.v3, kinds: builtIn).document.bytes() + [0x0a])
+        builtInHashes.withLock { $0[key] = base }
+        let custom: [String] = groupVersion.kinds.compactMap { $0.custom?.fingerprint }
+        return custom.isEmpty ? base : Self.hash(Bytes((base + custom.joined()).utf8))
     }
 
     private static func paths() -> JSON {
@@ -112,7 +128,10 @@ final class Documents: Sendable {
         if let known = cache.withLock({ $0[key] }), known.generation == generation { return known }
         let body = make()
         let document = Document(body: body, etag: Self.hash(body), generation: generation)
-        cache.withLock { $0[key] = document }
+        cache.withLock { cache in
+            cache = cache.filter { $0.value.generation >= generation }
+            cache[key] = document
+        }
         return document
     }
 

@@ -17,7 +17,7 @@ struct Ownership {
 
     init(of object: Object, in view: ClusterView) {
         for reference in object.ownerReferences {
-            guard let kind = Self.kind(of: reference), view.holds(kind) else {
+            guard let kind = Self.kind(of: reference, in: view), view.holds(kind) else {
                 solid.append(reference)
                 continue
             }
@@ -48,14 +48,14 @@ struct Ownership {
     }
 
     /// Served versions of a group are the same objects.
-    private static func kind(of reference: OwnerReference) -> ResourceKind? {
+    private static func kind(of reference: OwnerReference, in view: ClusterView) -> ResourceKind? {
         if let kind = Kinds.find(apiVersion: reference.apiVersion, kind: reference.kind) {
             return kind.storageKind
         }
         let group =
             reference.apiVersion.contains("/")
             ? String(reference.apiVersion.prefix { $0 != "/" }) : ""
-        return Kinds.all.first { $0.group == group && $0.kind == reference.kind }
+        return view.kinds.first { $0.group == group && $0.kind == reference.kind }
     }
 
     /// The plan holds only while the owners that are missing stay so.

@@ -18,6 +18,12 @@ public struct ResourceQuotaController: Reconciler {
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         if change.kind == .resourceQuota { dirty.mark(change.reference) }
+        if change.kind == .customResourceDefinition {
+            let name: String = "count/" + change.reference.name
+            for quota in view.all(.resourceQuota) where quota.spec["hard"]?[name] != nil {
+                dirty.mark(quota)
+            }
+        }
         guard change.kind.isNamespaced, change.kind != .event else { return }
         for object in view.all(.resourceQuota, in: change.reference.namespace) {
             let quota = Quota(object)

@@ -56,6 +56,7 @@ package struct PluginsProcess: Sendable {
         let leading: Locked<Int> = Locked(0)
         var environment: PluginEnvironment = PluginEnvironment()
         environment.cache = ObjectCache(store: store, namesOnly: [.event], log: { log.line($0) })
+        environment.backends = server.backends
         environment.crashDirectory = directory.pluginsPath(replica)
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
         let standby: Task<Void, any Error> = Task {

@@ -1,0 +1,67 @@
+import Basics
+import Documents
+import Keyspace
+import Kinds
+public import Objects
+
+/// A custom resource is admitted in the writer's version, and converted at both ends.
+extension WritePipeline {
+    /// The kind for one attempt. The previous one may have lost to a change of the definition.
+    func latest(
+        _ kind: ResourceKind, _ session: AdmissionSession
+    ) async throws(APIError) -> ResourceKind {
+        guard let custom: any CustomVersion = kind.custom else { return kind }
+        if session.isConfirmed { try await custom.refreshRegistry() }
+        guard let found = Kinds.registry.latest(kind, apiVersion: kind.apiVersion) else {
+            throw .unknownPath
+        }
+        return found
+    }
+
+    /// Gives the objects of a batch write the kind of the version that they are written in.
+    func versioned(_ write: ObjectWrite) async throws(APIError) -> ObjectWrite {
+        guard write.subject.kind.custom != nil else { return write }
+        switch write {
+        case .create(let object): return .create(Object(kind: object.latestKind, json: object.json))
+        case .replace(let old, let json):
+            let kind: ResourceKind = Object(kind: old.kind, json: json).latestKind
+            return .replace(try await old.presented(as: kind), with: try await kind.presented(json))
+        case .delete(let old, let decision):
+            let object = Object(kind: old.latestKind, json: old.json, revision: old.revision)
+            return .delete(object, decision)
+        }
+    }
+}
+
+extension Object {
+    /// A custom resource in the version of `kind`. Built-in objects are returned unchanged.
+    public func presented(as kind: ResourceKind) async throws(APIError) -> Object {
+        guard kind.custom != nil else { return self }
+        return Object(kind: kind, json: try await kind.presented(json), revision: revision)
+    }
+}
+
+extension AdmittedWrite {
+    /// The write in the storage version.
+    static func stored(_ request: AdmissionRequest) async throws(APIError) -> AdmittedWrite {
+        guard let custom: any CustomVersion = request.kind.custom else {
+            return try AdmittedWrite(request)
+        }
+        var converted: AdmissionRequest = request
+        converted.guards.append(try custom.writeGuard(creates: request.operation == .create))
+        // A delete applies no defaults, but what is written must be complete.
+        if request.options.keepsStoredVersion, request.old != nil {
+            converted.object = try await request.kind.presented(request.object)
+        } else if !custom.isStorage || request.operation == .delete {
+            converted.object = try await custom.convertToStorage(request.object)
+        }
+        let isUnchanged: Bool = request.object == request.old?.json
+        return try AdmittedWrite(converted, effect: isUnchanged ? .nothing : nil)
+    }
+
+    /// The value for the response, in the version of the request.
+    func servedValue() async throws(APIError) -> Bytes {
+        guard object.kind.custom?.isStorage == false else { return value }
+        return StoredValue.encode(try await object.kind.presented(object.json))
+    }
+}

@@ -1,0 +1,128 @@
+import Basics
+import CustomSchemas
+import Documents
+import Keyspace
+import ObjectCache
+import Objects
+import Streams
+
+/// One spec of an established CustomResourceDefinition, shared by the kinds of its versions.
+///
+/// It keeps the stored bytes, which the object cache holds anyway, and builds a version's schema
+/// when that is first used.
+final class Definition: Sendable {
+    typealias Refresh = @Sendable () async throws(StoreError) -> Void
+
+    private struct State: Sendable {
+        var stored: KeyValue
+        var isTerminating: Bool
+        var isRetired: Bool = false
+        var waiters: [ObjectIdentifier: Wakeup] = [:]
+    }
+
+    let fingerprint: String
+    /// Objects written after this revision were pruned and defaulted by this spec.
+    let revision: Int64
+    /// In the order of `spec.versions`.
+    let apiVersions: [String]
+    let storageIndex: Int
+    let refreshRegistry: Refresh
+    private let kindName: JSON
+    private let webhook: ConversionWebhook?
+    private let schemas: [Lazy<SchemaNode>]
+    private let state: Locked<State>
+
+    init(
+        _ object: Object, _ stored: KeyValue, fingerprint: String, backends: BackendClient?,
+        refreshRegistry: @escaping Refresh
+    ) {
+        let versions: [JSON] = object.spec["versions"]?.elements ?? []
+        self.fingerprint = fingerprint
+        self.refreshRegistry = refreshRegistry
+        revision = object.revision
+        apiVersions = versions.map { "\(object.spec.text("group"))/\($0.text("name"))" }
+        storageIndex = versions.firstIndex { $0["storage"] == true } ?? 0
+        kindName = object.spec.path("names", "kind") ?? ""
+        webhook = ConversionWebhook(object.spec["conversion"], backends: backends)
+        schemas = versions.map { _ in Lazy<SchemaNode>() }
+        state = Locked(State(stored: stored, isTerminating: object.isBeingDeleted))
+    }
+
+    static func isEstablished(_ object: Object) -> Bool {
+        let conditions: [JSON] = object.status["conditions"]?.elements ?? []
+        return conditions.contains { $0["type"] == "Established" && $0["status"] == "True" }
+    }
+
+    static func fingerprint(of object: Object) -> String {
+        // Marking an object for deletion counts as a generation.
+        let generation: Int64 = object.generation - (object.isBeingDeleted ? 1 : 0)
+        return "\(object.uid) \(generation) \(object.status["acceptedNames"] ?? .null)"
+    }
+
+    // MARK: Schemas and conversion
+
+    func schemaDocument(_ index: Int) -> JSON {
+        let json: JSON? = try? StoredValue(state.withLock { $0.stored.value }).decode()
+        return json?.path("spec", "versions")?[index]?.path("schema", "openAPIV3Schema") ?? [:]
+    }
+
+    func schema(_ index: Int) -> SchemaNode {
+        schemas[index].value { SchemaNode(root: schemaDocument(index)) }
+    }
+
+    func convert(_ objects: [JSON], to target: Int) async throws(APIError) -> [JSON] {
+        var results: [JSON] = objects
+        var foreign: [Int] = []
+        for position in results.indices {
+            let source: Int? = apiVersions.firstIndex(of: results[position].text("apiVersion"))
+            if let source { schema(source).applyDefaults(&results[position]) }
+            if source != target { foreign.append(position) }
+        }
+        var converted: [JSON] = foreign.map { results[$0] }
+        if let webhook { converted = try await webhook.convert(converted, to: apiVersions[target]) }
+        for (position, json) in zip(foreign, converted) {
+            var members: JSONObject = json.objectValue ?? JSONObject()
+            members.removeAll { $0.key == "kind" || $0.key == "apiVersion" }
+            members.prepend("apiVersion", .string(apiVersions[target]))
+            members.prepend("kind", kindName)
+            results[position] = .object(members)
+            schema(target).applyDefaults(&results[position])
+        }
+        return results
+    }
+
+    // MARK: Life cycle
+
+    /// Takes a revision that differs only in metadata or status.
+    func update(_ stored: KeyValue, isTerminating: Bool) {
+        state.withLock { ($0.stored, $0.isTerminating) = (stored, isTerminating) }
+    }
+
+    func writeGuard(creates: Bool) throws(APIError) -> CommitRequest.Guard {
+        let (stored, isTerminating) = state.withLock { ($0.stored, $0.isTerminating) }
+        if creates, isTerminating {
+            throw .forbidden("create not allowed while custom resource definition is terminating")
+        }
+        return .modRevision(key: stored.key, equals: stored.modRevision)
+    }
+
+    func retire() {
+        state.withLock { $0.isRetired = true }
+        for waiter in state.withLock({ $0.waiters }).values { waiter.signal() }
+    }
+
+    func waitUntilRetired() async {
+        let wakeup: Wakeup = Wakeup()
+        state.withLock { $0.waiters[ObjectIdentifier(wakeup)] = wakeup }
+        defer { state.withLock { $0.waiters[ObjectIdentifier(wakeup)] = nil } }
+        while !Task.isCancelled, !state.withLock({ $0.isRetired }) { await wakeup.wait() }
+    }
+}
+
+extension JSON {
+    func text(_ key: String) -> String { self[key]?.stringValue ?? "" }
+
+    func texts(_ key: String) -> [String] {
+        self[key]?.elements.compactMap { $0.stringValue } ?? []
+    }
+}

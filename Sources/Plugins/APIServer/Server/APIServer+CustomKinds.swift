@@ -1,0 +1,34 @@
+import Admission
+import Basics
+import CustomResources
+import Kinds
+import ObjectCache
+import Objects
+
+extension APIServer {
+    /// The kind of a resource request. Another server may have established its definition a moment
+    /// ago, so a kind counts as missing only after a linearizable read.
+    func resolve(_ info: RequestInfo, known: ResourceKind?) async throws(APIError) -> ResourceKind {
+        if let known, known.custom == nil { return known }
+        guard info.group.contains(".") else { throw .unknownPath }
+        do {
+            try await customKinds.synchronize(known == nil ? .current : .local)
+        } catch {
+            if known == nil { throw APIError(error) }
+        }
+        guard let kind = Kinds.find(group: info.group, version: info.version, plural: info.resource)
+        else { throw .unknownPath }
+        return kind
+    }
+
+    /// The same for discovery, which answers from what it has if the store does not respond.
+    func refreshDiscovery() async {
+        let done: Wakeup = Wakeup()
+        let refresh: Task<Void, Never> = Task {
+            try? await customKinds.synchronize(.current)
+            done.signal()
+        }
+        await done.wait(until: .now().advanced(milliseconds: 2000))
+        refresh.cancel()
+    }
+}

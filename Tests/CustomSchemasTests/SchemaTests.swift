@@ -1,0 +1,106 @@
+import CustomSchemas
+import Documents
+import Objects
+import Testing
+
+private func yaml(_ text: String) throws -> JSON {
+    try YAML.parse(Array(text.replacing("x-", with: "x-kubernetes-").utf8))
+}
+
+/// A root schema with the one property `a`. `x-` abbreviates `x-kubernetes-`.
+private func root(_ property: String) throws -> JSON {
+    ["type": "object", "properties": ["a": try yaml("{\(property)}")]]
+}
+
+private func errors(_ schema: String, _ value: String, old: String? = nil) throws -> String {
+    let earlier: JSON? = try old.map { ["a": try yaml($0)] }
+    return SchemaNode(root: try root(schema)).validate(["a": try yaml(value)], old: earlier)
+        .map(\.description).joined(separator: "\n")
+}
+
+private func definitionErrors(_ schema: String) throws -> String {
+    let json = try root(schema)
+    return ValidatedField.errors(in: json) {
+        SchemaNode(root: json).checkDefinition($0, hasStatus: false)
+    }.map(\.description).joined(separator: "\n")
+}
+
+@Suite struct SchemaTests {
+    @Test(arguments: [
+        ["type: integer", "1", "1.5", "must be of type integer"],
+        ["x-int-or-string: true", "a", "true", "integer,string"],
+        ["type: number, multipleOf: 0.1", "0.3", "0.35", "multiple of"],
+        ["type: integer, maximum: 5, exclusiveMaximum: true", "4", "5", "less than 5"],
+        ["type: string, maxLength: 2", "éé", "abc", "Too long"],
+        ["type: string, pattern: '^a+$'", "aa", "ab", "should match"],
+        ["type: string, not: {enum: [a]}", "b", "a", "(not)"],
+        ["type: array, x-list-type: set, items: {type: string}", "[a]", "[a, a]", "a[1]: Dup"],
+        [
+            "type: string, format: duration, x-validations: [{rule: self.getHours() < 2}]", "1h",
+            "1 day", "failed rule",
+        ],
+        [
+            "type: integer, x-validations: [{rule: self < 2, messageExpression: string(-self)}]",
+            "1", "2", "2: -2",
+        ],
+    ]) func values(row: [String]) throws {
+        #expect(try definitionErrors(row[0]) == "")
+        #expect(try errors(row[0], row[1]) == "")
+        #expect(try errors(row[0], row[2], old: row[1]).contains(row[3]))
+        #expect(try errors(row[0], row[2], old: row[2]) == "")
+    }
+
+    @Test(arguments: [
+        ["type: array", "items: Required"], ["type: string, pattern: '('", "pattern: Invalid"],
+        ["type: string, anyOf: [{type: string}]", "anyOf[0].type: Forbidden"],
+        ["type: integer, default: a", "default: Invalid"], ["type: string, $ref: a", "Forbidden"],
+        ["type: object, default: {b: 1}", "unknown fields"],
+        ["type: object, x-validations: [{rule: has(self.b)}]", "undefined field 'b'"],
+        ["type: string, x-validations: [{rule: self}]", "must evaluate to a bool"],
+        ["type: array, items: {type: boolean, x-validations: [{rule: oldSelf}]}", "oldSelf"],
+    ]) func badDefinitions(row: [String]) throws {
+        #expect(try definitionErrors(row[0]).contains(row[1]))
+    }
+
+    @Test func costIsEstimatedFromLimitsAndEnforced() throws {
+        let schema = """
+            type: array, items: {type: integer},
+            x-validations: [{rule: 'sets.contains(self, self)'}]
+            """
+        #expect(try definitionErrors(schema).contains("exceeds budget"))
+        #expect(try definitionErrors(schema + ", maxItems: 2000") == "")
+        #expect(try errors(schema, "\(Array(0...1000))").contains("cost limit exceeded"))
+    }
+
+    @Test func transitionRulesFollowListKeys() throws {
+        let schema = """
+            type: array, x-list-type: map, x-list-map-keys: [k], items: {type: object, properties:
+            {k: {type: string}, v: {type: integer, x-validations: [{rule: self >= oldSelf}]}}}
+            """
+        let old = "[{k: a, v: 5}]"
+        #expect(try errors(schema, "[{k: b, v: 1}, {k: a, v: 6}]", old: old) == "")
+        #expect(try errors(schema, "[{k: b, v: 9}, {k: a, v: 4}]", old: old).hasPrefix("a[1].v:"))
+    }
+
+    @Test func pruningAndDefaults() throws {
+        let schema = """
+            type: object, properties: {kept: {type: string, nullable: true, default: d},
+            dropped: {type: string}, free: {x-preserve-unknown-fields: true},
+            outer: {type: object, default: {}, properties: {inner: {type: integer, default: 1}}}}
+            """
+        let node = SchemaNode(root: try root(schema))
+        var json = try yaml("{metadata: {z: 1}, a: {kept: ~, dropped: ~, free: {q: ~}, z: 1}}")
+        #expect(try node.prune(&json, isPartial: false) == ["a.z", "metadata.z"])
+        node.applyDefaults(&json)
+        #expect(try json["a"] == yaml("{kept: ~, free: {q: ~}, outer: {inner: 1}}"))
+    }
+
+    @Test(arguments: [
+        ".c[1].v", ".c[-1].v", ".c[1:].v", #".c[?(@.t=="b")].v"#, ".c[?(@.v > 1)].v", #".a\.b"#,
+        "['a.b']", "..w", ".c[*].w",
+    ]) func paths(text: String) throws {
+        let json = try yaml("{a.b: 2, c: [{t: a, v: 1}, {t: b, v: 2, w: 2}]}")
+        #expect(JSONPath(text)?.first(in: json) == 2)
+        #expect(JSONPath(text + "[") == nil)
+    }
+}
