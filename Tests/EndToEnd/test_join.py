@@ -100,6 +100,9 @@ class JoinTests(unittest.TestCase):
         before = self.s1.get("pod", "web")["status"]
         self.agent.stop()
         self.s1.wait("web", before["podIP"], 8080)
+        foreign = self.agent.run("martlet", "agent", "--server", self.s1.url, "--token",
+                                 "M1" + "0" * 64 + self.token[66:], check=False)
+        self.assertIn("pins another CA", foreign.err)
         expired = plant_certificate(self.agent, self.s1, "20210101000000Z")
         self.agent.start().ready()
         self.assertNotEqual((self.agent.data / "pki/node.crt").read_text(), expired)
@@ -112,6 +115,9 @@ class JoinTests(unittest.TestCase):
         wait_for("three voters", lambda: self.s1.voters() == ["s1", "s2", "s3"])
         wait_for("the agent knows them", lambda: self.agent.known_servers() == ["s1", "s2", "s3"])
         self.assertEqual(self.s3.get("secret", "shared")["data"], {"a": "Yg=="})
+        for path in (self.s1.data / "pki").glob("*.*"):
+            if path.stem not in ("client", "network", "node"):
+                self.assertEqual((self.s3.data / "pki" / path.name).read_text(), path.read_text())
         bearer = self.s2.kubectl("create", "token", "default").out.strip()
         self.assertEqual(self.request("/api", "-H", f"Authorization: Bearer {bearer}"), "200")
         context = ssl.create_default_context(cafile=self.s1.data / "pki/api-ca.crt")
@@ -152,9 +158,11 @@ class VariantTests(unittest.TestCase):
         self.addCleanup(etcd.close)
         etcd.start()
         self.s1.start("server", "--cluster-init", *etcd.martlet_flags, *PROCESS).ready()
-        s2 = self.lan.add("s2").join("server", self.s1, *PROCESS)
         agent = self.lan.add("a1").join("agent", self.s1, *PROCESS).ready()
-        s2.ready()
+        s2 = self.lan.add("s2").start(*self.s1.arguments)
+        self.assertEqual(s2.process.wait(timeout=60), 1)
+        self.assertIn("already holds a cluster", s2.output)
+        s2.join("server", self.s1, *PROCESS).ready()
         wait_for("the agent knows both", lambda: agent.known_servers() == ["s1", "s2"])
         self.s1.stop()
         s2.run("martlet", "node", "remove", "s1")
@@ -191,3 +199,36 @@ class VariantTests(unittest.TestCase):
         soon = time.strftime("%Y%m%d000000Z", time.gmtime(time.time() + 30 * 86400))
         ending = plant_certificate(agent, self.s1, soon)
         wait_for("renewal", lambda: (agent.data / "pki/node.crt").read_text() != ending, seconds=120)
+
+    @long
+    def test_ingress_and_iptables_across_hosts(self):
+        def published():
+            status = self.s1.get("ingress", "web")["status"]["loadBalancer"]
+            return sorted(entry["ip"] for entry in status.get("ingress", []))
+
+        self.s1.start("server", "--cluster-init", "--proxy-mode", "iptables", *PROCESS).ready()
+        s2 = self.lan.add("s2").join("server", self.s1, *PROCESS).ready()
+        self.s1.kubectl("run", "web", "--image=python", "--port=8000", "--expose", "--command",
+                        '--overrides={"spec":{"nodeName":"s1"}}', "--", "busybox", "httpd", "-f",
+                        "-p", "8000", "-h", "/etc")
+        self.s1.kubectl("create", "ingress", "web", "--rule=/*=web:8000")
+        service = self.s1.get("service", "web")["spec"]["clusterIP"]
+        for target in (f"{service}:8000", s2.address):
+            wait_for(target, lambda target=target: "web" in s2.run(
+                "curl", "-sSf", "-m", "5", "--noproxy", "*", f"http://{target}/hosts").out)
+        self.assertIn(service, s2.run("iptables-save").out)
+        wait_for("both addresses", lambda: published() == [self.s1.address, s2.address])
+        self.s1.run("martlet", "node", "remove", "s2")
+        self.assertEqual(published(), [self.s1.address])
+
+    @long
+    def test_a_server_that_lost_its_replica_is_rebuilt(self):
+        self.s1.start("server", "--cluster-init", *PROCESS).ready()
+        s2, _ = [self.lan.add(name).join("server", self.s1, *PROCESS).ready() for name in ("s2", "s3")]
+        wait_for("three voters", lambda: len(s2.voters()) == 3)
+        self.s1.stop()
+        shutil.rmtree(self.s1.data / "replica-1")
+        self.s1.start()
+        wait_for("the advice", lambda: "martlet store member replace s1" in self.s1.output)
+        s2.run("martlet", "store", "member", "replace", "s1", "--data-dir", "/var/lib/martlet")
+        self.assertEqual(self.s1.ready().voters(), ["s1", "s2", "s3"])

@@ -46,7 +46,7 @@ public struct ServerList: Sendable {
         await store.follow(Self.prefix) { body(Self.decode($0)) }
     }
 
-    func all() async throws -> [ServerAddress] {
+    public func all() async throws -> [ServerAddress] {
         Self.decode(try await store.records(under: Self.prefix))
     }
 

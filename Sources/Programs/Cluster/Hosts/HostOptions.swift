@@ -28,7 +28,7 @@ package struct HostOptions: Sendable {
 
     package init(role: HostRole) { self.role = role }
 
-    /// Only the first start reads the token, so its file may be deleted afterwards.
+    /// Only the first start needs the token, so its file may be deleted afterwards.
     func readToken() throws(CommandError) -> JoinToken {
         var text: String? = token
         if let tokenPath {

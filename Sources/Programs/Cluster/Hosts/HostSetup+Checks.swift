@@ -1,8 +1,12 @@
 import Basics
 import Glibc
+import HTTP
 import Joining
+import NIOCore
+import NIOPosix
 import Objects
 import ServiceProxy
+import Store
 
 extension HostSetup {
     static func address(
@@ -91,6 +95,24 @@ extension HostSetup {
                     "the cluster's \(flag) \(range) overlaps this host's route to"
                         + " \(route.destination) on \(route.interface)\(hint)")
             }
+        }
+    }
+
+    /// A second founder would share the first one's state, but not its CAs and keys.
+    func checkEtcdIsUnused() async throws {
+        guard let etcd = options.externalStore else { return }
+        let channel: GRPCChannel = GRPCChannel(
+            endpoints: try etcd.addresses(), tls: try etcd.tls(),
+            group: MultiThreadedEventLoopGroup.singleton)
+        defer { channel.close() }
+        let store: RemoteStore = RemoteStore(channel: channel, patienceMilliseconds: 15_000)
+        let servers: [ServerAddress]
+        do { servers = try await ServerList(store).all() } catch {
+            throw CommandError("etcd at \(etcd.text): \(CommandError(wrapping: error).message)")
+        }
+        if let first = servers.first {
+            throw CommandError(
+                "etcd at \(etcd.text) already holds a cluster; join it with --server \(first)")
         }
     }
 

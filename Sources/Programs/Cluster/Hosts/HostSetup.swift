@@ -61,6 +61,7 @@ struct HostSetup {
         } else if let server = options.server {
             layout = try await join(server)
         } else {
+            try await checkEtcdIsUnused()
             layout = try found()
         }
         try network.write(to: directory)
@@ -143,6 +144,13 @@ struct HostSetup {
     private mutating func resume() throws -> ClusterLayout {
         guard directory.hasLayout else {
             throw CommandError("\(directory.path) has keys but no cluster.json; pass --restore")
+        }
+        if let token = try? options.readToken(),
+            !token.pins(try Files.readText(directory.pkiPath + "/api-ca.crt"))
+        {
+            throw CommandError(
+                "the token pins another CA than that of the cluster in \(directory.path); to change"
+                    + " clusters, run `martlet reset` and delete the data")
         }
         var layout: ClusterLayout = try directory.readLayout()
         if let store = options.externalStore {

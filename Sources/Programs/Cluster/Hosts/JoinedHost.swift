@@ -22,6 +22,10 @@ package struct JoinedHost {
         defer { lock.release() }
         var setup: HostSetup = try HostSetup(directory, options)
         try await setup.run()
+        let folder: String = setup.host.cniConfiguration
+        if setup.host.podNetwork == .cni, Host.Files.list(folder).isEmpty {
+            say("the node stays NotReady until \(folder) holds a CNI configuration")
+        }
         try supervise(setup.host)
     }
 
