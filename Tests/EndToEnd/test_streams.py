@@ -102,7 +102,8 @@ class StreamTests(PodTools):
             deaf = [self.spawn(protocol, "exec", "-i", "web", "--", "sh", "-c", "sleep 1; echo end",
                                stdin=endless) for protocol in PROTOCOLS]
         for process in deaf:
-            self.assertEqual((process.communicate(timeout=60)[0], process.returncode), (b"end\n", 0))
+            out, err = process.communicate(timeout=60)
+            self.assertEqual((process.returncode, out), (0, b"end\n"), err)
 
     def test_a_terminal_is_resized(self):
         for protocol in PROTOCOLS:
@@ -134,7 +135,8 @@ class StreamTests(PodTools):
 
     def test_port_forward_reaches_the_pods_loopback(self):
         for protocol in PROTOCOLS:
-            process = self.spawn(protocol, "port-forward", "--address=127.0.0.1", "web", ":81", ":9")
+            process = self.spawn(
+                protocol, "port-forward", "--address=127.0.0.1", "web", ":81", ":9")
             good, closed = (int(re.search(rb":(\d+)", process.stdout.readline())[1]) for _ in "ab")
             idle = self.enterContext(socket.create_connection(("127.0.0.1", good), 60))
             busy = self.enterContext(socket.create_connection(("127.0.0.1", good), 60))
@@ -229,7 +231,8 @@ class Processes(StreamTests, unittest.TestCase):
     def test_every_server_reaches_the_node(self):
         for offset in range(3):
             server = f"--server=https://127.0.0.1:{self.cluster.api_port + offset}"
-            self.assertEqual(self.cluster.kubectl(server, "exec", "web", "--", "hostname").out, "web\n")
+            done = self.cluster.kubectl(server, "exec", "web", "--", "hostname")
+            self.assertEqual(done.out, "web\n")
 
     def test_proxies(self):
         request = self.account("proxier", ["*"], ["pods/proxy", "services/proxy", "nodes/proxy"])

@@ -69,7 +69,7 @@ public final class HTTPResponseWriter: Sendable {
         stream.end(trailers: trailers)
     }
 
-    /// Gives the caller the HTTP/1.1 connection, to switch protocols. `adopt` runs on its event loop
+    /// Hands over the HTTP/1.1 connection, to switch protocols. `adopt` runs on its event loop
     /// before anything more is read. The caller sends the response.
     package func takeConnection<Adopted: Sendable>(
         _ adopt: @escaping @Sendable (any Channel) throws -> Adopted

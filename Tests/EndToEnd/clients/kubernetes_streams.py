@@ -48,7 +48,8 @@ connection.sendall(b"GET /plain.txt HTTP/1.0\r\n\r\n")
 results["forwarded"] = b"".join(iter(lambda: connection.recv(4096), b"")).split()[-1].decode()
 
 results["log"] = b"".join(messages("log", "binary.k8s.io")).decode()
-results["timestamps"] = "Z up" in str(api.read_namespaced_pod_log("web", "default", timestamps=True))
+stamped = api.read_namespaced_pod_log("web", "default", timestamps=True)
+results["timestamps"] = "Z up" in str(stamped)
 results["oldest"] = [message.decode() for message in messages(
     "exec?command=echo&stdout=1", "channel.k8s.io")]
 results["base64"] = b"".join(base64.b64decode(message[1:]) for message in messages(

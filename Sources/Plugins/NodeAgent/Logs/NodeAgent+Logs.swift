@@ -68,9 +68,9 @@ extension NodeAgent {
     {
         let key = ResourceKind.pod.key(namespace: namespace, name: pod)
         guard let object = try? await access.get(key) else { return nil }
-        let all =
-            (object.status["initContainerStatuses"]?.elements ?? [])
-            + (object.status["containerStatuses"]?.elements ?? [])
+        let all: [JSON] = ["initContainer", "container", "ephemeralContainer"].flatMap {
+            object.status[$0 + "Statuses"]?.elements ?? []
+        }
         let status = all.first { $0["name"]?.stringValue == name }
         return status?.path("state", "waiting", "reason")?.stringValue
     }
