@@ -199,6 +199,12 @@ let package = Package(
         floor(
             "Kubernetes/Joining",
             objects + network + ["Kinds", "ObjectCache", "Admission", "PKI", crypto]),
+        floor(
+            "Kubernetes/DynamicAdmission",
+            objects + [
+                "CEL", "Kinds", "FieldManagement", "ObjectCache", "Admission", "Access", "Streams",
+            ]),
+        floor("Kubernetes/Fairness", objects + ["Kinds", "ObjectCache", "Admission"]),
         // Plugins
         floor(
             "Plugins/Dashboard",
@@ -206,6 +212,7 @@ let package = Package(
         floor(
             "Plugins/APIServer",
             objects + [
+                "DynamicAdmission", "Fairness",
                 "Kinds", "ObjectCache", "Access", "Admission", "FieldManagement", "HTTP", "Streams",
                 "History", "CustomResources", nioPosix, nioCore,
             ]),
@@ -236,6 +243,7 @@ let package = Package(
                 "ReplicaCore", "Replica", "EtcdMessages", "Store", "EtcdAPI", "PKI", "Documents",
                 "Objects",
                 "Access", "APIServer", "Informers", "Backup", "Joining", "Dashboard",
+                "DynamicAdmission",
                 "Controllers", "Scheduler", "NodeAgent", "NodeGate", "ServiceProxy", "ClusterDNS",
                 "Ingress", nioCore, nioPosix, nioSSL,
             ]),
@@ -341,6 +349,7 @@ let package = Package(
         tests("History", objects + ["History", "Admission"]),
         tests("Dashboard", ["Dashboard", "Basics", "Admission", "TestSupport"]),
         tests("CustomSchemas", ["CustomSchemas", "Documents", "Objects"]),
+        tests("Fairness", ["Fairness", "Basics"]),
         tests("Bolt", ["Bolt", "Basics"]),
         tests("Kinds", objects + ["Kinds"]),
         tests("PKI", ["PKI", "Basics"]),

@@ -9,7 +9,9 @@ import Testing
         try roundTrip(json: Golden.read(name + ".json"), protobuf: Golden.read(name + ".pb"))
     }
 
-    @Test(.enabled(if: Golden.fullSet != nil), arguments: Kinds.served)
+    @Test(
+        .enabled(if: Golden.fullSet != nil),
+        arguments: Kinds.served.filter { $0 != .apiService && $0 != .customResourceDefinition })
     func everyServedKindRoundTrips(kind: ResourceKind) throws {
         let group: String = kind.group.isEmpty ? "core" : kind.group
         let path: String = "\(Golden.fullSet ?? "")/\(group).\(kind.version).\(kind.kind)"

@@ -22,6 +22,7 @@ LAYERS = [
     "Admission",
     "CustomResources",
     "Access NodeGate Informers History Joining",
+    "DynamicAdmission Fairness",
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",
     "Cluster MartletStore MartletPlugin",

@@ -61,7 +61,12 @@ EXPLAINED = [
      r"^only \w+ reports \S*(\.default|\.type|spec\.version|storedVersions|-validations): "),
     ("rules are skipped when an embedded resource has an empty kind or version",
      r'/(kind|apiVersion)=""$', r"^only Martlet reports <nil>: .*rules were not checked"),
+    ("each server writes this status under its own name and in its own words",
+     r" APIService/", r"managedFields\.\w+-apiserver|^\.status\.conditions\[0\]\.message"),
     # Peculiar to the peer.
+    ("the peer runs without the controllers that write this status",
+     r" (FlowSchema|ValidatingAdmissionPolicy)/",
+     r'^\.status|managedFields\.martlet-apiserver|^\.cells.*"\?"'),
     ("upstream rejects selectable fields that vary by version unless the schemas do too",
      r" CustomResourceDefinition/", r"selectableFields: .*may only be set when"),
     ("the 1.34 peer still prints a Secrets column", r" ServiceAccount/.*: table", r"^\.c"),

@@ -10,7 +10,6 @@ from kube_compare_differences import Report
 from kube_compare_manifests import Edit, Manifest, sample_edits
 from kube_compare_servers import Response, Server
 
-EXTENSION_GROUPS = ("admissionregistration.", "apiregistration.")
 TABLE = "json;as=Table;v=v1;g=meta.k8s.io"
 DEFINITION = "CustomResourceDefinition"
 DRY = "?dryRun=All"
@@ -58,7 +57,7 @@ class Player:
         base = quote(f"/apis/{version}" if "/" in version else f"/api/{version}")
         resources = self.servers[0].send("GET", base).body.get("resources", [])
         own = [one for one in resources if one["kind"] == body["kind"]]
-        if not own or version.startswith(EXTENSION_GROUPS):
+        if not own:
             self.report.skipped += 1
             return
         self.report.manifests += 1
@@ -76,6 +75,8 @@ class Player:
             if body["kind"] == DEFINITION:
                 self.establish(path)
                 status = None
+            if body["kind"] in ("APIService", "FlowSchema", "ValidatingAdmissionPolicy"):
+                self.await_status(path, self.servers[0 if body["kind"] == "APIService" else 1:])
             if is_respelled(body, self.servers[0].send("GET", path).body):
                 self.label += " (respelled)"
             self.compare("table", "GET", f"{path}?includeObject=None", media=TABLE)
@@ -90,6 +91,13 @@ class Player:
             self.compare("delete", "DELETE", path)
         self.prepare("DELETE", f"{path}?gracePeriodSeconds=0")
         self.prepare("PATCH", path, {"metadata": {"finalizers": None}}, "merge-patch+json")
+
+    def await_status(self, path: str, servers: tuple[Server, ...]) -> None:
+        """A status that the server writes by itself must not race with the next update."""
+        for _ in range(100):
+            if all(server.send("GET", path).body.get("status") for server in servers):
+                return
+            time.sleep(0.05)
 
     def establish(self, path: str) -> None:
         """Martlet's controllers are off, so its definition gets the peer's status."""

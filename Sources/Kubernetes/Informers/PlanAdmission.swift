@@ -14,12 +14,15 @@ struct PlanAdmission {
     private static let writesMax = 2000
     private static let eventsMax = 1000
     private static let bytesMax = 8 << 20
+    private static let webhookMilliseconds: UInt64 = 1000
 
     struct Outcome {
         var plan: Plan
         var rejectedCreates: [ObjectReference: APIError] = [:]
         /// Reports the first rejection.
         var warning: EventRecord?
+        /// A write was left out because its webhook was not called.
+        var needsWebhook: Bool = false
     }
 
     let pipeline: WritePipeline
@@ -28,7 +31,8 @@ struct PlanAdmission {
     let owner: Object?
     let now: WallTime
 
-    func admit(_ plan: Plan) async -> Outcome {
+    func admit(_ plan: Plan, callsWebhooks: Bool) async -> Outcome {
+        var deadline: MonotonicTime?
         var options: WriteOptions = self.options
         options.keepsStoredVersion = true
         var outcome = Outcome(plan: plan)
@@ -44,13 +48,25 @@ struct PlanAdmission {
                 outcome.plan.requeue(afterMilliseconds: 0)
                 continue
             }
+            // After a slow call, what is admitted so far is committed before more are made.
+            let started: MonotonicTime = .now()
+            let end: MonotonicTime =
+                deadline ?? started.advanced(milliseconds: Self.webhookMilliseconds)
+            if key != ownKey { deadline = end }
+            session.callsWebhooks = callsWebhooks && (started < end || key == ownKey)
             do {
                 let accepted = try await pipeline.admit(write, options, session, now: now)
                 if case .put(_, let value, _) = accepted.mutation { bytes += value.count }
                 admitted.append(accepted)
             } catch {
-                let warning: EventRecord = reject(write, error, &outcome)
                 omitted.insert(key)
+                if error == AdmissionSession.needsWebhook {
+                    outcome.needsWebhook = true
+                    if !callsWebhooks, owner != nil { return outcome }
+                    if outcome.warning == nil { outcome.plan.requeue(afterMilliseconds: 0) }
+                    continue
+                }
+                let warning: EventRecord = reject(write, error, &outcome)
                 guard key == ownKey else { continue }
                 outcome.plan.keep(CommitRequest(mutations: []), events: [warning])
                 return outcome

@@ -14,6 +14,7 @@ extension PluginHost {
     /// view must reach before anything else is reconciled.
     func commitReady(_ term: Leadership.Term) async throws -> Int64 {
         try await renewEventLease()
+        lateEvents = [:]
         var batch = await assemble()
         var target: Int64 = 0
         while !batch.isEmpty {
@@ -27,6 +28,7 @@ extension PluginHost {
             switch response {
             case .committed(_, let last):
                 for member in batch.members where !member.hasFailed { queue.succeeded(member.key) }
+                for member in batch.members { writeLateEvents(of: member.key) }
                 return max(target, last)
             case .guardFailed(let index, let revision):
                 guard let member = batch.removeMember(ofGuard: index) else {
@@ -82,7 +84,7 @@ extension PluginHost {
             batch.byteCount < configuration.batchBytesMax,
             batch.mutationCount < Limits.commitMutationsMax / 2, let key = queue.take()
         {
-            let plan: Plan = await guardedPlan(key, &context)
+            guard let plan: Plan = await guardedPlan(key, &context) else { continue }
             for job in plan.jobs { jobs?.start(job, for: key) }
             if let delay = plan.requeueAfterMilliseconds {
                 queue.add(key, at: monotonic.advanced(milliseconds: delay))
@@ -108,37 +110,19 @@ extension PluginHost {
         return batch
     }
 
-    /// Reconciles a key and passes its writes through the pipeline.
-    ///
-    /// If a create is rejected, the key is reconciled again with the same random names, and
-    /// `context.make` throws the rejection. The status then describes what is really committed.
-    func admittedPlan(_ key: WorkKey, _ context: inout ReconcileContext) async -> Plan {
-        let random: SeededRandom = context.random
-        let plan: Plan = reconcile(key, &context)
-        if plan.isEmpty { return plan }
-        let admission = PlanAdmission(
-            pipeline: pipeline, options: writeOptions(key), owner: context.view[key.reference],
-            now: context.now)
-        let first: PlanAdmission.Outcome = await admission.admit(plan)
-        if first.rejectedCreates.isEmpty { return first.plan }
-        var again: ReconcileContext = context
-        again.random = random
-        again.rejections = first.rejectedCreates
-        var second: Plan = await admission.admit(reconcile(key, &again)).plan
-        context.random = SeededRandom(seed: again.random.next())
-        if let failure = first.plan.failure { second.fail(failure) }
-        if let warning = first.warning, !second.events.contains(where: { $0.kind == .warning }) {
-            second.record(warning)
-        }
-        return second
-    }
-
-    private func writeOptions(_ key: WorkKey) -> WriteOptions {
+    func writeOptions(_ key: WorkKey) -> WriteOptions {
         // Tools that ignore the fields of controllers know them by upstream's manager names.
         let isScheduler: Bool = configuration.plugin == "scheduler"
-        return WriteOptions(
+        var options = WriteOptions(
             user: .system(reconcilers[key.reconciler].component),
             fieldManager: isScheduler ? "kube-scheduler" : "kube-controller-manager")
+        // So do webhooks and policies, which often exempt system:masters.
+        options.reviewedUser =
+            isScheduler
+            ? UserInfo(name: "system:kube-scheduler", groups: [UserInfo.authenticatedGroup])
+            : UserInfo.serviceAccount(
+                namespace: "kube-system", name: reconcilers[key.reconciler].component)
+        return options
     }
 
     /// Events are written without guards, so that none can fail its plan.
@@ -149,6 +133,7 @@ extension PluginHost {
         let component = reconcilers[key.reconciler].component
         let options: WriteOptions = writeOptions(key)
         let session = AdmissionSession(cache: cache, freshness: .cached)
+        session.callsWebhooks = false
         var mutations: [CommitRequest.Mutation] = []
         for record in plan.events {
             let event = recorder.event(
@@ -160,6 +145,10 @@ extension PluginHost {
                 write.lease = lease
                 if let mutation = write.mutation { mutations.append(mutation) }
             } catch {
+                if error == AdmissionSession.needsWebhook {
+                    lateEvents[key, default: []].append(event)
+                    continue
+                }
                 // A namespace that is terminating or gone takes no events.
                 if error.code != 403, error.code != 404 { log("event dropped: \(error.message)") }
             }

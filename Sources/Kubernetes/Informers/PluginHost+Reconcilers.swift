@@ -21,13 +21,17 @@ extension PluginHost {
                     reconcilers[index].observe(
                         Change(old: old, new: new), in: view, now: now, dirty: &dirty)
                 }
-                for key in dirty.keys { queue.add(WorkKey(reconciler: index, reference: key)) }
+                for reference in dirty.keys {
+                    let key = WorkKey(reconciler: index, reference: reference)
+                    queue.add(key)
+                    if !parked.entries.isEmpty { parked.entries[key]?.isDirty = true }
+                }
             }
         }
     }
 
     /// A crash during admission counts against the reconciled object too.
-    func guardedPlan(_ key: WorkKey, _ context: inout ReconcileContext) async -> Plan {
+    func guardedPlan(_ key: WorkKey, _ context: inout ReconcileContext) async -> Plan? {
         let reference: ObjectReference = key.reference
         let component: String = reconcilers[key.reconciler].component
         let subject: String = CrashLog.subject(

@@ -54,6 +54,10 @@ public final class PluginHost {
     var eventLease: (id: Int64, until: MonotonicTime)?
     /// Plans to commit one by one, after a commit of several was refused as a whole.
     var soloPlans = 0
+    var parked: ParkedPlans = ParkedPlans()
+    /// The events of the current batch that need a webhook.
+    var lateEvents: [WorkKey: [Object]] = [:]
+    let eventTasks: Locked<Int> = Locked(0)
     private let customKinds: CustomKindCatalog
     /// A definition changed since the view's kinds were set.
     var hasStaleKinds: Bool = false
@@ -134,6 +138,7 @@ public final class PluginHost {
         try await crashGuard.share(through: store)
         let updates = CacheSubscription(cache, kinds: configuration.kinds, wakeup: renewal.wakeup)
         reconcilers = makeReconcilers() + [SkipReporter(crashGuard: crashGuard)]
+        parked = ParkedPlans(wakeup: renewal.wakeup)
         defer { forget() }
         jobs = BackgroundJobs(wakeup: renewal.wakeup)
         for reconciler in reconcilers { view.register(reconciler.indexes) }
@@ -151,6 +156,7 @@ public final class PluginHost {
             while hasStaleKinds { try await updateKinds(updates, renewal) }
             for key in jobs?.takeFinished() ?? [] { queue.add(key) }
             queue.advance(to: .now())
+            for key in parked.collect() { queue.add(key) }
             if queue.isEmpty {
                 await updates.wakeup.wait(until: queue.nextTime())
             } else {
@@ -206,6 +212,8 @@ public final class PluginHost {
     private func forget() {
         view = ClusterView(kinds: configuration.kinds, namesOnly: configuration.namesOnly)
         queue.removeAll()
+        parked.cancel()
+        parked = ParkedPlans()
         reconcilers = []
         jobs = nil
         soloPlans = 0

@@ -55,6 +55,11 @@ public final class CacheSubscription: Sendable {
         return feed.withState { $0.resubscribe(inbox, to: Set(kinds)) }
     }
 
+    /// From now on, `wakeup` is not signalled for commits that change only other kinds.
+    public func ignoreProgress() {
+        for (feed, inbox) in sources { feed.withState { _ in inbox.followsRevision = false } }
+    }
+
     /// Asks for an update with the store's revision, even if no object changed.
     public func requestProgress() {
         for source in sources { source.feed.requestProgress() }

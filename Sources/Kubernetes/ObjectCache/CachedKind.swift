@@ -6,6 +6,8 @@ final class Inbox: @unchecked Sendable, Hashable {
     let bucket: (index: ObjectIndex, key: String)
     /// Whether the feed delivers to it.
     var isAttached: Bool = false
+    /// Whether a subscription wakes for commits that change none of its kinds.
+    var followsRevision: Bool = true
     /// Events up to here were queued or taken.
     var position: Int64
     private(set) var byteCount: Int = 0

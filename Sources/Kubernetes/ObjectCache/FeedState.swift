@@ -107,7 +107,10 @@ struct FeedState: Sendable {
         }
         revision = max(revision, batch.revision)
         woken += waiters.values
-        woken += subscriptions.keys.map(\.wakeup)
+        for inbox in subscriptions.keys
+        where inbox.followsRevision || !inbox.isAttached || !inbox.events.isEmpty {
+            woken.append(inbox.wakeup)
+        }
     }
 
     /// The store watch ended. Watches fall back to the store; subscriptions await a new list.

@@ -41,6 +41,13 @@ public final class ClusterAuthorizer: Authorizer {
         return try await policy(.current).reason(allowing: user, request)
     }
 
+    /// Like `reason`, for callers that cannot wait. It decides by the roles as they are now.
+    public func snapshot() async throws(APIError) -> @Sendable (UserInfo, AccessRequest) -> String?
+    {
+        let roles: RBACPolicy = try await policy(.cached)
+        return { $0.isMaster ? "member of system:masters" : roles.reason(allowing: $0, $1) }
+    }
+
     func policy(_ freshness: ObjectCache.Freshness) async throws(APIError) -> RBACPolicy {
         do throws(StoreError) {
             if freshness != .cached { try await cache.synchronize(RBACPolicy.kinds, freshness) }

@@ -6,6 +6,12 @@ public import Objects
 
 /// The state that the writes of one commit share: what they read, and the quota they use.
 public final class AdmissionSession {
+    public static let needsWebhook: APIError = .serviceUnavailable("the write needs a webhook")
+
+    /// If false, a write that a webhook matches throws `needsWebhook` instead of waiting for it.
+    public var callsWebhooks: Bool = true
+    /// Such a rejection is not checked again with fresher reads.
+    public var isDeniedByWebhook: Bool = false
     public let cache: ObjectCache
     /// For the client.
     public var warnings: [String] = []

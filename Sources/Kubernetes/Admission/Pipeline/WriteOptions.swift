@@ -1,5 +1,6 @@
 public import Basics
 public import Keyspace
+public import Objects
 
 /// Who writes, and how.
 public struct WriteOptions: Sendable {
@@ -12,6 +13,13 @@ public struct WriteOptions: Sendable {
     public var keepsStoredVersion = false
     /// What the request was authorized as. An update that turns into a create is checked again.
     public var authorized: AccessRequest?
+    /// For the server's own writes, which no webhook or policy may block.
+    public var skipsDynamicAdmission: Bool = false
+    /// Who webhooks and policies see in place of `user`.
+    public var reviewedUser: UserInfo?
+    /// The built-in version that the client used, if it is not the stored one.
+    public var requestKind: ResourceKind?
+    public var deletion: DeleteOptions?
     /// Added to the same commit. If one of these guards fails, the write fails with 409.
     public var guards: [CommitRequest.Guard] = []
     public var mutations: [CommitRequest.Mutation] = []

@@ -62,6 +62,7 @@ extension WritePipeline {
         _ options: WriteOptions
     ) async throws(APIError) -> WriteResult {
         var combined = options
+        combined.deletion = deletion
         combined.isDryRun = options.isDryRun || deletion.isDryRun
         return try await run(combined) { session async throws(APIError) in
             guard let stored = try await read(kind, namespace, name) else {
@@ -89,6 +90,7 @@ extension WritePipeline {
             do {
                 write = try await attempt(session)
             } catch {
+                if session.isDeniedByWebhook { throw error }
                 // This replica may not have applied a write that another one has confirmed.
                 if isFirst, session.hasRead, error.code == 403 || error.code == 404 { continue }
                 throw error

@@ -61,6 +61,8 @@ public struct WritePipeline: Sendable {
             try await mutate(&request, session)
             request.object = try Strategy.finishUpdate(
                 old.kind, old: old, new: request.object, subresource: part, now: now)
+        } else {
+            try await mutate(&request, session)
         }
         try await validate(&request, session)
         FieldManager.keepTimes(&request.object, old: old.json)

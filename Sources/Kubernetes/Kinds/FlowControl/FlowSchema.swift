@@ -11,12 +11,16 @@ extension ResourceKind {
         rules.defaults = { $0.update("spec") { $0.fillZeros(["matchingPrecedence": 1000]) } }
         rules.validate = validate
         rules.validateStatus = { schema, _ in schema["status"]["conditions"].checkConditionTypes() }
-        rules.warnStoredOnly("API priority and fairness")
+        rules.validateUpdate = { $0.keepSpec(of: ["exempt", "catch-all"], $1.old) }
         rules.table = TablePrinter(columns)
     }
 }
 
 extension ValidatedField {
+    func keepSpec(of mandatory: [String], _ old: JSON) {
+        if mandatory.contains(self["metadata"]["name"].text) { self["spec"].immutable(old["spec"]) }
+    }
+
     func checkConditionTypes() {
         var types: Set<JSON> = []
         for condition in items { condition["type"].requireUnique({ _ in [] }, in: &types) }

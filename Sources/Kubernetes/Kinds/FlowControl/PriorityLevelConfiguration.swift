@@ -12,7 +12,7 @@ extension ResourceKind {
         rules.defaults = { $0.updatePresent("spec", applyDefaults) }
         rules.validate = validate
         rules.validateStatus = { level, _ in level["status"]["conditions"].checkConditionTypes() }
-        rules.warnStoredOnly("API priority and fairness")
+        rules.validateUpdate = { $0.keepSpec(of: ["catch-all"], $1.old) }
         rules.table = TablePrinter(columns)
     }
 }

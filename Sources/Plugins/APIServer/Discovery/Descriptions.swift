@@ -151,6 +151,13 @@ enum Descriptions {
         Eviction A request to delete a pod if its disruption budget allows it.
         Binding A scheduler's request to assign a pod to a node.
         CustomResourceDefinition Adds a kind to the API, with its names, versions and schemas.
+        APIService Hands one version of an API group to another server.
+        MutatingWebhookConfiguration HTTPS services that may change objects before they are stored.
+        ValidatingWebhookConfiguration HTTPS services that may reject requests.
+        MutatingAdmissionPolicy CEL expressions that change objects before they are stored.
+        MutatingAdmissionPolicyBinding Puts a MutatingAdmissionPolicy into effect.
+        ValidatingAdmissionPolicy CEL expressions that requests must satisfy.
+        ValidatingAdmissionPolicyBinding Puts a ValidatingAdmissionPolicy into effect.
         PriorityClass A named pod priority. Higher priorities may preempt lower ones.
         RuntimeClass A container runtime configuration that pods can select.
         Service A stable address and DNS name that forward to a set of pods.

@@ -17,6 +17,7 @@ extension RequestContext {
     func writeOptions() throws(APIError) -> WriteOptions {
         var options = WriteOptions(user: identity.info, fieldManager: try fieldManager())
         options.isDryRun = try isDryRun()
+        if kind.storageKind != kind { options.requestKind = kind }
         options.isApply = info.verb == "patch" && mediaType == PatchBody.applyType
         options.authorized = AccessRequest(
             verb: info.verb, group: info.group, resource: info.resource,

@@ -14,8 +14,8 @@ extension ResourceService {
     }
 
     func issueToken(_ context: RequestContext) async throws(APIError) -> APIResponse {
-        let (body, warnings) = try context.decodeBody(
-            apiVersion: "authentication.k8s.io/v1", kind: "TokenRequest")
+        let (body, warnings) = try await admittedBody(
+            context, .token, apiVersion: "authentication.k8s.io/v1", kind: "TokenRequest")
         var answer: JSON = try await access.tokens.request(
             body, namespace: context.namespace, name: context.info.name, by: context.identity.info,
             now: .now())

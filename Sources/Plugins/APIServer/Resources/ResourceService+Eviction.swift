@@ -11,11 +11,14 @@ extension ResourceService {
     /// Deletes a pod if its disruption budget allows it. The budget is charged in the same commit,
     /// so concurrent evictions cannot exceed it.
     func evict(_ context: RequestContext) async throws(APIError) -> APIResponse {
-        let (body, warnings) = try context.decodeBody(apiVersion: "policy/v1", kind: "Eviction")
+        let (body, warnings) = try await admittedBody(
+            context, .eviction, apiVersion: "policy/v1", kind: "Eviction")
         try context.checkIdentity(of: body)
         let deletion: DeleteOptions = try DeleteOptions(body["deleteOptions"] ?? .null)
         var options: WriteOptions = try context.writeOptions()
         options.isDryRun = options.isDryRun || deletion.isDryRun
+        // Webhooks see the eviction, and not the delete that it causes.
+        options.skipsDynamicAdmission = true
         for _ in 0..<Self.attemptsMax {
             let request: CommitRequest = try await planEviction(context, deletion, options)
             if !options.isDryRun, !request.mutations.isEmpty {

@@ -9,7 +9,7 @@ extension ResourceService {
         let (kind, info) = (context.kind, context.info)
         if info.verb == "get" {
             let item = try await readExisting(kind, namespace: info.namespace, name: info.name)
-            return APIResponse(json: Self.scaleJSON(try item.object()))
+            return APIResponse(json: try item.object().scale)
         }
         let options: WriteOptions = try context.writeOptions()
         let version: String = "autoscaling/v1"
@@ -26,7 +26,7 @@ extension ResourceService {
         }
         let result = try await change(context, .scale, options) { old throws(APIError) in
             if let patch {
-                scale = try patch.apply(to: Self.scaleJSON(old), apiVersion: version, kind: "Scale")
+                scale = try patch.apply(to: old.scale, apiVersion: version, kind: "Scale")
             }
             try context.checkIdentity(of: scale.json)
             try Self.checkVersionAndUID(of: scale.json, against: old)
@@ -48,29 +48,7 @@ extension ResourceService {
             merged[path: path] = count
             return merged
         }
-        return APIResponse(json: Self.scaleJSON(try context.item(result).object()))
+        return APIResponse(json: try context.item(result).object().scale)
             .warning(scale.warnings + result.warnings)
-    }
-
-    private static func scaleJSON(_ object: Object) -> JSON {
-        var metadata: JSON = [
-            "name": .string(object.name), "namespace": .string(object.namespace),
-            "uid": .string(object.uid), "resourceVersion": .string(String(object.revision)),
-        ]
-        metadata["creationTimestamp"] = object.metadata["creationTimestamp"]
-        if !object.kind.isNamespaced { metadata["namespace"] = nil }
-        let paths: ScalePaths = object.kind.rules.scale
-        var status: JSON = ["replicas": object.json[path: paths.statusReplicas] ?? 0]
-        var terms: JSON? = object.spec["selector"]
-        if object.kind == .replicationController { terms = ["matchLabels": terms ?? [:]] }
-        if object.kind.custom != nil {
-            status["selector"] = paths.selectorText.flatMap { object.json[path: $0] }
-        } else if let selector = try? LabelSelector(object: terms) {
-            status["selector"] = .string(selector.description)
-        }
-        return [
-            "kind": "Scale", "apiVersion": "autoscaling/v1", "metadata": metadata,
-            "spec": ["replicas": object.json[path: paths.specReplicas] ?? 0], "status": status,
-        ]
     }
 }

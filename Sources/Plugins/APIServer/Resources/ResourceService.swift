@@ -2,6 +2,7 @@ import Access
 import Admission
 import Basics
 import Documents
+import DynamicAdmission
 import HTTP
 import Keyspace
 import Kinds
@@ -16,13 +17,17 @@ struct ResourceService: Sendable {
     let allocator: ServiceAllocator
     let pipeline: WritePipeline
     let access: AccessControl
+    let dynamicAdmission: DynamicAdmission
     let metrics: Metrics
     let tunnels: AgentTunnels
 
     /// Tries of a write that loses against other writers before the client is told.
     static let attemptsMax = 64
-    static let ownWrite = WriteOptions(
-        user: .system("apiserver"), fieldManager: "martlet-apiserver")
+    static let ownWrite: WriteOptions = {
+        var options = WriteOptions(user: .system("apiserver"), fieldManager: "martlet-apiserver")
+        options.skipsDynamicAdmission = true
+        return options
+    }()
 
     // MARK: - The store, with the API's errors
 

@@ -1,6 +1,7 @@
 import Access
 public import Admission
 import Documents
+import Fairness
 public import HTTP
 import History
 import Kinds
@@ -19,10 +20,10 @@ extension APIServer {
         return try await access.authenticate(token: token)
     }
 
-    /// Authenticates, impersonates and authorizes, and removes the credentials from the request.
+    /// Authenticates, impersonates, waits for a seat and authorizes. Removes the credentials.
     func admit(
         _ head: inout HTTPRequestHead, as given: UserInfo?, _ action: AccessRequest,
-        _ audit: RequestAudit?
+        _ audit: RequestAudit?, _ claim: inout FlowControl.Claim?
     ) async throws(APIError) -> UserInfo {
         var user: UserInfo = given ?? UserInfo(name: "", groups: [])
         do {
@@ -37,6 +38,8 @@ extension APIServer {
             audit?.record?.setImpersonated(user)
         }
         head.headers.removeCredentials()
+        claim = flowControl.claim(user, action)
+        if let claim { try await flowControl.wait(for: claim) }
         // These calls authorize each object that they read or write.
         if action.path?.hasPrefix(HistoryRequest.pathPrefix) == true { return user }
         var checked: AccessRequest = action

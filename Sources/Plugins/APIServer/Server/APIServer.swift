@@ -2,6 +2,8 @@ public import Access
 public import Admission
 import Basics
 import CustomResources
+import DynamicAdmission
+import Fairness
 public import HTTP
 import Kinds
 import NIOCore
@@ -27,6 +29,8 @@ public final class APIServer: Sendable {
         public var tokenKey: TokenKey = TokenKey()
         public var authenticators: [AccessControl.Authenticator] = []
         public var auditLog: AuditLog?
+        /// Without it, aggregated APIs see every request as anonymous.
+        public var frontProxy: FrontProxy?
         /// One line for the server's log.
         public var log: @Sendable (String) -> Void = { _ in }
 
@@ -51,7 +55,12 @@ public final class APIServer: Sendable {
     let customKinds: CustomKindCatalog
     private let health: HealthChecks
     private let metrics = Metrics()
-    private let documents: Documents
+    let documents: Documents
+    let flowControl: FlowControl = FlowControl()
+    /// By `apis/GROUP/VERSION`.
+    let aggregated: Locked<[String: AggregatedRoute]> = Locked([:])
+    /// For the writes of node agents.
+    public let nodePipeline: WritePipeline
 
     public init(store: any Store, cache: ObjectCache? = nil, options: Options = Options()) {
         let cache: ObjectCache = cache ?? ObjectCache(store: store, log: options.log)
@@ -68,10 +77,13 @@ public final class APIServer: Sendable {
         access = AccessControl(
             cache: cache, tokenKey: options.tokenKey, authenticators: options.authenticators)
         access.register(in: &plugins)
+        let extensions = DynamicAdmission(cache: cache, backends: backends, log: options.log)
+        plugins = extensions.extending(plugins)
+        nodePipeline = WritePipeline(cache: cache, plugins: extensions.extending(.standard))
         service = ResourceService(
             store: store, cache: cache, allocator: allocator,
             pipeline: WritePipeline(cache: cache, plugins: plugins, authorizer: access.authorizer),
-            access: access,
+            access: access, dynamicAdmission: extensions,
             metrics: metrics,
             tunnels: tunnels)
         customKinds = CustomKindCatalog(cache: cache, backends: backends, log: options.log)
@@ -116,9 +128,16 @@ public final class APIServer: Sendable {
         let audit: RequestAudit? = RequestAudit(options.auditLog, request, info)
         var response: APIResponse?
         var failure: APIError?
+        var claim: FlowControl.Claim?
         do {
             let user: UserInfo = try await admit(
-                &request.head, as: given, info.action(query, kind), audit)
+                &request.head, as: given, info.action(query, kind), audit, &claim)
+            // A stream needs a seat to start, but does not keep it.
+            if let claim,
+                info.verb == "watch" || info.subresource == "log" || info.connection != nil
+            {
+                flowControl.release(claim)
+            }
             response = try await route(request, info, query, kind, Identity(info: user), writer)
         } catch {
             failure = error
@@ -126,6 +145,11 @@ public final class APIServer: Sendable {
             if error.code >= 500 {
                 options.log("\(request.head.method) \(request.head.path): \(error.code) \(error)")
             }
+        }
+        if let claim {
+            flowControl.release(claim)
+            response?.headers.add("x-kubernetes-pf-flowschema-uid", claim.schemaUID)
+            response?.headers.add("x-kubernetes-pf-prioritylevel-uid", claim.levelUID)
         }
         audit?.end(&response, failure)
         // The request itself may have loaded a custom kind.
@@ -143,6 +167,9 @@ public final class APIServer: Sendable {
         _ kind: ResourceKind?, _ identity: Identity, _ writer: HTTPResponseWriter
     ) async throws(APIError) -> APIResponse? {
         if request.isTooLarge { throw .tooLarge() }
+        if let api: AggregatedAPI = try aggregatedAPI(for: info) {
+            return try await api.forward(request, info, as: identity.info, writer)
+        }
         guard info.target == .resource else {
             if let response = try await history(request, info, query, identity) { return response }
             return try await path(request, info, query)
@@ -186,12 +213,13 @@ public final class APIServer: Sendable {
             let status = try? await service.store.status()
             return .text(
                 metrics.text(
-                    revision: status?.revision ?? 0, fileBytes: status?.fileBytes ?? 0))
+                    revision: status?.revision ?? 0, fileBytes: status?.fileBytes ?? 0)
+                    + flowControl.metrics)
         default:
             if info.path.hasPrefix("/apis") || info.path.hasPrefix("/openapi") {
                 await refreshDiscovery()
             }
-            return try documents.respond(info.path, query, request.head.headers)
+            return try discovery(info.path, query, request.head.headers)
         }
     }
 }

@@ -1,3 +1,4 @@
+import Admission
 public import HTTP
 import Objects
 import Streams
@@ -8,7 +9,14 @@ extension APIServer {
     public func pluginHandler(store: any HTTPHandler) -> any HTTPHandler {
         let metrics: AsyncHTTPHandler = AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
             do throws(APIError) {
-                try await self.usage.respond(request.head).send(to: writer)
+                let info = RequestInfo(
+                    method: "GET", path: request.head.path, query: QueryParameters(""))
+                guard let api: AggregatedAPI = try self.aggregatedAPI(for: info) else {
+                    return try await self.usage.respond(request.head).send(to: writer)
+                }
+                try await api.forward(
+                    request, info, as: .system("horizontal-pod-autoscaler"), writer)?.send(
+                        to: writer)
             } catch {
                 APIResponse(error).send(to: writer)
             }

@@ -21,6 +21,7 @@ extension ResourceService {
         guard context.kind.hasSubresource(part),
             context.kind.isNamespaced != context.info.namespace.isEmpty
         else { throw .unknownPath }
+        try await admitConnection(context, part)
         do {
             if part == .proxy { return try await proxy(context, writer) }
             try await upgrade(part, context, writer)

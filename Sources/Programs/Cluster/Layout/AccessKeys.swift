@@ -63,7 +63,7 @@ struct AccessKeys {
     }
 
     /// Never replaces a file, so servers that start together agree on one key.
-    private func create(_ path: String, _ text: String) throws(CommandError) {
+    func create(_ path: String, _ text: String) throws(CommandError) {
         let temporary: String = "\(path).\(getpid())"
         try Files.write(temporary, text: text + "\n", mode: 0o600)
         defer { Files.removeTree(temporary) }

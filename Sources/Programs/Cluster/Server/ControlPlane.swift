@@ -44,11 +44,11 @@ struct ControlPlane {
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
         options.auditLog = try kubernetes.access.openAuditLog(log)
         let cache = ObjectCache(store: store, log: options.log)
-        let pipeline = WritePipeline(cache: cache)
-        options.agentHandler = { peer, _ in
+        options.frontProxy = try AccessKeys(directory: directory).frontProxy()
+        options.agentHandler = { [api] peer, _ in
             var router = GRPCRouter()
             let user = UserInfo(name: peer.commonName, groups: peer.organizations)
-            if let client = GateClient(user) {
+            if let client = GateClient(user), let pipeline = api.withLock({ $0 })?.nodePipeline {
                 EtcdAPI.register(on: &router, store: GatedStore(pipeline, for: client))
             }
             return router
@@ -84,6 +84,7 @@ struct ControlPlane {
         }
         Task { await stop.run(server.maintainAPIService) }
         if let join { Task { await stop.run(join.run) } }
+        Task { await stop.run(server.followConfiguration) }
         return port
     }
 

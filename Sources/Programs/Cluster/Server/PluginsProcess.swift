@@ -1,6 +1,8 @@
 import Access
+import Admission
 import Basics
 import Controllers
+import DynamicAdmission
 import Glibc
 import HTTP
 import Host
@@ -55,7 +57,11 @@ package struct PluginsProcess: Sendable {
         let server: ServerLink = ServerLink(socketPath: socketPath, group: channel.eventLoop)
         let leading: Locked<Int> = Locked(0)
         var environment: PluginEnvironment = PluginEnvironment()
-        environment.cache = ObjectCache(store: store, namesOnly: [.event], log: { log.line($0) })
+        let cache = ObjectCache(store: store, namesOnly: [.event], log: { log.line($0) })
+        environment.cache = cache
+        environment.admission = .forPlugins(cache: cache, backends: server.backends) {
+            log.line($0)
+        }
         environment.backends = server.backends
         environment.crashDirectory = directory.pluginsPath(replica)
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }

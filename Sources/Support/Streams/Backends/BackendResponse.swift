@@ -32,7 +32,7 @@ public struct BackendResponse: Sendable {
         }
     }
 
-    func collect(bytesMax: Int) async throws -> HTTPClientResponse {
+    public func collect(bytesMax: Int) async throws -> HTTPClientResponse {
         var bytes: Bytes = []
         while let part = try await body.read() {
             bytes += Bytes(buffer: part)

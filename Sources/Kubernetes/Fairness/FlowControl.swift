@@ -1,0 +1,171 @@
+public import Admission
+import Basics
+import Kinds
+import ObjectCache
+public import Objects
+import Views
+
+/// API priority and fairness: limits how many requests of each priority level run at once.
+public final class FlowControl: Sendable {
+    /// A classified request. Pass it to `release` when it ends, whether or not it got a seat.
+    public struct Claim: Sendable {
+        let schema: FlowSchema
+        /// 0 if it is exempt.
+        var ticket: UInt64 = 0
+        var arrival: PriorityLevel.Arrival = .seated
+
+        public var schemaUID: String { schema.uid }
+        public var levelUID: String { schema.levelUID }
+    }
+
+    private struct State: Sendable {
+        var levels: [String: PriorityLevel] = [:]
+        var waiters: [UInt64: Wakeup] = [:]
+        var rejections: [String: Int] = [:]
+        var lastTicket: UInt64 = 0
+        var shared: MonotonicTime = .now()
+
+        mutating func dispatch(_ level: String) -> [Wakeup] {
+            let started: [UInt64] = levels[level]?.dispatch() ?? []
+            return started.compactMap { waiters.removeValue(forKey: $0) }
+        }
+
+        mutating func share(forgetting: Bool) -> [Wakeup] {
+            let names: [String] = Array(levels.keys)
+            for name in names where forgetting { levels[name]?.forgetDemand() }
+            PriorityLevel.share(&levels)
+            shared = .now()
+            return names.flatMap { dispatch($0) }
+        }
+    }
+
+    private static let seats: Int = 600
+    private static let listSeats: Int = 4
+    private static let waitMilliseconds: UInt64 = 15_000
+    private static let shareMilliseconds: UInt64 = 10_000
+
+    private let schemas: Locked<[FlowSchema]> = Locked([])
+    private let state: Locked<State> = Locked(State())
+
+    /// Nothing is limited until `configure`.
+    public init() {}
+
+    /// Takes all FlowSchemas and priority levels. Running and waiting requests keep their places.
+    public func configure(_ objects: [Object]) {
+        let levels: [Object] = objects.filter { $0.kind == .priorityLevelConfiguration }
+        let limits: [String: PriorityLevel.Limits] = Self.limits(of: levels)
+        let sorted: [FlowSchema] = objects.filter { $0.kind == .flowSchema }
+            .compactMap { FlowSchema($0, levels: levels) }
+            .sorted { ($0.precedence, $0.name) < ($1.precedence, $1.name) }
+        let started: [Wakeup] = state.withLock { state in
+            state.levels = state.levels.filter { !$0.value.isIdle }
+            state.rejections = state.rejections.filter { limits[$0.key] != nil }
+            for (name, limit) in limits {
+                state.levels[name, default: PriorityLevel()].limits = limit
+            }
+            return state.share(forgetting: true)
+        }
+        schemas.withLock { $0 = sorted }
+        for waiter in started { waiter.signal() }
+    }
+
+    /// Asks for a seat; nil if no schema matches.
+    public func claim(_ user: UserInfo, _ request: AccessRequest) -> Claim? {
+        let all: [FlowSchema] = schemas.withLock { $0 }
+        guard let schema = all.first(where: { $0.matches(user, request) }) else { return nil }
+        // No configuration can lock out the administrators.
+        if schema.isExempt || user.isMaster { return Claim(schema: schema) }
+        let flow: UInt64 = schema.flow(user, request)
+        let isWide: Bool =
+            request.name.isEmpty && (request.verb == "list" || request.verb == "deletecollection")
+        let (claim, started): (Claim, [Wakeup]) = state.withLock { state in
+            let age: UInt64 = MonotonicTime.now().milliseconds(since: state.shared)
+            let periods: UInt64 = age / Self.shareMilliseconds
+            let started: [Wakeup] = periods == 0 ? [] : state.share(forgetting: periods > 1)
+            state.lastTicket += 1
+            let ticket: UInt64 = state.lastTicket
+            let arrival: PriorityLevel.Arrival? = state.levels[schema.level]?
+                .arrive(ticket, flow: flow, width: isWide ? Self.listSeats : 1)
+            if arrival == .queued { state.waiters[ticket] = Wakeup() }
+            return (Claim(schema: schema, ticket: ticket, arrival: arrival ?? .seated), started)
+        }
+        for waiter in started { waiter.signal() }
+        return claim
+    }
+
+    /// Returns when the request has its seat, or throws 429.
+    public func wait(for claim: Claim) async throws(APIError) {
+        switch claim.arrival {
+        case .seated:
+            // Requests that never suspend would otherwise pile up in the executor, uncounted.
+            if claim.ticket != 0 { await Task.yield() }
+            return
+        case .queued:
+            let deadline: MonotonicTime = .now().advanced(milliseconds: Self.waitMilliseconds)
+            while !Task.isCancelled, MonotonicTime.now() < deadline {
+                guard let wakeup = state.withLock({ $0.waiters[claim.ticket] }) else { return }
+                await wakeup.wait(until: deadline)
+            }
+        case .rejected: break
+        }
+        let level: String = claim.schema.level
+        state.withLock { $0.rejections[level, default: 0] += 1 }
+        throw .tooManyRequests("too many requests at priority level \"\(level)\"; try again later")
+    }
+
+    /// May be called more than once.
+    public func release(_ claim: Claim) {
+        guard claim.ticket != 0 else { return }
+        let started: [Wakeup] = state.withLock { state in
+            state.waiters[claim.ticket] = nil
+            state.levels[claim.schema.level]?.leave(claim.ticket)
+            return state.dispatch(claim.schema.level)
+        }
+        for waiter in started { waiter.signal() }
+    }
+
+    /// In the Prometheus text format.
+    public var metrics: String {
+        let now: State = state.withLock { $0 }
+        var text: String = ""
+        func add(_ suffix: String, _ type: String, _ value: (String, PriorityLevel) -> Int) {
+            let metric: String = "apiserver_flowcontrol_" + suffix
+            text += "# TYPE \(metric) \(type)\n"
+            for (name, level) in now.levels.sorted(by: { $0.key < $1.key }) {
+                text += "\(metric){priority_level=\"\(name)\"} \(value(name, level))\n"
+            }
+        }
+        add("current_executing_seats", "gauge") { $1.occupied }
+        add("current_inqueue_requests", "gauge") { $1.waitingCount }
+        add("current_limit_seats", "gauge") { $1.limits.seats + $1.borrowed }
+        add("rejected_requests_total", "counter") { name, _ in now.rejections[name] ?? 0 }
+        return text
+    }
+
+    private static func limits(of levels: [Object]) -> [String: PriorityLevel.Limits] {
+        typealias Spec = FlowControlV1.PriorityLevelConfigurationSpec
+        func bounded(_ number: Int64?) -> Int { Int(UInt32(clamping: number ?? 0)) }
+        func shares(_ spec: Spec) -> Int {
+            bounded(spec.limited.nominalConcurrencyShares ?? spec.exempt.nominalConcurrencyShares)
+        }
+        let total: Int = max(1, levels.reduce(0) { $0 + shares(Spec($1.spec)) })
+        var result: [String: PriorityLevel.Limits] = [:]
+        for level in levels {
+            let spec = Spec(level.spec)
+            let own: Int = (seats * shares(spec) + total - 1) / total
+            func part(_ percent: Int64?) -> Int { (own * bounded(percent) + 50) / 100 }
+            let queuing: FlowControlV1.QueuingConfiguration = spec.limited.limitResponse.queuing
+            var limits = PriorityLevel.Limits()
+            limits.seats = own
+            limits.lendable = part(spec.limited.lendablePercent ?? spec.exempt.lendablePercent)
+            if let percent = spec.limited.borrowingLimitPercent {
+                limits.borrowable = part(percent)
+            }
+            limits.queues = bounded(queuing.queues)
+            limits.handSize = bounded(queuing.handSize)
+            limits.queueLength = bounded(queuing.queueLengthLimit)
+            result[level.name] = limits
+        }
+        return result
+    }
+}

@@ -1,0 +1,95 @@
+import Admission
+import Basics
+import Documents
+import HTTP
+import Kinds
+import ObjectCache
+import Objects
+import Views
+
+extension APIServer {
+    struct AggregatedRoute: Sendable {
+        let api: AggregatedAPI
+        let monitor: Task<Void, Never>
+        /// The stored status, which another server may have written since this one's last probe.
+        var isReportedAvailable: Bool = false
+    }
+
+    /// The API that serves this request instead of this server. Throws 503 if it is down.
+    func aggregatedAPI(for info: RequestInfo) throws(APIError) -> AggregatedAPI? {
+        let routes: [String: AggregatedRoute] = aggregated.withLock { $0 }
+        if routes.isEmpty { return nil }
+        var path: String = "apis/\(info.group)/\(info.version)"
+        if info.target == .path {
+            let openAPI: String = "/openapi/v3/"
+            path = String(info.path.dropFirst(info.path.hasPrefix(openAPI) ? openAPI.count : 1))
+        }
+        guard let route: AggregatedRoute = routes[path] else { return nil }
+        let condition: StatusCondition? = route.api.health.withLock { $0.condition }
+        if route.isReportedAvailable || condition?.isTrue == true { return route.api }
+        throw .serviceUnavailable(
+            "APIService \(route.api.name) is unavailable: "
+                + (condition?.message ?? "no answer yet")
+        )
+    }
+
+    /// Discovery and OpenAPI, with the aggregated APIs. It never waits for one of them.
+    func discovery(_ path: String, _ query: QueryParameters, _ headers: HTTPHeaders)
+        throws(APIError) -> APIResponse
+    {
+        let apis: [AggregatedAPI] = aggregated.withLock { $0 }.values.map { $0.api }
+        let merger = AggregatedDiscovery(apis: apis.sorted { $0.path < $1.path })
+        if let group: JSON = merger.group(atPath: path) { return APIResponse(json: group) }
+        guard !apis.isEmpty, path == "/apis" || path == "/openapi/v3" else {
+            return try documents.respond(path, query, headers)
+        }
+        let local: APIResponse = try documents.respond(
+            path, query, ["accept": headers["accept"] ?? ""])
+        guard let json = try? JSON.parse(local.body) else { return local }
+        let merged: JSON = path == "/apis" ? merger.groupList(json) : merger.openAPIIndex(json)
+        return APIResponse(contentType: local.contentType, body: merged.bytes())
+    }
+
+    /// Routes by these APIServices from now on.
+    func aggregate(_ services: [Object]) {
+        var old: [String: AggregatedRoute] = aggregated.withLock { $0 }
+        var new: [String: AggregatedRoute] = [:]
+        for object in services {
+            let service = APIRegistrationV1.APIService(object)
+            guard service.spec.service.exists else { continue }
+            let api = AggregatedAPI(
+                service.spec, backends: backends, frontProxy: options.frontProxy)
+            if old[api.path]?.api.spec.json == service.spec.json {
+                new[api.path] = old.removeValue(forKey: api.path)
+            } else {
+                if let known = old[api.path]?.api.health.withLock({ $0 }) {
+                    api.health.withLock { $0 = known }
+                }
+                new[api.path] = AggregatedRoute(api: api, monitor: Task { await self.monitor(api) })
+            }
+            new[api.path]?.isReportedAvailable = service.status.conditions.contains {
+                $0.type == "Available" && $0.status == "True"
+            }
+        }
+        aggregated.withLock { [new] in $0 = new }
+        for route in old.values { route.monitor.cancel() }
+    }
+
+    /// A write that fails is repeated after the next probe.
+    private func monitor(_ api: AggregatedAPI) async {
+        var failures: Int = 0
+        while !Task.isCancelled {
+            let condition: StatusCondition = await api.probe(
+                BackendResolver(cache: cache, tunnels: tunnels))
+            if let stored = try? await cache.object(.apiService, namespace: "", name: api.name)?
+                .object,
+                !Task.isCancelled
+            {
+                try? await commit([.replace(stored, with: condition.set(in: stored.json))])
+            }
+            failures = condition.isTrue ? 0 : failures + 1
+            if failures % 10 == 1 { try? await options.frontProxy?.publish(through: service) }
+            try? await Task.sleep(for: .seconds((1...60).contains(failures) ? 1 : 5))
+        }
+    }
+}
