@@ -85,12 +85,12 @@ def start_servers(stack: ExitStack, as_deployed: bool = False) -> tuple[Server, 
             time.sleep(0.2)
         raise SystemExit(f"no API server on port {port}:\n{(folder / 'log').read_text()[-3000:]}")
 
+    disabled = "proxy,dns,ingress" + ("" if as_deployed else ",scheduler,controllers")
     release = Path(__file__).resolve().parents[2] / ".build/release"
     stack.callback(start(
         Path(os.environ.get("MARTLET_TEST_BINARIES", release)) / "martlet", "up",
         f"--data-dir={folder}/martlet", "--replicas=1", "--nodes=0", "--api-port=17443",
-        "--store-port=17379",
-        "--disable=proxy,dns,ingress" + ("" if as_deployed else ",scheduler,controllers")).terminate)
+        "--store-port=17379", f"--disable={disabled}").terminate)
     stack.callback(start(
         peer("etcd"), f"--data-dir={folder}/etcd", "--unsafe-no-fsync", "--log-level=error",
         "--listen-client-urls=http://127.0.0.1:16379", "--listen-peer-urls=http://127.0.0.1:16380",

@@ -95,10 +95,7 @@ public final class CustomKindCatalog: Sendable {
     }
 
     private func entry(for source: CachedObject, replacing old: Entry?) -> Entry {
-        // Decoded here rather than by the cache, which would keep the large document for a while.
-        guard let object = try? Object.decode(source.keyValue, as: .customResourceDefinition),
-            Definition.isEstablished(object)
-        else {
+        guard let object: Object = source.object, Definition.isEstablished(object) else {
             old?.withdraw()
             return Entry(source: source)
         }

@@ -70,7 +70,8 @@ public final class CachedObject: Sendable, Hashable {
         }
         if json == nil {
             let fresh: JSON? = decode()
-            decoded.withLock { $0.json = fresh }
+            // Definitions are large and rarely read.
+            if kind != .customResourceDefinition { decoded.withLock { $0.json = fresh } }
             json = fresh
         }
         return json.map { Object(kind: kind, json: $0, revision: revision) }

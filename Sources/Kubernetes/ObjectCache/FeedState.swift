@@ -140,8 +140,8 @@ struct FeedState: Sendable {
         return inbox.isAttached || !inbox.events.isEmpty ? inbox.take() : nil
     }
 
-    /// Changes a subscription's kinds. Returns its queued events followed by a snapshot of the added
-    /// kinds at the same revision, or nil while those are loading.
+    /// Changes a subscription's kinds. Returns its queued events followed by a snapshot of the
+    /// added kinds at the same revision, or nil while those are loading.
     mutating func resubscribe(_ inbox: Inbox, to wanted: Set<ResourceKind>) -> [CacheUpdate]? {
         let added: Set<ResourceKind> = wanted.subtracting(subscriptions[inbox] ?? [])
         var objects: [ResourceKind: [CachedObject]] = [:]

@@ -33,6 +33,7 @@ extension ValidatedField {
         for (columns, _) in perVersion("additionalPrinterColumns") {
             for column in columns.items { column.checkPrinterColumn() }
         }
+        guard errorCount == 0 else { return }
         for (fields, version) in perVersion("selectableFields") where !fields.isEmpty {
             fields.checkSelectable(SchemaNode(root: version["schema"]["openAPIV3Schema"].json))
         }

@@ -55,8 +55,8 @@ enum Discovery {
         }
     }
 
-    /// The versions of each group, the preferred one first. Built-in groups come in the order of the
-    /// registry, and then the custom ones by name.
+    /// The versions of each group, the preferred one first. Built-in groups come in the order of
+    /// the registry, and then the custom ones by name.
     private static var groups: [[GroupVersion]] {
         let served: [ResourceKind] = Kinds.served + UsageKinds.all
         let byGroup: [String: [ResourceKind]] = Dictionary(grouping: served, by: \.group)

@@ -100,6 +100,8 @@ public struct DefinitionController: Reconciler {
             status.setCondition(
                 Condition(type: type, status: value, reason: reason, message: message), now: now)
         }
+        // A definition that was restored from history comes back with its last conditions.
+        if !definition.isBeingDeleted { status.removeCondition("Terminating") }
         let wanted: JSON = definition.spec["names"] ?? [:]
         let taken: Set<String> = takenNames(besides: definition.name)
         var conflict: (reason: String, message: String)? = nil
