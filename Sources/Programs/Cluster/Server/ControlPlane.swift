@@ -56,7 +56,7 @@ struct ControlPlane {
         acceptDashboardSessions(&options)
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
-        let join: JoinService? = try await joinService(pipeline)
+        let join: JoinService? = try await joinService(WritePipeline(cache: cache))
         let handler: any HTTPHandler = withDashboard(server, group)
         let port = try await HTTPServer.start(
             host: join == nil ? replica.host : "0.0.0.0", port: replica.apiPort,
