@@ -1,5 +1,6 @@
 import { ApiError, call, connection, isTransient, sleep, token, whenOnline } from './core/api.js';
 import { fill } from './core/dom.js';
+import { capitalized } from './core/format.js';
 import { discover, kindOf, kinds } from './core/kinds.js';
 import { borrowToken } from './core/tabs.js';
 import { draft, remember, route } from './core/route.js';
@@ -22,21 +23,28 @@ let frame;
 /** @param {string} path @param {Page} page @returns {Promise<Child>} */
 async function content(path, page) {
   const [, section, id, namespace, name, tab] = path.split('/').map(decodeURIComponent);
-  document.title = `${name ?? kinds.get(id)?.title ?? (section || 'overview')} · Martlet`;
+  document.title = `${name ?? kinds.get(id)?.title ?? capitalized(section || 'overview')} · Martlet`;
   switch (section) {
-    case '': return overviewPage(page);
-    case 'changes': return changesPage(page);
-    case 'deleted': return deletedPage(page);
-    case 'deploy': return deployPage(page, id);
-    case 'kinds': return kindsPage(page);
-    case 'store': return storePage(page);
+    case '':
+      return overviewPage(page);
+    case 'changes':
+      return changesPage(page);
+    case 'deleted':
+      return deletedPage(page);
+    case 'deploy':
+      return deployPage(page, id);
+    case 'kinds':
+      return kindsPage(page);
+    case 'store':
+      return storePage(page);
     case 'r': {
       if (!kinds.has(id)) await discover();
       const kind = kindOf(id);
       if (!name) return listPage(page, kind);
       return objectPage(page, { kind, name, namespace: kind.namespaced ? namespace : '' }, tab);
     }
-    default: throw new ApiError(404, 'There is no such page.');
+    default:
+      throw new ApiError(404, 'There is no such page.');
   }
 }
 
@@ -54,10 +62,13 @@ function showPage() {
   const { main, time, draw } = frame;
   /** @type {Page} */
   const page = { signal: visit.signal, query, namespace: query.get('ns') ?? '' };
-  fill(main, deferred(page, async () => {
-    page.revision = await time.show(query.get('at'), page.signal).finally(draw);
-    return content(path, page);
-  }));
+  fill(
+    main,
+    deferred(page, async () => {
+      page.revision = await time.show(query.get('at'), page.signal).finally(draw);
+      return content(path, page);
+    }),
+  );
   if (!document.activeElement?.matches('input, select')) main.focus();
 }
 
@@ -87,7 +98,10 @@ async function start() {
     if (!token()) return showSignIn();
     const apiVersion = 'authentication.k8s.io/v1';
     const [review] = await Promise.all([
-      call(`/apis/${apiVersion}/selfsubjectreviews`, { method: 'POST', body: { apiVersion, kind: 'SelfSubjectReview' } }),
+      call(`/apis/${apiVersion}/selfsubjectreviews`, {
+        method: 'POST',
+        body: { apiVersion, kind: 'SelfSubjectReview' },
+      }),
       discover(),
     ]);
     const { username } = review.status.userInfo;
@@ -114,19 +128,24 @@ async function chooseNamespace(user) {
 
 const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 function applyTheme() {
-  document.documentElement.dataset.theme = localStorage.getItem('theme') ?? (prefersDark.matches ? 'dark' : 'light');
+  document.documentElement.dataset.theme =
+    localStorage.getItem('theme') ?? (prefersDark.matches ? 'dark' : 'light');
 }
 prefersDark.onchange = applyTheme;
 applyTheme();
 
 addEventListener('hashchange', event => {
-  if (draft.isDirty && !confirm('Discard your unsaved changes?')) history.replaceState(null, '', event.oldURL);
+  if (draft.isDirty && !confirm('Discard your unsaved changes?'))
+    history.replaceState(null, '', event.oldURL);
   else if (route().query.has('code')) start();
   else showPage();
 });
 addEventListener('beforeunload', event => draft.isDirty && event.preventDefault());
 // Unsaved text stays on screen so that it can be copied.
-connection.addEventListener('expired', () => frame && !draft.isDirty && showSignIn('Your session has ended.'));
+connection.addEventListener(
+  'expired',
+  () => frame && !draft.isDirty && showSignIn('Your session has ended.'),
+);
 // A connection can die without an error, which only a new request reveals.
 setInterval(() => frame && !document.hidden && whenOnline(), 15_000);
 start();

@@ -10,11 +10,21 @@ import { modal } from './widgets/dialog.js';
 import { timeBar } from './widgets/timebar.js';
 
 const pages = /** @type {const} */ ([
-  ['/', 'Overview', 'grid'], ['/changes', 'Changes', 'changes'],
-  ['/deleted', 'Recently deleted', 'trash'], ['/store', 'Store', 'store'], ['/kinds', 'All kinds', 'box'],
+  ['/', 'Overview', 'grid'],
+  ['/changes', 'Changes', 'changes'],
+  ['/deleted', 'Recently deleted', 'trash'],
+  ['/store', 'Store', 'store'],
+  ['/kinds', 'All kinds', 'box'],
 ]);
 const sections = {
-  Workloads: ['pods', 'deployments.apps', 'statefulsets.apps', 'daemonsets.apps', 'jobs.batch', 'cronjobs.batch'],
+  Workloads: [
+    'pods',
+    'deployments.apps',
+    'statefulsets.apps',
+    'daemonsets.apps',
+    'jobs.batch',
+    'cronjobs.batch',
+  ],
   Network: ['services', 'ingresses.networking.k8s.io'],
   'Config and storage': ['configmaps', 'secrets', 'persistentvolumeclaims'],
   Cluster: ['nodes', 'namespaces', 'events'],
@@ -25,12 +35,19 @@ function navigation() {
   /** @param {string} path @param {Child} text */
   const link = (path, text) =>
     h('a', { href: href(path), 'aria-current': here.startsWith(`${path}/`) && 'page' }, text);
-  const custom = [...kinds.values()].filter(({ group }) => group.includes('.') && !group.endsWith('.k8s.io'));
+  const custom = [...kinds.values()].filter(
+    ({ group }) => group.includes('.') && !group.endsWith('.k8s.io'),
+  );
   const groups = Object.entries({ ...sections, 'Custom resources': custom.map(kind => kind.id) });
   return [
     pages.map(([path, title, symbol]) => link(path, [icon(symbol), title])),
-    groups.map(([title, ids]) => ids.length > 0
-      && [h('h2', '', title), ids.map(id => link(`/r/${id}`, kinds.get(id)?.title))]),
+    groups.map(
+      ([title, ids]) =>
+        ids.length > 0 && [
+          h('h2', '', title),
+          ids.map(id => link(`/r/${id}`, kinds.get(id)?.title)),
+        ],
+    ),
   ];
 }
 
@@ -40,14 +57,36 @@ function goTo() {
   function draw() {
     const word = input.value.trim().toLowerCase();
     const targets = [
-      ...[...pages, ['/deploy', 'Deploy']].map(([path, title]) => ({ path, title, group: 'page', names: [''] })),
-      ...[...kinds.values()].map(kind => ({ ...kind, path: `/r/${kind.id}`, names: [...kind.shortNames, kind.id] })),
+      ...[...pages, ['/deploy', 'Deploy']].map(([path, title]) => ({
+        path,
+        title,
+        group: 'page',
+        names: [''],
+      })),
+      ...[...kinds.values()].map(kind => ({
+        ...kind,
+        path: `/r/${kind.id}`,
+        names: [...kind.shortNames, kind.id],
+      })),
     ];
-    const found = new Set([...targets.filter(one => one.names.includes(word)),
-      ...targets.filter(one => `${one.title} ${one.group}`.toLowerCase().includes(word))]);
-    fill(results, [...found].slice(0, 10).map(({ path, title, group }) =>
-      h('a', { href: href(path), onclick: () => dialog.close() }, title, h('span', 'muted', group))),
-    !found.size && h('p', 'muted', 'No match'));
+    const found = new Set([
+      ...targets.filter(one => one.names.includes(word)),
+      ...targets.filter(one => `${one.title} ${one.group}`.toLowerCase().includes(word)),
+    ]);
+    fill(
+      results,
+      [...found]
+        .slice(0, 10)
+        .map(({ path, title, group }) =>
+          h(
+            'a',
+            { href: href(path), onclick: () => dialog.close() },
+            title,
+            h('span', 'muted', group),
+          ),
+        ),
+      !found.size && h('p', 'muted', 'No match'),
+    );
   }
   const dialog = modal('Go to', [input, results], 'palette');
   dialog.onkeydown = event => {
@@ -74,7 +113,8 @@ function shortcut(event) {
   if (key === 'k' && hasModifier) goTo();
   else if (hasModifier || target.closest('input, select')) return;
   else if (key === '/') moveFocus([...document.querySelectorAll('main [type=search]')], 1);
-  else if (key === 'j' || key === 'k') moveFocus([...document.querySelectorAll('td:first-child a')], key === 'j' ? 1 : -1);
+  else if (key === 'j' || key === 'k')
+    moveFocus([...document.querySelectorAll('td:first-child a')], key === 'j' ? 1 : -1);
   else return;
   event.preventDefault();
 }
@@ -87,17 +127,29 @@ function namespacePicker(signal) {
   /** @param {Json} event */
   const onchange = ({ target: { value } }) => {
     const parts = route().path.split('/');
-    location.hash = parts.length > 3
-      ? href(`/r/${parts[2]}`, { ns: value.trim() }) : withQuery({ ns: value.trim(), page: '' });
+    location.hash =
+      parts.length > 3
+        ? href(`/r/${parts[2]}`, { ns: value.trim() })
+        : withQuery({ ns: value.trim(), page: '' });
   };
-  const [menu, input] = [h('select', { onchange }), h('input', { onchange, placeholder: 'All namespaces' })];
+  const [menu, input] = [
+    h('select', { onchange }),
+    h('input', { onchange, placeholder: 'All namespaces' }),
+  ];
   const fields = [field('Namespace', menu), field('Namespace', input)];
   const element = h('div', 'picker');
-  const list = live({ signal, query: route().query, namespace: '' }, { kind: kindOf('namespaces') }, draw);
+  const list = live(
+    { signal, query: route().query, namespace: '' },
+    { kind: kindOf('namespaces') },
+    draw,
+  );
   function draw() {
     const chosen = route().query.get('ns') ?? '';
     const names = new Set(['', chosen, ...objectsOf(list).map(one => one.metadata.name)]);
-    refresh(menu, [...names].sort().map(value => h('option', { value }, value || 'All namespaces')));
+    refresh(
+      menu,
+      [...names].sort().map(value => h('option', { value }, value || 'All namespaces')),
+    );
     menu.value = chosen;
     if (document.activeElement !== input) input.value = chosen;
     refresh(element, fields[list.error ? 1 : 0]);
@@ -121,29 +173,80 @@ export function shell(user, signal) {
   const links = h('nav', { 'aria-label': 'Main' });
   const [time, picker] = [timeBar(), namespacePicker(signal)];
   const deploy = h('a', 'button primary', icon('plus'), 'Deploy');
-  const banner = h('div', { class: 'banner', role: 'alert', hidden: true },
-    h('span', 'spinner'), 'Disconnected from the server. Reconnecting…');
-  connection.addEventListener('offline', () => { banner.hidden = false; }, { signal });
-  connection.addEventListener('online', () => { banner.hidden = true; }, { signal });
+  const banner = h(
+    'div',
+    { class: 'banner', role: 'alert', hidden: true },
+    h('span', 'spinner'),
+    'Disconnected from the server. Reconnecting…',
+  );
+  connection.addEventListener(
+    'offline',
+    () => {
+      banner.hidden = false;
+    },
+    { signal },
+  );
+  connection.addEventListener(
+    'online',
+    () => {
+      banner.hidden = true;
+    },
+    { signal },
+  );
   addEventListener('keydown', shortcut, { signal });
-  const sidebar = h('aside', '',
-    h('div', 'brand', h('img', { src: 'icon.svg', alt: '' }), 'Martlet'), links,
-    h('footer', '', h('span', { class: 'clip grow', title: user }, user.replace('system:serviceaccount:', '')),
-      iconButton('theme', 'Switch theme', switchTheme), iconButton('leave', 'Sign out', signOut)));
-  const toggleTime = () => { location.hash = withQuery({ at: route().query.has('at') ? '' : 'now' }); };
-  const element = h('div', 'shell', button('Skip to content', () => main.focus(), 'skip'), sidebar,
-    h('div', 'work',
-      h('header', 'toolbar topbar', iconButton('menu', 'Menu', () => sidebar.classList.toggle('open')),
-        picker.element, h('span', 'grow'),
+  const sidebar = h(
+    'aside',
+    '',
+    h('div', 'brand', h('img', { src: 'icon.svg', alt: '' }), 'Martlet'),
+    links,
+    h(
+      'footer',
+      '',
+      h('span', { class: 'clip grow', title: user }, user.replace('system:serviceaccount:', '')),
+      iconButton('theme', 'Switch theme', switchTheme),
+      iconButton('leave', 'Sign out', signOut),
+    ),
+  );
+  const toggleTime = () => {
+    location.hash = withQuery({ at: route().query.has('at') ? '' : 'now' });
+  };
+  const element = h(
+    'div',
+    'shell',
+    button('Skip to content', () => main.focus(), 'skip'),
+    sidebar,
+    h(
+      'div',
+      'work',
+      h(
+        'header',
+        'toolbar topbar',
+        iconButton('menu', 'Menu', () => sidebar.classList.toggle('open')),
+        picker.element,
+        h('span', 'grow'),
         button([icon('search'), 'Go to…', h('kbd', '', 'Ctrl K')], goTo, 'goto'),
-        button([icon('clock'), 'Time travel'], toggleTime), deploy),
-      banner, time.element, main));
+        button([icon('clock'), 'Time travel'], toggleTime),
+        deploy,
+      ),
+      banner,
+      time.element,
+      main,
+    ),
+  );
   main.onclick = () => sidebar.classList.remove('open');
 
   const definitions = kinds.get('customresourcedefinitions.apiextensions.k8s.io');
   if (definitions) {
-    live({ signal, query: route().query, namespace: '' }, { kind: definitions }, list =>
-      list.error || discover().then(() => refresh(links, navigation()), () => {}));
+    live(
+      { signal, query: route().query, namespace: '' },
+      { kind: definitions },
+      list =>
+        list.error ||
+        discover().then(
+          () => refresh(links, navigation()),
+          () => {},
+        ),
+    );
   }
   function draw() {
     sidebar.classList.remove('open');

@@ -18,7 +18,11 @@ interface Kind {
   subresources: string[];
 }
 
-interface Place { kind: Kind; namespace?: string; name?: string }
+interface Place {
+  kind: Kind;
+  namespace?: string;
+  name?: string;
+}
 
 interface Page {
   /** Aborted when the user leaves the page. */
@@ -30,7 +34,10 @@ interface Page {
   revision?: number;
 }
 
-interface Row { object: Json; cells: Json[] }
+interface Row {
+  object: Json;
+  cells: Json[];
+}
 
 interface LiveList {
   rows: Map<string, Row>;
@@ -64,4 +71,6 @@ interface Change {
 
 declare const CodeMirror: any;
 declare const xtermModules: Record<
-  string, (require: (path: string) => any, exports: object, module: { exports: any }) => void>;
+  string,
+  (require: (path: string) => any, exports: object, module: { exports: any }) => void
+>;

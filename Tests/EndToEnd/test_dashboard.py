@@ -60,7 +60,7 @@ class Dashboard(unittest.TestCase):
 
     def confirm(self, name):
         self.click(name, "dialog")
-        self.expect(self.page.locator("dialog")).to_have_count(0)
+        self.expect(self.page.locator("dialog")).to_have_text([])
 
     def replace(self, old, new):
         self.page.locator(".CodeMirror").evaluate(

@@ -9,7 +9,7 @@ export class ApiError extends Error {
 }
 
 /** @param {unknown} error */
-export const codeOf = error => error instanceof ApiError ? error.code : -1;
+export const codeOf = error => (error instanceof ApiError ? error.code : -1);
 /** @param {unknown} error */
 export const isTransient = error => [0, 429, 503, 504].includes(codeOf(error));
 /** @param {number} milliseconds */
@@ -23,17 +23,23 @@ let probing;
 
 /** Resolves once the server is ready. */
 export function whenOnline() {
-  return probing ??= (async () => {
+  return (probing ??= (async () => {
     for (;;) {
       const limit = new AbortController();
       setTimeout(() => limit.abort(), 4000);
-      if (await fetch('/readyz', { signal: limit.signal }).then(one => one.ok, () => false)) break;
+      if (
+        await fetch('/readyz', { signal: limit.signal }).then(
+          one => one.ok,
+          () => false,
+        )
+      )
+        break;
       connection.dispatchEvent(new Event('offline'));
       await sleep(500);
     }
     probing = undefined;
     connection.dispatchEvent(new Event('online'));
-  })();
+  })());
 }
 
 /** @param {Query} query */
@@ -56,9 +62,15 @@ export async function send(path, { method = 'GET', query = {}, body, accept, sig
   if (body) headers.set('content-type', `application/${method === 'PATCH' ? patchType : 'json'}`);
   const fieldManager = method === 'GET' ? undefined : 'martlet-dashboard';
   const response = await fetch(path + search({ ...query, fieldManager }), {
-    method, headers, signal, credentials: 'omit', cache: 'no-store',
+    method,
+    headers,
+    signal,
+    credentials: 'omit',
+    cache: 'no-store',
     body: typeof body === 'object' ? JSON.stringify(body) : body,
-  }).catch(() => { throw lost(signal); });
+  }).catch(() => {
+    throw lost(signal);
+  });
   if (response.ok) return response;
   if (response.status === 401) connection.dispatchEvent(new Event('expired'));
   const status = await response.json().catch(() => ({}));
@@ -73,7 +85,9 @@ function lost(signal) {
 
 /** @param {string} path @param {Options} [options] @returns {Promise<Json>} */
 export async function call(path, options) {
-  return (await send(path, options)).json().catch(() => { throw lost(options?.signal); });
+  return (await send(path, options)).json().catch(() => {
+    throw lost(options?.signal);
+  });
 }
 
 /**
@@ -84,7 +98,9 @@ export async function* lines(response, signal) {
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   while (reader) {
-    const { value } = await reader.read().catch(() => { throw lost(signal); });
+    const { value } = await reader.read().catch(() => {
+      throw lost(signal);
+    });
     if (value === undefined) break;
     const batch = (rest + value).split('\n');
     rest = batch.pop() ?? '';
@@ -98,8 +114,9 @@ export async function* lines(response, signal) {
 export function pathOf({ kind, namespace, name }, subresource = '') {
   const scope = kind.namespaced && namespace ? ['namespaces', namespace] : [];
   const parts = [...scope, kind.plural, name ?? '', subresource].filter(Boolean);
-  return `/${kind.group ? 'apis' : 'api'}/${kind.apiVersion}/`
-    + parts.map(encodeURIComponent).join('/');
+  return (
+    `/${kind.group ? 'apis' : 'api'}/${kind.apiVersion}/` + parts.map(encodeURIComponent).join('/')
+  );
 }
 
 /**

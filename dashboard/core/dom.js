@@ -57,9 +57,11 @@ export function refresh(parent, ...children) {
   });
   while (parent.childNodes.length > wanted.length) parent.lastChild?.remove();
   if (!focused || focused.isConnected) return;
-  const twin = [...parent.querySelectorAll(focused.tagName)].find(other =>
-    other.textContent === focused.textContent
-    && other.getAttribute('href') === focused.getAttribute('href'));
+  const twin = [...parent.querySelectorAll(focused.tagName)].find(
+    other =>
+      other.textContent === focused.textContent &&
+      other.getAttribute('href') === focused.getAttribute('href'),
+  );
   if (twin instanceof HTMLElement) twin.focus({ preventScroll: true });
 }
 
@@ -71,15 +73,19 @@ const loaded = new Map();
  * @param {string} path
  */
 export function load(path) {
-  const promise = loaded.get(path) ?? new Promise((onload, reject) => {
-    const onerror = () => {
-      loaded.delete(path);
-      reject(new Error(`Cannot load ${path}. The server needs libjs-codemirror and node-xterm.`));
-    };
-    document.head.prepend(path.endsWith('.css')
-      ? h('link', { rel: 'stylesheet', href: path, onload, onerror })
-      : h('script', { src: path, onload, onerror }));
-  });
+  const promise =
+    loaded.get(path) ??
+    new Promise((onload, reject) => {
+      const onerror = () => {
+        loaded.delete(path);
+        reject(new Error(`Cannot load ${path}. The server needs libjs-codemirror and node-xterm.`));
+      };
+      document.head.prepend(
+        path.endsWith('.css')
+          ? h('link', { rel: 'stylesheet', href: path, onload, onerror })
+          : h('script', { src: path, onload, onerror }),
+      );
+    });
   loaded.set(path, promise);
   return promise;
 }
@@ -92,6 +98,9 @@ export function coalesced(action, milliseconds = 16) {
   let timer = 0;
   return () => {
     if (timer) return;
-    timer = setTimeout(() => { timer = 0; action(); }, milliseconds);
+    timer = setTimeout(() => {
+      timer = 0;
+      action();
+    }, milliseconds);
   };
 }

@@ -1,5 +1,6 @@
 /** @param {number} count @param {string} noun */
-export const counted = (count, noun) => `${count.toLocaleString()} ${noun}${count === 1 ? '' : 's'}`;
+export const counted = (count, noun) =>
+  `${count.toLocaleString()} ${noun}${count === 1 ? '' : 's'}`;
 
 /** @param {string} text */
 export const capitalized = text => text.charAt(0).toUpperCase() + text.slice(1);
@@ -8,12 +9,24 @@ export const capitalized = text => text.charAt(0).toUpperCase() + text.slice(1);
  * `clusterIP` becomes `Cluster IP`.
  * @param {string} key
  */
-export const label = key => capitalized(key.replace(/([a-z])([A-Z])/g, '$1 $2')
-  .replace(/ [A-Z][a-z]/g, start => start.toLowerCase()));
+export const label = key =>
+  capitalized(
+    key
+      .replace(/([a-z])([A-Z])/g, '$1 $2')
+      .replace(/ [A-Z][a-z]/g, start => start.toLowerCase())
+      .replace(/^(ip|dns|os|api|tls|ttl)\b/, word => word.toUpperCase())
+      .replace(/^qos/, 'QoS'),
+  );
 
 /** @param {string | number} time */
-export const dateTime = time => new Date(time).toLocaleString(undefined,
-  { month: 'short', day: 'numeric', hour: 'numeric', minute: '2-digit', second: '2-digit' });
+export const dateTime = time =>
+  new Date(time).toLocaleString(undefined, {
+    month: 'short',
+    day: 'numeric',
+    hour: 'numeric',
+    minute: '2-digit',
+    second: '2-digit',
+  });
 
 /** @param {number} milliseconds */
 export function duration(milliseconds) {
@@ -31,7 +44,9 @@ export function bytes(count) {
 
 /** @param {number} count */
 export const cores = count =>
-  count < 1 ? `${+(count * 1000).toFixed(count < 0.01 ? 1 : 0)}m` : counted(+count.toFixed(2), 'core');
+  count < 1
+    ? `${+(count * 1000).toFixed(count < 0.01 ? 1 : 0)}m`
+    : counted(+count.toFixed(2), 'core');
 
 /**
  * NaN unless the text is a Kubernetes quantity.
@@ -58,17 +73,25 @@ export function decoded(data) {
 
 /** @param {string} status @returns {Tone} */
 export function toneOf(status) {
-  if (/Err|Fail|BackOff|OOM|Evicted|NotReady|Unknown|Lost|Invalid|Unreachable/.test(status)) return 'bad';
-  if (/Pending|Creating|Init|Terminating|Warning|Disabled|Released|Suspended/.test(status)) return 'warn';
-  return /^(Running|Ready|Active|Bound|Available|Healthy|Complete)$/.test(status) ? 'good' : 'plain';
+  if (/Err|Fail|BackOff|OOM|Evicted|NotReady|Unknown|Lost|Invalid|Unreachable/.test(status))
+    return 'bad';
+  if (/Pending|Creating|Init|Terminating|Warning|Disabled|Released|Suspended/.test(status))
+    return 'warn';
+  return /^(Running|Ready|Active|Bound|Available|Healthy|Complete)$/.test(status)
+    ? 'good'
+    : 'plain';
 }
 
 /** @param {Json} event @returns {string} */
-export const lastSeen = event => event.series?.lastObservedTime ?? event.lastTimestamp
-  ?? event.deprecatedLastTimestamp ?? event.eventTime ?? event.metadata.creationTimestamp;
+export const lastSeen = event =>
+  event.series?.lastObservedTime ??
+  event.lastTimestamp ??
+  event.deprecatedLastTimestamp ??
+  event.eventTime ??
+  event.metadata.creationTimestamp;
 
 /** @param {Json} value @returns {Json[]} */
-export const items = value => Array.isArray(value) ? value : [];
+export const items = value => (Array.isArray(value) ? value : []);
 
 /** @param {Json} value */
 export const isMap = value => value !== null && typeof value === 'object' && !Array.isArray(value);

@@ -19,11 +19,20 @@ function podProblem(pod) {
   if (status.phase === 'Succeeded' || pod.metadata.deletionTimestamp) return undefined;
   if (status.reason) return status;
   const containers = [...items(status.initContainerStatuses), ...items(status.containerStatuses)];
-  for (const { name, state: { waiting, terminated } = /** @type {Json} */ ({}), lastState } of containers) {
-    const isStarting = /^(ContainerCreating|PodInitializing)$/.test(waiting?.reason) && !waiting.message;
+  for (const {
+    name,
+    state: { waiting, terminated } = /** @type {Json} */ ({}),
+    lastState,
+  } of containers) {
+    const isStarting =
+      /^(ContainerCreating|PodInitializing)$/.test(waiting?.reason) && !waiting.message;
     if (waiting ? isStarting : !terminated?.exitCode) continue;
     const exit = terminated ?? lastState?.terminated;
-    const parts = [exit && `Container ${name} exited with code ${exit.exitCode}`, exit?.message, waiting?.message];
+    const parts = [
+      exit && `Container ${name} exited with code ${exit.exitCode}`,
+      exit?.message,
+      waiting?.message?.replace(/ restarting failed container=.*/, ''),
+    ];
     return { reason: (waiting ?? exit).reason, message: parts.filter(Boolean).join('; ') };
   }
   return condition(pod, 'PodScheduled', 'False') ?? condition(pod, 'Ready', 'False');
@@ -32,8 +41,13 @@ function podProblem(pod) {
 /** @param {string} id @param {Json} object @returns {Problem} */
 export function problemOf(id, object) {
   if (id === 'pods') return podProblem(object);
-  const found = items(object.status?.conditions).find(({ type, status }) => isNegative(type)
-    ? status === 'True' : ['Ready', 'Progressing'].includes(type) && status !== 'True');
+  const found = items(object.status?.conditions).find(({ type, status }) =>
+    isNegative(type)
+      ? status === 'True'
+      : ['Ready', 'Progressing'].includes(type) && status !== 'True',
+  );
   if (found) return { reason: found.reason ?? found.type, message: found.message };
-  return object.status?.phase === 'Lost' ? { reason: 'Lost', message: 'The volume is gone.' } : undefined;
+  return object.status?.phase === 'Lost'
+    ? { reason: 'Lost', message: 'The volume is gone.' }
+    : undefined;
 }

@@ -18,9 +18,15 @@ export async function discover() {
         if (kinds.has(id) || !item.verbs?.includes('list')) continue;
         const kind = item.responseKind?.kind ?? item.resource;
         kinds.set(id, {
-          id, kind, group, title: title(kind, item.resource), plural: item.resource,
-          apiVersion: group ? `${group}/${version}` : version, verbs: item.verbs,
-          namespaced: item.scope === 'Namespaced', shortNames: item.shortNames ?? [],
+          id,
+          kind,
+          group,
+          title: title(kind, item.resource),
+          plural: item.resource,
+          apiVersion: group ? `${group}/${version}` : version,
+          verbs: item.verbs,
+          namespaced: item.scope === 'Namespaced',
+          shortNames: item.shortNames ?? [],
           subresources: (item.subresources ?? []).map((/** @type {Json} */ one) => one.subresource),
         });
       }
@@ -57,8 +63,9 @@ export function referencedKind({ apiVersion = '', kind }) {
 export function selectorText(selector) {
   if (!selector || typeof selector !== 'object') return '';
   const isPlain = !selector.matchLabels && !selector.matchExpressions;
-  const terms = Object.entries(isPlain ? selector : selector.matchLabels ?? {})
-    .map(([key, value]) => `${key}=${value}`);
+  const terms = Object.entries(isPlain ? selector : (selector.matchLabels ?? {})).map(
+    ([key, value]) => `${key}=${value}`,
+  );
   for (const { key, operator, values } of selector.matchExpressions ?? []) {
     if (values?.length) terms.push(`${key} ${operator.toLowerCase()} (${values})`);
     else terms.push(operator === 'Exists' ? key : `!${key}`);

@@ -1,4 +1,14 @@
-import { ApiError, call, codeOf, isTransient, lines, pathOf, send, sleep, whenOnline } from './api.js';
+import {
+  ApiError,
+  call,
+  codeOf,
+  isTransient,
+  lines,
+  pathOf,
+  send,
+  sleep,
+  whenOnline,
+} from './api.js';
 import { coalesced } from './dom.js';
 
 const accept = 'application/json;as=Table;g=meta.k8s.io;v=v1,application/json';
@@ -7,7 +17,7 @@ const accept = 'application/json;as=Table;g=meta.k8s.io;v=v1,application/json';
 function rowsOf(body) {
   if (body.kind === 'Table') return body.rows ?? [];
   /** @type {Json[]} */
-  const objects = body.metadata?.name ? [body] : body.items ?? [];
+  const objects = body.metadata?.name ? [body] : (body.items ?? []);
   return objects.map(object => ({ object, cells: [object.metadata.name] }));
 }
 
@@ -54,8 +64,11 @@ export function live({ signal, revision }, source, listener) {
   async function readAll() {
     // The first list shows each page as it arrives; a later one replaces the rows at its end.
     const rows = list.state === 'loading' ? list.rows : new Map();
-    let body = await read(
-      { limit: 200, resourceVersion: revision, resourceVersionMatch: revision && 'Exact' });
+    let body = await read({
+      limit: 200,
+      resourceVersion: revision,
+      resourceVersionMatch: revision && 'Exact',
+    });
     for (;;) {
       if (body.columnDefinitions?.length) list.columns = body.columnDefinitions;
       for (const row of rowsOf(body)) {
@@ -75,7 +88,10 @@ export function live({ signal, revision }, source, listener) {
   async function watch(resourceVersion) {
     for (;;) {
       const options = { ...query, watch: true, allowWatchBookmarks: true, resourceVersion };
-      for await (const batch of lines(await send(path, { accept, signal, query: options }), signal)) {
+      for await (const batch of lines(
+        await send(path, { accept, signal, query: options }),
+        signal,
+      )) {
         for (const { type, object } of batch.filter(Boolean).map(line => JSON.parse(line))) {
           if (type === 'ERROR') throw new ApiError(object.code, object.message);
           resourceVersion = object.metadata.resourceVersion;

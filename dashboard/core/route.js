@@ -17,7 +17,9 @@ export function href(path, extra = {}) {
 
 /** @param {string} id @param {{namespace?: string, name: string}} object */
 export function objectHref(id, { namespace, name }, tab = '') {
-  return href(`/r/${[id, namespace || '-', name, tab].filter(Boolean).map(encodeURIComponent).join('/')}`);
+  return href(
+    `/r/${[id, namespace || '-', name, tab].filter(Boolean).map(encodeURIComponent).join('/')}`,
+  );
 }
 
 /**

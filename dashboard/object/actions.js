@@ -8,16 +8,26 @@ import { ask } from '../widgets/dialog.js';
 import { objectDiff } from '../widgets/diff.js';
 
 /** @param {Subject} subject @param {Json} body */
-const patch = (subject, body, subresource = '') => call(pathOf(subject, subresource), { method: 'PATCH', body });
+const patch = (subject, body, subresource = '') =>
+  call(pathOf(subject, subresource), { method: 'PATCH', body });
 
 /** @param {Subject} subject */
 async function scale(subject) {
   const { spec } = await call(pathOf(subject, 'scale'));
-  const input = h('input', { type: 'number', min: 0, max: 2 ** 31 - 1, required: true, value: spec?.replicas ?? 0 });
-  ask({ title: `Scale ${subject.name}`, body: field('Replicas', input), verb: 'Scale' }, async () => {
-    await patch(subject, { spec: { replicas: input.valueAsNumber } }, 'scale');
-    return `Scaled ${subject.name} to ${input.valueAsNumber}`;
+  const input = h('input', {
+    type: 'number',
+    min: 0,
+    max: 2 ** 31 - 1,
+    required: true,
+    value: spec?.replicas ?? 0,
   });
+  ask(
+    { title: `Scale ${subject.name}`, body: field('Replicas', input), verb: 'Scale' },
+    async () => {
+      await patch(subject, { spec: { replicas: input.valueAsNumber } }, 'scale');
+      return `Scaled ${subject.name} to ${input.valueAsNumber}`;
+    },
+  );
   input.select();
 }
 
@@ -34,63 +44,115 @@ function restart(subject) {
 /** @param {Subject} subject */
 async function rollBack(subject) {
   const { metadata, spec } = subject.object;
-  const kind = kindOf(subject.kind.kind === 'Deployment' ? 'replicasets.apps' : 'controllerrevisions.apps');
-  const list = await call(pathOf({ kind, namespace: subject.namespace }), { query: { labelSelector: selectorText(spec.selector) } });
+  const kind = kindOf(
+    subject.kind.kind === 'Deployment' ? 'replicasets.apps' : 'controllerrevisions.apps',
+  );
+  const list = await call(pathOf({ kind, namespace: subject.namespace }), {
+    query: { labelSelector: selectorText(spec.selector) },
+  });
   const earlier = items(list.items)
     .filter(one => items(one.metadata.ownerReferences).some(owner => owner.uid === metadata.uid))
     .map(one => {
       const { $patch, ...template } = (one.data ?? one).spec.template;
       delete template.metadata?.labels?.['pod-template-hash'];
-      const number = Number(one.revision ?? one.metadata.annotations?.['deployment.kubernetes.io/revision']);
+      const number = Number(
+        one.revision ?? one.metadata.annotations?.['deployment.kubernetes.io/revision'],
+      );
       return { number, template, time: one.metadata.creationTimestamp };
-    }).sort((a, b) => b.number - a.number).slice(1);
+    })
+    .sort((a, b) => b.number - a.number)
+    .slice(1);
   if (!earlier.length) throw new Error(`${subject.name} has no earlier rollout.`);
   const diff = h('div');
   const show = () => fill(diff, objectDiff(spec.template, earlier[+menu.value].template));
-  const menu = select(earlier.map((one, index) => [`${index}`, `${one.number}, created ${dateTime(one.time)}`]), '0', show);
+  const menu = select(
+    earlier.map((one, index) => [`${index}`, `${one.number}, created ${dateTime(one.time)}`]),
+    '0',
+    show,
+  );
   show();
-  ask({ title: `Roll back ${subject.name}`, body: [field('Rollout revision', menu), diff], verb: 'Roll back', wide: true }, async () => {
-    await patch(subject, [{ op: 'replace', path: '/spec/template', value: earlier[+menu.value].template }]);
-    return `Rolling back ${subject.name}`;
-  });
+  ask(
+    {
+      title: `Roll back ${subject.name}`,
+      body: [field('Rollout revision', menu), diff],
+      verb: 'Roll back',
+      wide: true,
+    },
+    async () => {
+      await patch(subject, [
+        { op: 'replace', path: '/spec/template', value: earlier[+menu.value].template },
+      ]);
+      return `Rolling back ${subject.name}`;
+    },
+  );
 }
 
 /** @param {Subject} subject */
 function trigger(subject) {
   const { name, namespace } = subject;
-  ask({ title: `Trigger ${name}?`, body: 'A Job starts now, outside the schedule.', verb: 'Trigger' }, async () => {
-    const { metadata, spec } = subject.object.spec.jobTemplate;
-    const apiVersion = 'batch/v1';
-    const body = {
-      apiVersion, kind: 'Job', spec,
-      metadata: {
-        generateName: `${name.slice(0, 48)}-manual-`, labels: metadata?.labels,
-        annotations: { ...metadata?.annotations, 'cronjob.kubernetes.io/instantiate': 'manual' },
-        ownerReferences: [{ apiVersion, kind: 'CronJob', name, uid: subject.object.metadata.uid, controller: true }],
-      },
-    };
-    const job = await call(pathOf({ kind: kindOf('jobs.batch'), namespace }), { method: 'POST', body });
-    location.hash = objectHref('jobs.batch', job.metadata);
-    return `Started ${job.metadata.name}`;
-  });
+  ask(
+    { title: `Trigger ${name}?`, body: 'A Job starts now, outside the schedule.', verb: 'Trigger' },
+    async () => {
+      const { metadata, spec } = subject.object.spec.jobTemplate;
+      const apiVersion = 'batch/v1';
+      const body = {
+        apiVersion,
+        kind: 'Job',
+        spec,
+        metadata: {
+          generateName: `${name.slice(0, 48)}-manual-`,
+          labels: metadata?.labels,
+          annotations: { ...metadata?.annotations, 'cronjob.kubernetes.io/instantiate': 'manual' },
+          ownerReferences: [
+            {
+              apiVersion,
+              kind: 'CronJob',
+              name,
+              uid: subject.object.metadata.uid,
+              controller: true,
+            },
+          ],
+        },
+      };
+      const job = await call(pathOf({ kind: kindOf('jobs.batch'), namespace }), {
+        method: 'POST',
+        body,
+      });
+      location.hash = objectHref('jobs.batch', job.metadata);
+      return `Started ${job.metadata.name}`;
+    },
+  );
 }
 
 /** @param {Subject} subject */
 async function drain(subject) {
   /** @param {Json} pod */
-  const controller = pod => items(pod.metadata.ownerReferences).find(owner => owner.controller)?.kind;
+  const controller = pod =>
+    items(pod.metadata.ownerReferences).find(owner => owner.controller)?.kind;
   const remaining = async () =>
-    items((await call('/api/v1/pods', { query: { fieldSelector: `spec.nodeName=${subject.name}` } })).items)
-      .filter(pod => !['DaemonSet', 'Node'].includes(controller(pod)));
+    items(
+      (await call('/api/v1/pods', { query: { fieldSelector: `spec.nodeName=${subject.name}` } }))
+        .items,
+    ).filter(pod => !['DaemonSet', 'Node'].includes(controller(pod)));
   const pods = await remaining();
   /** @param {string} text @param {Json[]} affected */
   const warning = (text, affected) =>
     affected.length > 0 && notice(`${text}: ${affected.map(pod => pod.metadata.name).join(', ')}`);
   const progress = h('div', { role: 'status', class: 'stack' });
   const body = [
-    h('p', '', `This cordons the node and evicts ${counted(pods.length, 'pod')}, within their disruption budgets. DaemonSet pods stay.`),
-    warning('No controller will replace', pods.filter(pod => !controller(pod))),
-    warning('Data in emptyDir volumes is lost', pods.filter(pod => items(pod.spec.volumes).some(one => one.emptyDir))),
+    h(
+      'p',
+      '',
+      `This cordons the node and evicts ${counted(pods.length, 'pod')}, within their disruption budgets. DaemonSet pods stay.`,
+    ),
+    warning(
+      'No controller will replace',
+      pods.filter(pod => !controller(pod)),
+    ),
+    warning(
+      'Data in emptyDir volumes is lost',
+      pods.filter(pod => items(pod.spec.volumes).some(one => one.emptyDir)),
+    ),
     progress,
   ];
   ask({ title: `Drain ${subject.name}?`, body, verb: 'Drain', danger: true }, async signal => {
@@ -100,16 +162,30 @@ async function drain(subject) {
     const uids = new Set(left.map(pod => pod.metadata.uid));
     while (left.length) {
       if (signal.aborted) throw new Error('Cancelled');
-      const blocked = await Promise.all(left.map(async ({ metadata: { name, namespace, uid, deletionTimestamp } }) => {
-        if (deletionTimestamp) return null;
-        const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace }, deleteOptions: { preconditions: { uid } } };
-        const path = pathOf({ kind: kindOf('pods'), namespace, name }, 'eviction');
-        return call(path, { method: 'POST', body: eviction, signal }).then(() => null, error => {
-          if (![404, 409, 429].includes(codeOf(error))) throw error;
-          return codeOf(error) === 429 && notice(`${name}: ${messageOf(error)}`);
-        });
-      }));
-      fill(progress, h('p', 'toolbar', h('span', 'spinner'), `Waiting for ${counted(left.length, 'pod')}…`), blocked);
+      const blocked = await Promise.all(
+        left.map(async ({ metadata: { name, namespace, uid, deletionTimestamp } }) => {
+          if (deletionTimestamp) return null;
+          const eviction = {
+            apiVersion: 'policy/v1',
+            kind: 'Eviction',
+            metadata: { name, namespace },
+            deleteOptions: { preconditions: { uid } },
+          };
+          const path = pathOf({ kind: kindOf('pods'), namespace, name }, 'eviction');
+          return call(path, { method: 'POST', body: eviction, signal }).then(
+            () => null,
+            error => {
+              if (![404, 409, 429].includes(codeOf(error))) throw error;
+              return codeOf(error) === 429 && notice(`${name}: ${messageOf(error)}`);
+            },
+          );
+        }),
+      );
+      fill(
+        progress,
+        h('p', 'toolbar', h('span', 'spinner'), `Waiting for ${counted(left.length, 'pod')}…`),
+        blocked,
+      );
       await sleep(1000);
       left = (await remaining()).filter(pod => uids.has(pod.metadata.uid));
     }
@@ -119,11 +195,25 @@ async function drain(subject) {
 
 /** @param {Subject} subject */
 function remove(subject) {
-  const { kind, name, object: { metadata: { uid } } } = subject;
-  const scope = kind.id === 'namespaces' ? 'Everything in it is deleted too.' : 'Objects that it owns are deleted too.';
+  const {
+    kind,
+    name,
+    object: {
+      metadata: { uid },
+    },
+  } = subject;
+  const scope =
+    kind.id === 'namespaces'
+      ? 'Everything in it is deleted too.'
+      : 'Objects that it owns are deleted too.';
   const body = `${scope} Objects can be restored from Recently deleted; data in volumes cannot.`;
   ask({ title: `Delete ${kind.kind} ${name}?`, body, verb: 'Delete', danger: true }, async () => {
-    const options = { apiVersion: 'v1', kind: 'DeleteOptions', propagationPolicy: 'Background', preconditions: { uid } };
+    const options = {
+      apiVersion: 'v1',
+      kind: 'DeleteOptions',
+      propagationPolicy: 'Background',
+      preconditions: { uid },
+    };
     await call(pathOf(subject), { method: 'DELETE', body: options });
     return `Deleted ${name}`;
   });
@@ -134,7 +224,11 @@ function remove(subject) {
  * @param {Subject} subject
  */
 export function actions(subject) {
-  const { kind, name, object: { spec } } = subject;
+  const {
+    kind,
+    name,
+    object: { spec },
+  } = subject;
   /** @param {string} text @param {(subject: Subject) => unknown} run */
   const action = (text, run, style = '') => button(text, () => run(subject), style);
   /** @param {string} key @param {string} on @param {string} off */
@@ -147,11 +241,17 @@ export function actions(subject) {
   }
   return [
     kind.subresources.includes('scale') && action('Scale', scale),
-    ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'].includes(kind.id)
-      && [action('Restart', restart), action('Roll back', rollBack)],
-    kind.id === 'cronjobs.batch' && [action('Trigger', trigger), toggle('suspend', 'Suspend', 'Resume')],
+    ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'].includes(kind.id) && [
+      action('Restart', restart),
+      action('Roll back', rollBack),
+    ],
+    kind.id === 'cronjobs.batch' && [
+      action('Trigger', trigger),
+      toggle('suspend', 'Suspend', 'Resume'),
+    ],
     kind.id === 'nodes' && [toggle('unschedulable', 'Cordon', 'Uncordon'), action('Drain', drain)],
-    kind.verbs.includes('patch') && h('a', { class: 'button', href: objectHref(kind.id, subject, 'yaml') }, 'Edit'),
+    kind.verbs.includes('patch') &&
+      h('a', { class: 'button', href: objectHref(kind.id, subject, 'yaml') }, 'Edit'),
     kind.verbs.includes('delete') && action('Delete', remove, 'danger'),
   ];
 }

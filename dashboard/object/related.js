@@ -15,10 +15,16 @@ const ingressID = 'ingresses.networking.k8s.io';
  * @type {Record<string, string[] | undefined>}
  */
 const children = {
-  'deployments.apps': ['pods', 'replicasets.apps'], 'replicasets.apps': ['pods'],
-  'statefulsets.apps': ['pods', 'controllerrevisions.apps'], 'daemonsets.apps': ['pods', 'controllerrevisions.apps'],
-  'jobs.batch': ['pods'], 'cronjobs.batch': ['jobs.batch'], replicationcontrollers: ['pods'],
-  services: ['endpointslices.discovery.k8s.io'], nodes: ['pods'], namespaces: ['deployments.apps', 'pods', 'services'],
+  'deployments.apps': ['pods', 'replicasets.apps'],
+  'replicasets.apps': ['pods'],
+  'statefulsets.apps': ['pods', 'controllerrevisions.apps'],
+  'daemonsets.apps': ['pods', 'controllerrevisions.apps'],
+  'jobs.batch': ['pods'],
+  'cronjobs.batch': ['jobs.batch'],
+  replicationcontrollers: ['pods'],
+  services: ['endpointslices.discovery.k8s.io'],
+  nodes: ['pods'],
+  namespaces: ['deployments.apps', 'pods', 'services'],
 };
 
 /**
@@ -30,16 +36,30 @@ export function owners(page, subject) {
   /** @type {Map<string, LiveList>} */
   const lists = new Map();
   function draw() {
-    const chain = new Map(items(subject.object.metadata.ownerReferences).map(owner => [owner.uid, owner]));
+    const chain = new Map(
+      items(subject.object.metadata.ownerReferences).map(owner => [owner.uid, owner]),
+    );
     for (const [uid, owner] of chain) {
       const kind = referencedKind(owner);
       if (!kind || chain.size > 10) continue;
-      const list = lists.get(uid) ?? live(page, { kind, namespace: subject.namespace, name: owner.name }, draw);
+      const list =
+        lists.get(uid) ??
+        live(page, { kind, namespace: subject.namespace, name: owner.name }, draw);
       lists.set(uid, list);
-      for (const next of items(objectsOf(list)[0]?.metadata.ownerReferences)) chain.set(next.uid, next);
+      for (const next of items(objectsOf(list)[0]?.metadata.ownerReferences))
+        chain.set(next.uid, next);
     }
-    refresh(element, chain.size > 0 && [h('dt', '', 'Owners'),
-      h('dd', '', [...chain.values()].map(owner => h('div', '', referenceLink(owner, subject.namespace))))]);
+    refresh(
+      element,
+      chain.size > 0 && [
+        h('dt', '', 'Owners'),
+        h(
+          'dd',
+          '',
+          [...chain.values()].map(owner => h('div', '', referenceLink(owner, subject.namespace))),
+        ),
+      ],
+    );
   }
   subject.observe(draw);
   return element;
@@ -47,17 +67,24 @@ export function owners(page, subject) {
 
 /** @param {Page} page @param {Subject} subject */
 export function dependents(page, subject) {
-  const { kind: { id, group }, name, object } = subject;
+  const {
+    kind: { id, group },
+    name,
+    object,
+  } = subject;
   const namespace = id === 'namespaces' ? name : subject.namespace;
   const cards = h('div', 'stack');
   /** @type {Map<Kind, {list: LiveList, draw: (uids: Set<string>) => void}>} */
   const watched = new Map();
   /** @param {Json} child @param {Set<string>} uids */
-  const isOwned = (child, uids) => items(child.metadata.ownerReferences).some(owner => uids.has(owner.uid));
+  const isOwned = (child, uids) =>
+    items(child.metadata.ownerReferences).some(owner => uids.has(owner.uid));
   const own = new Set([object.metadata.uid]);
 
   function draw() {
-    const direct = [...watched.values()].flatMap(({ list }) => objectsOf(list)).filter(one => isOwned(one, own));
+    const direct = [...watched.values()]
+      .flatMap(({ list }) => objectsOf(list))
+      .filter(one => isOwned(one, own));
     const uids = new Set([...own, ...direct.map(child => child.metadata.uid)]);
     for (const one of watched.values()) one.draw(uids);
   }
@@ -78,34 +105,58 @@ export function dependents(page, subject) {
   /** The API has no index by owner, so this lists the metadata of every kind. */
   async function searchAll() {
     const accept = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
-    const query = { resourceVersion: page.revision, resourceVersionMatch: page.revision && 'Exact' };
+    const query = {
+      resourceVersion: page.revision,
+      resourceVersionMatch: page.revision && 'Exact',
+    };
     const before = watched.size;
-    await Promise.allSettled([...kinds.values()].map(async kind => {
-      if (watched.has(kind) || kind.kind === 'Event' || !kind.verbs.includes('watch')) return;
-      if (subject.kind.namespaced && !kind.namespaced) return;
-      const list = await call(pathOf({ kind, namespace }), { accept, query, signal: page.signal });
-      if (items(list.items).some(child => isOwned(child, own)) && !watched.has(kind)) watch(kind);
-    }));
+    await Promise.allSettled(
+      [...kinds.values()].map(async kind => {
+        if (watched.has(kind) || kind.kind === 'Event' || !kind.verbs.includes('watch')) return;
+        if (subject.kind.namespaced && !kind.namespaced) return;
+        const list = await call(pathOf({ kind, namespace }), {
+          accept,
+          query,
+          signal: page.signal,
+        });
+        if (items(list.items).some(child => isOwned(child, own)) && !watched.has(kind)) watch(kind);
+      }),
+    );
     return watched.size > before;
   }
 
   for (const child of children[id] ?? []) {
     if (id === 'nodes') watch(kindOf(child), { fieldSelector: `spec.nodeName=${name}` }, true);
-    else watch(kindOf(child), { labelSelector: child === 'pods' && selectorText(object.spec?.selector) }, id === 'namespaces');
+    else
+      watch(
+        kindOf(child),
+        { labelSelector: child === 'pods' && selectorText(object.spec?.selector) },
+        id === 'namespaces',
+      );
   }
   if (group.includes('.') && subject.kind.namespaced && id !== ingressID) searchAll();
-  const finder = button([icon('search'), 'Find dependents of any kind'],
-    async () => await searchAll() || toast('No further dependents'), 'small');
+  const finder = button(
+    [icon('search'), 'Find dependents of any kind'],
+    async () => (await searchAll()) || toast('No further dependents'),
+    'small',
+  );
   return [cards, h('div', 'last', finder)];
 }
 
 /** @param {Json} ingress @returns {{service: string, text: string, ingress: Json}[]} */
 function routesOf(ingress) {
   const { rules, defaultBackend } = ingress.spec ?? {};
-  const routes = items(rules).flatMap(rule => items(rule.http?.paths).map(({ path, backend }) =>
-    ({ service: backend.service?.name, text: `${rule.host ?? '*'}${path ?? '/'}`, ingress })));
-  return [...routes, { service: defaultBackend?.service?.name, text: 'default backend', ingress }]
-    .filter(one => one.service);
+  const routes = items(rules).flatMap(rule =>
+    items(rule.http?.paths).map(({ path, backend }) => ({
+      service: backend.service?.name,
+      text: `${rule.host ?? '*'}${path ?? '/'}`,
+      ingress,
+    })),
+  );
+  return [
+    ...routes,
+    { service: defaultBackend?.service?.name, text: 'default backend', ingress },
+  ].filter(one => one.service);
 }
 
 /**
@@ -113,12 +164,18 @@ function routesOf(ingress) {
  * @param {Page} page @param {Subject} subject
  */
 export function traffic(page, subject) {
-  const { kind: { id }, namespace } = subject;
-  const labels = () => (id === 'pods' ? subject.object : subject.object.spec?.template)?.metadata?.labels;
+  const {
+    kind: { id },
+    namespace,
+  } = subject;
+  const labels = () =>
+    (id === 'pods' ? subject.object : subject.object.spec?.template)?.metadata?.labels;
   if (!namespace || (id !== 'services' && id !== ingressID && !labels())) return null;
   const element = card('');
   const redraw = coalesced(() => page.signal.aborted || draw());
-  const [ingresses, services] = [ingressID, 'services'].map(one => live(page, { kind: kindOf(one), namespace, whole: true }, redraw));
+  const [ingresses, services] = [ingressID, 'services'].map(one =>
+    live(page, { kind: kindOf(one), namespace, whole: true }, redraw),
+  );
   /**
    * By selector.
    * @type {Map<string, LiveList>}
@@ -133,36 +190,85 @@ export function traffic(page, subject) {
   function pods(service) {
     const labelSelector = selectorText(service?.spec.selector);
     if (!labelSelector) return gap(service?.spec.externalName ?? 'No selector');
-    const list = podLists.get(labelSelector) ?? live(page, { kind: kindOf('pods'), namespace, query: { labelSelector } }, redraw);
+    const list =
+      podLists.get(labelSelector) ??
+      live(page, { kind: kindOf('pods'), namespace, query: { labelSelector } }, redraw);
     podLists.set(labelSelector, list);
     const rows = [...list.rows.values()];
-    if (!rows.length) return gap(list.error ? 'Not accessible' : list.state === 'loading' ? 'Loading…' : `No pod matches ${labelSelector}`);
-    return [rows.slice(0, 5).map(row => hop(objectLink('pods', row.object.metadata),
-      badge(/^(\d+)\/\1$/.test(cellOf(list, row, 'Ready')) ? 'Ready' : 'NotReady'))),
-    rows.length > 5 && gap(`and ${rows.length - 5} more`)];
+    if (!rows.length)
+      return gap(
+        list.error
+          ? 'Not accessible'
+          : list.state === 'loading'
+            ? 'Loading…'
+            : `No pod matches ${labelSelector}`,
+      );
+    return [
+      rows
+        .slice(0, 5)
+        .map(row =>
+          hop(
+            objectLink('pods', row.object.metadata),
+            badge(/^(\d+)\/\1$/.test(cellOf(list, row, 'Ready')) ? 'Ready' : 'NotReady'),
+          ),
+        ),
+      rows.length > 5 && gap(`and ${rows.length - 5} more`),
+    ];
   }
 
   function draw() {
     if (services.state === 'loading' || ingresses.state === 'loading') return;
     const routes = (id === ingressID ? [subject.object] : objectsOf(ingresses)).flatMap(routesOf);
-    const selecting = objectsOf(services).filter(({ spec: { selector } }) => selectorText(selector)
-      && Object.keys(selector).every(key => labels()?.[key] === selector[key]));
-    const names = id === 'services' ? [subject.name]
-      : id === ingressID ? routes.map(one => one.service) : selecting.map(one => one.metadata.name);
-    refresh(element, names.length > 0 && [h('h2', '', 'Traffic'), h('div', 'scroll', h('div', 'path',
-      ['Ingress', '', 'Service', '', 'Pods'].map(title => h('small', '', title)),
-      [...new Set(names)].slice(0, 20).map(name => {
-        const service = services.rows.get(`${namespace}/${name}`)?.object;
-        const own = routes.filter(one => one.service === name);
-        const ports = items(service?.spec.ports).map(port => port.port);
-        return [
-          h('div', '', own.map(one => hop(objectLink(ingressID, one.ingress.metadata), h('small', '', one.text))),
-            !own.length && gap(ingresses.error ? 'Not accessible' : 'No Ingress')), icon('arrow'),
-          service ? hop(objectLink('services', service.metadata), h('small', '', `${service.spec.clusterIP ?? ''}:${ports}`))
-            : gap(services.error ? 'Not accessible' : `${name} does not exist`), icon('arrow'),
-          h('div', '', pods(service)),
-        ];
-      })))]);
+    const selecting = objectsOf(services).filter(
+      ({ spec: { selector } }) =>
+        selectorText(selector) &&
+        Object.keys(selector).every(key => labels()?.[key] === selector[key]),
+    );
+    const names =
+      id === 'services'
+        ? [subject.name]
+        : id === ingressID
+          ? routes.map(one => one.service)
+          : selecting.map(one => one.metadata.name);
+    refresh(
+      element,
+      names.length > 0 && [
+        h('h2', '', 'Traffic'),
+        h(
+          'div',
+          'scroll',
+          h(
+            'div',
+            'path',
+            ['Ingress', '', 'Service', '', 'Pods'].map(title => h('small', '', title)),
+            [...new Set(names)].slice(0, 20).map(name => {
+              const service = services.rows.get(`${namespace}/${name}`)?.object;
+              const own = routes.filter(one => one.service === name);
+              const ports = items(service?.spec.ports).map(port => port.port);
+              return [
+                h(
+                  'div',
+                  '',
+                  own.map(one =>
+                    hop(objectLink(ingressID, one.ingress.metadata), h('small', '', one.text)),
+                  ),
+                  !own.length && gap(ingresses.error ? 'Not accessible' : 'No Ingress'),
+                ),
+                icon('arrow'),
+                service
+                  ? hop(
+                      objectLink('services', service.metadata),
+                      h('small', '', `${service.spec.clusterIP ?? ''}:${ports}`),
+                    )
+                  : gap(services.error ? 'Not accessible' : `${name} does not exist`),
+                icon('arrow'),
+                h('div', '', pods(service)),
+              ];
+            }),
+          ),
+        ),
+      ],
+    );
   }
   subject.observe(redraw);
   return element;

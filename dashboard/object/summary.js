@@ -11,17 +11,33 @@ import { dependents, owners, traffic } from './related.js';
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Fields that name another object. */
 const references = new Map([
-  ['nodeName', 'nodes'], ['serviceAccountName', 'serviceaccounts'], ['volumeName', 'persistentvolumes'],
+  ['nodeName', 'nodes'],
+  ['serviceAccountName', 'serviceaccounts'],
+  ['volumeName', 'persistentvolumes'],
   ['storageClassName', 'storageclasses.storage.k8s.io'],
 ]);
 
 /** @param {Child[][]} pairs */
-const facts = pairs => h('dl', '', pairs.map(([term, value]) => value !== false && [h('dt', '', term), h('dd', '', value)]));
+const facts = pairs =>
+  h(
+    'dl',
+    '',
+    pairs.map(([term, value]) => value !== false && [h('dt', '', term), h('dd', '', value)]),
+  );
 
 /** @param {Record<string, string>} map */
 function chips(map = {}) {
-  const texts = Object.entries(map).filter(([key]) => key !== lastApplied).map(pair => pair.join('='));
-  return texts.length > 0 && h('div', 'chips', texts.map(text => h('code', { title: text }, text)));
+  const texts = Object.entries(map)
+    .filter(([key]) => key !== lastApplied)
+    .map(pair => pair.join('='));
+  return (
+    texts.length > 0 &&
+    h(
+      'div',
+      'chips',
+      texts.map(text => h('code', { title: text }, text)),
+    )
+  );
 }
 
 /**
@@ -29,17 +45,43 @@ function chips(map = {}) {
  * @param {Json} object
  */
 function simpleFields({ apiVersion, kind, metadata, spec, status, ...rest }) {
-  const all = { ...rest, ...status?.nodeInfo, ...(isMap(status) && status), ...(isMap(spec) && spec) };
-  const first = ['replicas', 'readyReplicas', 'type', 'phase', 'schedule', 'nodeName', 'podIP', 'clusterIP', 'serviceAccountName'];
+  const all = {
+    ...rest,
+    ...status?.nodeInfo,
+    ...(isMap(status) && status),
+    ...(isMap(spec) && spec),
+  };
+  const first = [
+    'replicas',
+    'readyReplicas',
+    'type',
+    'phase',
+    'schedule',
+    'nodeName',
+    'podIP',
+    'clusterIP',
+    'serviceAccountName',
+  ];
   /** @type {Child[][]} */
   const pairs = [];
   for (const key of new Set([...first, ...Object.keys(all)])) {
     const values = [all[key] ?? []].flat();
     const id = references.get(key);
-    if (key === 'selector' && isMap(all[key])) pairs.push(['Selector', h('code', '', selectorText(all[key]))]);
-    if (!values.join('') || values.some(value => typeof value === 'object') || key === 'observedGeneration') continue;
-    const text = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(values[0]) ? dateTime(values[0]) : values.join(', ');
-    pairs.push([label(key), id ? objectLink(id, { namespace: metadata.namespace, name: text }) : text]);
+    if (key === 'selector' && isMap(all[key]))
+      pairs.push(['Selector', h('code', '', selectorText(all[key]))]);
+    if (
+      !values.join('') ||
+      values.some(value => typeof value === 'object') ||
+      key === 'observedGeneration'
+    )
+      continue;
+    const text = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/.test(values[0])
+      ? dateTime(values[0])
+      : values.join(', ');
+    pairs.push([
+      label(key),
+      id ? objectLink(id, { namespace: metadata.namespace, name: text }) : text,
+    ]);
   }
   return pairs.slice(0, 9);
 }
@@ -50,22 +92,44 @@ function containers({ spec, status }) {
   const states = [...items(status?.initContainerStatuses), ...items(status?.containerStatuses)];
   const rows = [...items(pod?.initContainers), ...items(pod?.containers)].map(container => {
     const own = states.find(one => one.name === container.name);
-    const state = own?.state?.running ? 'Running' : (own?.state?.waiting ?? own?.state?.terminated)?.reason;
-    return [container.name, h('code', '', container.image),
-      items(container.ports).map(port => `${port.containerPort}/${port.protocol}`).join(', ') || '–',
-      chips(container.resources?.requests) || '–', chips(container.resources?.limits) || '–',
-      ...(states.length ? [badge(state ?? 'Waiting'), own?.restartCount] : [])];
+    const state = own?.state?.running
+      ? 'Running'
+      : (own?.state?.waiting ?? own?.state?.terminated)?.reason;
+    return [
+      container.name,
+      h('code', '', container.image),
+      items(container.ports)
+        .map(port => `${port.containerPort}/${port.protocol}`)
+        .join(', ') || '–',
+      chips(container.resources?.requests) || '–',
+      chips(container.resources?.limits) || '–',
+      ...(states.length ? [badge(state ?? 'Waiting'), own?.restartCount] : []),
+    ];
   });
-  const titles = ['Name', 'Image', 'Ports', 'Requests', 'Limits', ...(states.length ? ['State', 'Restarts'] : [])];
+  const titles = [
+    'Name',
+    'Image',
+    'Ports',
+    'Requests',
+    'Limits',
+    ...(states.length ? ['State', 'Restarts'] : []),
+  ];
   return rows.length > 0 && card('Containers', table(titles, rows));
 }
 
 /** @param {Json} object */
 function conditions({ status }) {
   const rows = items(status?.conditions).map(one => [
-    one.type, badge(one.status, one.status === (isNegative(one.type) ? 'False' : 'True') ? 'good' : 'warn'),
-    one.reason ?? '–', prose(one.message ?? '–'), age(one.lastTransitionTime)]);
-  return rows.length > 0 && card('Conditions', table(['Type', 'Status', 'Reason', 'Message', 'Since'], rows));
+    one.type,
+    badge(one.status, one.status === (isNegative(one.type) ? 'False' : 'True') ? 'good' : 'warn'),
+    one.reason ?? '–',
+    prose(one.message ?? '–'),
+    age(one.lastTransitionTime),
+  ]);
+  return (
+    rows.length > 0 &&
+    card('Conditions', table(['Type', 'Status', 'Reason', 'Message', 'Since'], rows))
+  );
 }
 
 /**
@@ -73,11 +137,34 @@ function conditions({ status }) {
  * @param {Json} object
  */
 function records(object) {
-  return Object.entries({ ...object, ports: object.spec?.ports ?? object.ports, taints: object.spec?.taints })
-    .filter(([, list]) => items(list).length && list.every(isMap)).map(([title, list]) => {
+  return Object.entries({
+    ...object,
+    ports: object.spec?.ports ?? object.ports,
+    taints: object.spec?.taints,
+  })
+    .filter(([, list]) => items(list).length && list.every(isMap))
+    .map(([title, list]) => {
       const keys = [...new Set(items(list).flatMap(Object.keys))];
-      return card(label(title), table(keys.map(label), items(list).slice(0, 200).map(record => keys.map(key =>
-        h('div', 'lines', [record[key] ?? '–'].flat().map(one => isMap(one) ? toYAML(one) : one === '' ? '""' : one).join(', '))))));
+      return card(
+        label(title),
+        table(
+          keys.map(label),
+          items(list)
+            .slice(0, 200)
+            .map(record =>
+              keys.map(key =>
+                h(
+                  'div',
+                  'lines',
+                  [record[key] ?? '–']
+                    .flat()
+                    .map(one => (isMap(one) ? toYAML(one) : one === '' ? '""' : one))
+                    .join(', '),
+                ),
+              ),
+            ),
+        ),
+      );
     });
 }
 
@@ -92,27 +179,67 @@ export function summaryTab(page, subject) {
     const { creationTimestamp, uid, labels, annotations, finalizers } = object.metadata;
     const problem = problemOf(kind.id, object);
     refresh(top, problem && notice([h('strong', '', problem.reason), ' ', problem.message]));
-    refresh(metadata, facts([
-      ['Created', !!creationTimestamp && [dateTime(creationTimestamp), h('span', 'muted', ' (', age(creationTimestamp), ' ago)')]],
-      ['API version', kind.apiVersion], ['UID', !!uid && h('code', '', uid)], ['Labels', chips(labels)],
-      ['Annotations', !isHidden && chips(annotations)], ['Finalizers', finalizers?.join(', ') ?? false],
-    ]));
+    refresh(
+      metadata,
+      facts([
+        [
+          'Created',
+          !!creationTimestamp && [
+            dateTime(creationTimestamp),
+            h('span', 'muted', ' (', age(creationTimestamp), ' ago)'),
+          ],
+        ],
+        ['API version', kind.apiVersion],
+        ['UID', !!uid && h('code', '', uid)],
+        ['Labels', chips(labels)],
+        ['Annotations', !isHidden && chips(annotations)],
+        ['Finalizers', finalizers?.join(', ') ?? false],
+      ]),
+    );
     const pairs = simpleFields(object);
     refresh(details, pairs.length > 0 && [h('h2', '', 'Details'), facts(pairs)]);
-    const reveal = isSecret && button(isHidden ? 'Show values' : 'Hide values', () => {
-      isHidden = !isHidden;
-      draw();
-    }, 'small');
+    const reveal =
+      isSecret &&
+      button(
+        isHidden ? 'Show values' : 'Hide values',
+        () => {
+          isHidden = !isHidden;
+          draw();
+        },
+        'small',
+      );
     /** @param {Json} value */
-    const text = value => isHidden ? '••••••••' : isSecret ? decoded(value) : typeof value === 'string' ? value : toYAML(value);
-    refresh(bottom, containers(object), records(object), conditions(object), isMap(object.data)
-      && card(['Data', reveal], facts(Object.entries(object.data).map(([key, value]) => [key, h('pre', '', text(value))]))));
+    const text = value =>
+      isHidden
+        ? '••••••••'
+        : isSecret
+          ? decoded(value)
+          : typeof value === 'string'
+            ? value
+            : toYAML(value);
+    refresh(
+      bottom,
+      containers(object),
+      records(object),
+      conditions(object),
+      isMap(object.data) &&
+        card(
+          ['Data', reveal],
+          facts(
+            Object.entries(object.data).map(([key, value]) => [key, h('pre', '', text(value))]),
+          ),
+        ),
+    );
   }
   subject.observe(draw);
   return [
-    top, h('div', 'columns even', card('Metadata', metadata, owners(page, subject)), details),
+    top,
+    h('div', 'columns even', card('Metadata', metadata, owners(page, subject)), details),
     kind.id === 'nodes' && usageCharts(page, `nodes/${name}`, () => [subject.object]),
     kind.id === 'pods' && usageCharts(page, `namespaces/${namespace}/pods/${name}`, () => []),
-    traffic(page, subject), dependents(page, subject), bottom, eventsCard(page, subject),
+    traffic(page, subject),
+    dependents(page, subject),
+    bottom,
+    eventsCard(page, subject),
   ];
 }

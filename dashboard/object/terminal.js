@@ -17,8 +17,12 @@ const instances = new Map();
 function xterm(path) {
   let instance = instances.get(path);
   if (!instance) {
-    instances.set(path, instance = { exports: {} });
-    xtermModules[`${path}.js`](name => xterm(new URL(name, `file://${path}`).pathname), instance.exports, instance);
+    instances.set(path, (instance = { exports: {} }));
+    xtermModules[`${path}.js`](
+      name => xterm(new URL(name, `file://${path}`).pathname),
+      instance.exports,
+      instance,
+    );
   }
   return instance.exports;
 }
@@ -29,10 +33,20 @@ function xterm(path) {
  */
 async function requirePermission({ namespace, name }) {
   const apiVersion = 'authorization.k8s.io/v1';
-  const resourceAttributes = { verb: 'create', resource: 'pods', subresource: 'exec', namespace, name };
+  const resourceAttributes = {
+    verb: 'create',
+    resource: 'pods',
+    subresource: 'exec',
+    namespace,
+    name,
+  };
   const body = { apiVersion, kind: 'SelfSubjectAccessReview', spec: { resourceAttributes } };
-  const { status } = await call(`/apis/${apiVersion}/selfsubjectaccessreviews`, { method: 'POST', body });
-  if (!status.allowed) throw new ApiError(403, `A terminal needs permission to create pods/exec in ${namespace}.`);
+  const { status } = await call(`/apis/${apiVersion}/selfsubjectaccessreviews`, {
+    method: 'POST',
+    body,
+  });
+  if (!status.allowed)
+    throw new ApiError(403, `A terminal needs permission to create pods/exec in ${namespace}.`);
 }
 
 /** @param {Subject} subject @param {string} container */
@@ -40,21 +54,34 @@ function connect(subject, container) {
   const query = new URLSearchParams({ container, stdin: 'true', stdout: 'true', tty: 'true' });
   for (const word of ['sh', '-c', shell]) query.append('command', word);
   const bearer = btoa(token()).replace(/\+/g, '-').replace(/\//g, '_').replace(/=/g, '');
-  const socket = new WebSocket(`${location.origin.replace('http', 'ws')}${pathOf(subject, 'exec')}?${query}`,
-    ['v5.channel.k8s.io', `base64url.bearer.authorization.k8s.io.${bearer}`]);
+  const socket = new WebSocket(
+    `${location.origin.replace('http', 'ws')}${pathOf(subject, 'exec')}?${query}`,
+    ['v5.channel.k8s.io', `base64url.bearer.authorization.k8s.io.${bearer}`],
+  );
   socket.binaryType = 'arraybuffer';
   return socket;
 }
 
 /** @param {Page} page @param {Subject} subject */
 export async function terminalTab(page, subject) {
-  await Promise.all([requirePermission(subject), load('vendor/xterm-modules.js'), load('vendor/xterm/xterm.css')]);
+  await Promise.all([
+    requirePermission(subject),
+    load('vendor/xterm-modules.js'),
+    load('vendor/xterm/xterm.css'),
+  ]);
   if (page.signal.aborted) return null;
-  const [screen, state, problem] = [h('div', 'screen'), h('span', { role: 'status' }, badge('Connecting')), h('div')];
+  const [screen, state, problem] = [
+    h('div', 'screen'),
+    h('span', { role: 'status' }, badge('Connecting')),
+    h('div'),
+  ];
   const reconnect = button('Reconnect', redraw);
   const menu = containerMenu(page, subject.object, redraw);
   const terminal = new (xterm('/xterm'))({
-    screenReaderMode: true, fontSize: 13, scrollback: 5000, theme: { background: '#0d1017', foreground: '#dbe0ea' },
+    screenReaderMode: true,
+    fontSize: 13,
+    scrollback: 5000,
+    theme: { background: '#0d1017', foreground: '#dbe0ea' },
     fontFamily: getComputedStyle(document.body).getPropertyValue('--mono'),
   });
 
@@ -63,12 +90,16 @@ export async function terminalTab(page, subject) {
     const socket = connect(subject, menu.value);
     page.signal.addEventListener('abort', () => socket.close());
     /** @param {number} channel @param {string} text */
-    const write = (channel, text) => socket.readyState === WebSocket.OPEN
-      && socket.send(new TextEncoder().encode(String.fromCharCode(channel) + text));
-    const resize = () => write(channels.resize, JSON.stringify({ Width: terminal.cols, Height: terminal.rows }));
+    const write = (channel, text) =>
+      socket.readyState === WebSocket.OPEN &&
+      socket.send(new TextEncoder().encode(String.fromCharCode(channel) + text));
+    const resize = () =>
+      write(channels.resize, JSON.stringify({ Width: terminal.cols, Height: terminal.rows }));
     terminal.on('data', (/** @type {string} */ text) => write(channels.input, text));
     terminal.on('resize', resize);
-    terminal.attachCustomKeyEventHandler((/** @type {KeyboardEvent} */ event) => !(event.key === 'Tab' && event.shiftKey));
+    terminal.attachCustomKeyEventHandler(
+      (/** @type {KeyboardEvent} */ event) => !(event.key === 'Tab' && event.shiftKey),
+    );
     socket.onopen = () => {
       fill(state, badge('Connected', 'good'));
       resize();
@@ -81,7 +112,8 @@ export async function terminalTab(page, subject) {
       if (frame[0] !== channels.status) terminal.write(text);
       else if (text && JSON.parse(text).message) fill(problem, notice(JSON.parse(text).message));
     };
-    socket.onerror = () => fill(problem, notice('The connection failed. The container must be running and contain sh.'));
+    socket.onerror = () =>
+      fill(problem, notice('The connection failed. The container must be running and contain sh.'));
     socket.onclose = () => fill(state, badge('Closed'));
   }
   // The terminal can measure itself only once it is in the page.
@@ -95,6 +127,16 @@ export async function terminalTab(page, subject) {
     observer.disconnect();
     terminal.dispose();
   });
-  return [h('div', 'toolbar', field('Container', menu), state,
-    h('span', 'muted grow', 'Shift+Tab leaves the terminal.'), reconnect), problem, h('div', 'console', screen)];
+  return [
+    h(
+      'div',
+      'toolbar',
+      field('Container', menu),
+      state,
+      h('span', 'muted grow', 'Shift+Tab leaves the terminal.'),
+      reconnect,
+    ),
+    problem,
+    h('div', 'console', screen),
+  ];
 }

@@ -3,7 +3,17 @@ import { fill, h } from '../core/dom.js';
 import { counted, items } from '../core/format.js';
 import { draft, href, objectHref, remember } from '../core/route.js';
 import { toYAML } from '../core/yaml.js';
-import { button, card, field, heading, messageOf, notice, select, tabs, toast } from '../widgets/basics.js';
+import {
+  button,
+  card,
+  field,
+  heading,
+  messageOf,
+  notice,
+  select,
+  tabs,
+  toast,
+} from '../widgets/basics.js';
 import { ask } from '../widgets/dialog.js';
 import { changeList } from '../widgets/diff.js';
 import { editor } from '../widgets/editor.js';
@@ -24,16 +34,23 @@ async function apply(text, query) {
     if (codeOf(error) !== 400 || !messageOf(error).includes('external etcd')) throw error;
   }
   const results = [];
-  for (const object of items((await call('/martlet/v1/parse', { method: 'POST', body: text })).items)) {
-    results.push(await send(object).catch(error => {
-      // Its namespace may be among the objects before it.
-      if (!query.dryRun || codeOf(error) !== 404) throw error;
-      return { items: [], notes: [`not previewed: ${messageOf(error)}`] };
-    }));
+  for (const object of items(
+    (await call('/martlet/v1/parse', { method: 'POST', body: text })).items,
+  )) {
+    results.push(
+      await send(object).catch(error => {
+        // Its namespace may be among the objects before it.
+        if (!query.dryRun || codeOf(error) !== 404) throw error;
+        return { items: [], notes: [`not previewed: ${messageOf(error)}`] };
+      }),
+    );
   }
   return {
     items: results.flatMap(result => result.items),
-    notes: ['on an external etcd the objects are applied one by one', ...results.flatMap(result => result.notes)],
+    notes: [
+      'on an external etcd the objects are applied one by one',
+      ...results.flatMap(result => result.notes),
+    ],
   };
 }
 
@@ -47,29 +64,65 @@ function finish(page, changes) {
 }
 
 /** @param {Record<string, string>} values */
-function manifests({ name, namespace, image, replicas, command, env, cpu, memory, port, type, host }) {
+function manifests({
+  name,
+  namespace,
+  image,
+  replicas,
+  command,
+  env,
+  cpu,
+  memory,
+  port,
+  type,
+  host,
+}) {
   const labels = { app: name };
   const metadata = { name, namespace, labels };
   /** @type {Json} */
   const container = { name, image };
   if (command) container.command = ['sh', '-c', command];
   if (env) {
-    container.env = env.split(/\r?\n/).filter(line => line.trim()).map(line => {
-      const [, key, value] = /^([^=]+)=(.*)$/.exec(line) ?? [];
-      if (!key) throw new Error(`Environment: "${line}" is not NAME=value.`);
-      return { name: key.trim(), value };
-    });
+    container.env = env
+      .split(/\r?\n/)
+      .filter(line => line.trim())
+      .map(line => {
+        const [, key, value] = /^([^=]+)=(.*)$/.exec(line) ?? [];
+        if (!key) throw new Error(`Environment: "${line}" is not NAME=value.`);
+        return { name: key.trim(), value };
+      });
   }
-  if (cpu || memory) container.resources = { requests: { ...(cpu && { cpu }), ...(memory && { memory }) } };
+  if (cpu || memory)
+    container.resources = { requests: { ...(cpu && { cpu }), ...(memory && { memory }) } };
   if (port) container.ports = [{ containerPort: +port }];
   else if (host || type !== 'ClusterIP') throw new Error('A Service or an Ingress needs a port.');
   const template = { metadata: { labels }, spec: { containers: [container] } };
-  const paths = [{ path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: +port } } } }];
+  const paths = [
+    { path: '/', pathType: 'Prefix', backend: { service: { name, port: { number: +port } } } },
+  ];
   return [
-    { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: +replicas, selector: { matchLabels: labels }, template } },
-    port && { apiVersion: 'v1', kind: 'Service', metadata, spec: { type, selector: labels, ports: [{ port: +port }] } },
-    host && { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata, spec: { rules: [{ host, http: { paths } }] } },
-  ].filter(Boolean).map(object => `${toYAML(object)}\n`).join('---\n');
+    {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: { replicas: +replicas, selector: { matchLabels: labels }, template },
+    },
+    port && {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata,
+      spec: { type, selector: labels, ports: [{ port: +port }] },
+    },
+    host && {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata,
+      spec: { rules: [{ host, http: { paths } }] },
+    },
+  ]
+    .filter(Boolean)
+    .map(object => `${toYAML(object)}\n`)
+    .join('---\n');
 }
 
 /** @param {Page} page */
@@ -79,11 +132,18 @@ function form(page) {
     namespace: h('input', { required: true, value: page.namespace || 'default' }),
     image: h('input', { required: true }),
     replicas: h('input', { type: 'number', min: 0, required: true, value: 1 }),
-    command: h('input'), env: h('textarea', { rows: 2 }), cpu: h('input'), memory: h('input'),
-    port: h('input', { type: 'number', min: 1, max: 65535 }), host: h('input'),
+    command: h('input'),
+    env: h('textarea', { rows: 2 }),
+    cpu: h('input'),
+    memory: h('input'),
+    port: h('input', { type: 'number', min: 1, max: 65535 }),
+    host: h('input'),
     type: select([['ClusterIP'], ['NodePort'], ['LoadBalancer']], 'ClusterIP'),
   };
-  const text = () => manifests(Object.fromEntries(Object.entries(inputs).map(([key, one]) => [key, one.value.trim()])));
+  const text = () =>
+    manifests(
+      Object.fromEntries(Object.entries(inputs).map(([key, one]) => [key, one.value.trim()])),
+    );
   const [problem, submit] = [h('div'), h('button', 'button primary', 'Deploy')];
   /** @param {Event} event */
   async function onsubmit(event) {
@@ -99,21 +159,52 @@ function form(page) {
     }
     submit.disabled = false;
   }
-  return h('form', { class: 'stack', onsubmit },
-    card('Application', h('div', 'fields',
-      field('Name', inputs.name, 'Lower-case letters, digits and hyphens.'),
-      field('Image', inputs.image, 'Such as nginx:1.27.'), field('Target namespace', inputs.namespace),
-      field('Replicas', inputs.replicas))),
-    card('Container (optional)', h('div', 'fields',
-      field('Command', inputs.command, 'Run with sh -c.'), field('Environment', inputs.env, 'One NAME=value per line.'),
-      field('CPU request', inputs.cpu, 'Such as 100m.'), field('Memory request', inputs.memory, 'Such as 128Mi.'))),
-    card('Network (optional)', h('div', 'fields',
-      field('Port', inputs.port, 'Adds a Service.'), field('Service type', inputs.type),
-      field('Ingress host', inputs.host, 'Adds an Ingress.'))),
-    problem, h('div', 'toolbar', submit, button('Edit as YAML', () => {
-      carriedText = text();
-      location.hash = href('/deploy/yaml');
-    })));
+  return h(
+    'form',
+    { class: 'stack', onsubmit },
+    card(
+      'Application',
+      h(
+        'div',
+        'fields',
+        field('Name', inputs.name, 'Lower-case letters, digits and hyphens.'),
+        field('Image', inputs.image, 'Such as nginx:1.27.'),
+        field('Target namespace', inputs.namespace),
+        field('Replicas', inputs.replicas),
+      ),
+    ),
+    card(
+      'Container (optional)',
+      h(
+        'div',
+        'fields',
+        field('Command', inputs.command, 'Run with sh -c.'),
+        field('Environment', inputs.env, 'One NAME=value per line.'),
+        field('CPU request', inputs.cpu, 'Such as 100m.'),
+        field('Memory request', inputs.memory, 'Such as 128Mi.'),
+      ),
+    ),
+    card(
+      'Network (optional)',
+      h(
+        'div',
+        'fields',
+        field('Port', inputs.port, 'Adds a Service.'),
+        field('Service type', inputs.type),
+        field('Ingress host', inputs.host, 'Adds an Ingress.'),
+      ),
+    ),
+    problem,
+    h(
+      'div',
+      'toolbar',
+      submit,
+      button('Edit as YAML', () => {
+        carriedText = text();
+        location.hash = href('/deploy/yaml');
+      }),
+    ),
+  );
 }
 
 /** @param {Page} page */
@@ -122,27 +213,54 @@ async function yaml(page) {
   view.setText(carriedText);
   carriedText = '';
   const namespace = page.namespace || 'default';
-  const file = h('input', { type: 'file', accept: '.yaml,.yml,.json', multiple: true, hidden: true });
+  const file = h('input', {
+    type: 'file',
+    accept: '.yaml,.yml,.json',
+    multiple: true,
+    hidden: true,
+  });
   file.onchange = async () => {
-    view.setText((await Promise.all([...file.files ?? []].map(one => one.text()))).join('\n---\n'));
+    view.setText(
+      (await Promise.all([...(file.files ?? [])].map(one => one.text()))).join('\n---\n'),
+    );
     file.value = '';
   };
-  const review = () => view.attempt(async () => {
-    const text = view.text();
-    const body = changeList(await apply(text, { namespace, dryRun: true }));
-    ask({ title: 'Apply these changes?', body, verb: 'Apply', wide: true },
-      async () => finish(page, (await apply(text, { namespace })).items));
-  });
-  return [h('div', 'toolbar',
-    h('span', 'muted grow', `Paste one or more manifests. Those without a namespace go to ${namespace}.`),
-    file, button('Open files', () => file.click()), button('Review changes', review, 'primary')), view.element];
+  const review = () =>
+    view.attempt(async () => {
+      const text = view.text();
+      const body = changeList(await apply(text, { namespace, dryRun: true }));
+      ask({ title: 'Apply these changes?', body, verb: 'Apply', wide: true }, async () =>
+        finish(page, (await apply(text, { namespace })).items),
+      );
+    });
+  return [
+    h(
+      'div',
+      'toolbar',
+      h(
+        'span',
+        'muted grow',
+        `Paste one or more manifests. Those without a namespace go to ${namespace}.`,
+      ),
+      file,
+      button('Open files', () => file.click()),
+      button('Review changes', review, 'primary'),
+    ),
+    view.element,
+  ];
 }
 
 /** @param {Page} page @param {string} [tab] */
 export async function deployPage(page, tab) {
   return [
     heading('Deploy', 'Run an image, or apply your own manifests'),
-    tabs([['Form', href('/deploy')], ['YAML', href('/deploy/yaml')]], tab ? 'YAML' : 'Form'),
+    tabs(
+      [
+        ['Form', href('/deploy')],
+        ['YAML', href('/deploy/yaml')],
+      ],
+      tab ? 'YAML' : 'Form',
+    ),
     page.revision ? notice('Go back to live to deploy.') : tab ? await yaml(page) : form(page),
   ];
 }

@@ -3,7 +3,16 @@ import { counted } from '../core/format.js';
 import { discover, kinds } from '../core/kinds.js';
 import { live } from '../core/live.js';
 import { href, remember } from '../core/route.js';
-import { card, checkbox, empty, heading, loading, pending, searchBox, table } from '../widgets/basics.js';
+import {
+  card,
+  checkbox,
+  empty,
+  heading,
+  loading,
+  pending,
+  searchBox,
+  table,
+} from '../widgets/basics.js';
 import { rowTable } from '../widgets/rows.js';
 
 /** @type {WeakMap<Row, string>} */
@@ -18,7 +27,7 @@ function textOf(row) {
   if (!text) {
     const { name, namespace, labels = {} } = row.object.metadata;
     const pairs = Object.entries(labels).map(pair => pair.join('='));
-    texts.set(row, text = [name, namespace, ...row.cells, ...pairs].join(' ').toLowerCase());
+    texts.set(row, (text = [name, namespace, ...row.cells, ...pairs].join(' ').toLowerCase()));
   }
   return text;
 }
@@ -27,11 +36,19 @@ function textOf(row) {
 export function listPage(page, kind) {
   const { query } = page;
   const namespace = kind.namespaced ? page.namespace : '';
-  const scope = namespace ? `in ${namespace}` : kind.namespaced ? 'in all namespaces' : 'in the cluster';
+  const scope = namespace
+    ? `in ${namespace}`
+    : kind.namespaced
+      ? 'in all namespaces'
+      : 'in the cluster';
   const isEvent = kind.kind === 'Event';
   const options = {
-    size: 50, namespaces: kind.namespaced && !namespace, wide: query.has('wide'), changed: remember,
-    sort: query.get('sort') ?? (isEvent ? 'Last Seen' : ''), page: Number(query.get('page')),
+    size: 50,
+    namespaces: kind.namespaced && !namespace,
+    wide: query.has('wide'),
+    changed: remember,
+    sort: query.get('sort') ?? (isEvent ? 'Last Seen' : ''),
+    page: Number(query.get('page')),
   };
   const show = rowTable(kind, options);
   const [body, count] = [card('', loading()), h('span', '', kind.apiVersion)];
@@ -42,16 +59,34 @@ export function listPage(page, kind) {
   const list = live(page, { kind, namespace, whole: isEvent }, draw);
   function draw() {
     const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
-    const rows = [...list.rows.values()].filter(row => words.every(word => textOf(row).includes(word)));
+    const rows = [...list.rows.values()].filter(row =>
+      words.every(word => textOf(row).includes(word)),
+    );
     const isPartial = list.state === 'partial';
-    fill(count, list.error ? kind.apiVersion : [words.length > 0 && `${rows.length.toLocaleString()} of `,
-      `${counted(list.rows.size, 'object')} ${scope}`, isPartial && ', loading more…']);
-    refresh(body, pending(list) || (rows.length ? show(list, rows) : isPartial ? loading()
-      : words.length ? empty('No matches', `Nothing ${scope} matches "${input.value}".`, 'search')
-        : empty(`No ${kind.title}`, namespace && `There are none ${scope}.`)));
+    fill(
+      count,
+      list.error
+        ? kind.apiVersion
+        : [
+            words.length > 0 && `${rows.length.toLocaleString()} of `,
+            `${counted(list.rows.size, 'object')} ${scope}`,
+            isPartial && ', loading more…',
+          ],
+    );
+    refresh(
+      body,
+      pending(list) ||
+        (rows.length
+          ? show(list, rows)
+          : isPartial
+            ? loading()
+            : words.length
+              ? empty('No matches', `Nothing ${scope} matches "${input.value}".`, 'search')
+              : empty(`No ${kind.title}`, namespace && `There are none ${scope}.`)),
+    );
   }
   const wide = checkbox('All columns', options.wide, checked => {
-    remember({ wide: options.wide = checked });
+    remember({ wide: (options.wide = checked) });
     draw();
   });
   return [heading(kind.title, count, wide, input), body];
@@ -67,13 +102,28 @@ export async function kindsPage({ query }) {
   });
   function draw() {
     const rows = [...kinds.values()]
-      .filter(kind => `${kind.id} ${kind.kind} ${kind.shortNames}`.toLowerCase().includes(input.value.toLowerCase()))
+      .filter(kind =>
+        `${kind.id} ${kind.kind} ${kind.shortNames}`
+          .toLowerCase()
+          .includes(input.value.toLowerCase()),
+      )
       .sort((a, b) => a.title.localeCompare(b.title))
-      .map(kind => [h('a', { href: href(`/r/${kind.id}`) }, kind.title), kind.apiVersion,
-        kind.namespaced ? 'Namespace' : 'Cluster', kind.shortNames.join(', ')]);
-    fill(body, rows.length
-      ? table(['Kind', 'API version', 'Scope', 'Short names'], rows) : empty('No matches', '', 'search'));
+      .map(kind => [
+        h('a', { href: href(`/r/${kind.id}`) }, kind.title),
+        kind.apiVersion,
+        kind.namespaced ? 'Namespace' : 'Cluster',
+        kind.shortNames.join(', '),
+      ]);
+    fill(
+      body,
+      rows.length
+        ? table(['Kind', 'API version', 'Scope', 'Short names'], rows)
+        : empty('No matches', '', 'search'),
+    );
   }
   draw();
-  return [heading('All kinds', `${counted(kinds.size, 'kind')} served by this cluster`, input), body];
+  return [
+    heading('All kinds', `${counted(kinds.size, 'kind')} served by this cluster`, input),
+    body,
+  ];
 }

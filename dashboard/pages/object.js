@@ -8,7 +8,18 @@ import { logsTab } from '../object/logs.js';
 import { summaryTab } from '../object/summary.js';
 import { terminalTab } from '../object/terminal.js';
 import { timelineTab } from '../object/timeline.js';
-import { badge, card, deferred, empty, failure, heading, loading, notice, objectLink, tabs } from '../widgets/basics.js';
+import {
+  badge,
+  card,
+  deferred,
+  empty,
+  failure,
+  heading,
+  loading,
+  notice,
+  objectLink,
+  tabs,
+} from '../widgets/basics.js';
 
 /** @param {Page} page @param {Place & {name: string}} place */
 export function objectPage(page, place, tab = '') {
@@ -16,14 +27,22 @@ export function objectPage(page, place, tab = '') {
   /** @type {Record<string, (page: Page, subject: Subject) => Child | Promise<Child>>} */
   const views = { Summary: summaryTab, YAML: editTab };
   if (kind.verbs.includes('watch')) views.Timeline = timelineTab;
-  if (kind.id === 'pods' && !page.revision) Object.assign(views, { Logs: logsTab, Terminal: terminalTab });
+  if (kind.id === 'pods' && !page.revision)
+    Object.assign(views, { Logs: logsTab, Terminal: terminalTab });
   const title = Object.keys(views).find(one => one.toLowerCase() === tab) ?? 'Summary';
   const [status, buttons, body] = [h('span'), h('div', 'toolbar'), h('div', 'stack', loading())];
 
   /** @type {(() => void)[]} */
   let listeners = [];
   /** @type {Subject} */
-  const subject = { ...place, object: undefined, observe: listener => { listeners.push(listener); listener(); } };
+  const subject = {
+    ...place,
+    object: undefined,
+    observe: listener => {
+      listeners.push(listener);
+      listener();
+    },
+  };
   let shown = 'nothing';
   let view = new AbortController();
   page.signal.addEventListener('abort', () => view.abort());
@@ -42,14 +61,31 @@ export function objectPage(page, place, tab = '') {
     [shown, listeners, view] = [identity, [], new AbortController()];
     const inner = { ...page, signal: view.signal };
     if (error) fill(body, card('', failure(error)));
-    else if (row) fill(body, deferred(inner, async () => views[title](inner, subject)));
-    else if (page.revision) fill(body, card('', empty(`This ${kind.kind} did not exist at that time`, '', 'clock')));
+    else if (row)
+      fill(
+        body,
+        deferred(inner, async () => views[title](inner, subject)),
+      );
+    else if (page.revision)
+      fill(body, card('', empty(`This ${kind.kind} did not exist at that time`, '', 'clock')));
     else fill(body, notice(`This ${kind.kind} does not exist now.`), timelineTab(inner, subject));
   });
   return [
-    heading([h('span', '', name), status], [h('a', { href: href(`/r/${kind.id}`) }, kind.kind),
-      namespace && [' in ', objectLink('namespaces', { name: namespace })]], buttons),
-    tabs(Object.keys(views).map(one => [one, objectHref(kind.id, place, one === 'Summary' ? '' : one.toLowerCase())]), title),
+    heading(
+      [h('span', '', name), status],
+      [
+        h('a', { href: href(`/r/${kind.id}`) }, kind.kind),
+        namespace && [' in ', objectLink('namespaces', { name: namespace })],
+      ],
+      buttons,
+    ),
+    tabs(
+      Object.keys(views).map(one => [
+        one,
+        objectHref(kind.id, place, one === 'Summary' ? '' : one.toLowerCase()),
+      ]),
+      title,
+    ),
     body,
   ];
 }
@@ -59,5 +95,7 @@ function statusBadge(list, row) {
   if (row.object.metadata.deletionTimestamp) return badge('Terminating');
   const [status, ready] = [cellOf(list, row, 'Status'), cellOf(list, row, 'Ready')];
   if (status) return badge(status);
-  return ready.includes('/') && badge(`${ready} ready`, /^(\d+)\/\1$/.test(ready) ? 'good' : 'warn');
+  return (
+    ready.includes('/') && badge(`${ready} ready`, /^(\d+)\/\1$/.test(ready) ? 'good' : 'warn')
+  );
 }

@@ -5,7 +5,18 @@ import { condition, problemOf } from '../core/health.js';
 import { kindOf } from '../core/kinds.js';
 import { cellOf, live, objectsOf } from '../core/live.js';
 import { href } from '../core/route.js';
-import { badge, card, empty, heading, loading, objectLink, pending, prose, table, tile } from '../widgets/basics.js';
+import {
+  badge,
+  card,
+  empty,
+  heading,
+  loading,
+  objectLink,
+  pending,
+  prose,
+  table,
+  tile,
+} from '../widgets/basics.js';
 import { eventsCard } from '../widgets/events.js';
 import { usageCharts } from '../widgets/usage.js';
 
@@ -14,15 +25,20 @@ const workloads = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'];
 
 /** @param {Json} workload */
 const isAvailable = ({ spec, status = {} }) =>
-  (status.readyReplicas ?? status.numberReady ?? 0) >= (spec.replicas ?? status.desiredNumberScheduled ?? 0);
+  (status.readyReplicas ?? status.numberReady ?? 0) >=
+  (spec.replicas ?? status.desiredNumberScheduled ?? 0);
 
 /** @param {Page} page */
 export function overviewPage(page) {
   const { namespace, signal, revision } = page;
   const [verdict, tiles, problems] = [h('span'), h('div', 'tiles'), h('div', '', loading())];
   const redraw = coalesced(draw, 50);
-  const lists = Object.fromEntries(['nodes', ...workloads, 'jobs.batch', 'persistentvolumeclaims', 'pods']
-    .map(id => [id, live(page, { kind: kindOf(id), namespace, whole: id !== 'pods' }, redraw)]));
+  const lists = Object.fromEntries(
+    ['nodes', ...workloads, 'jobs.batch', 'persistentvolumeclaims', 'pods'].map(id => [
+      id,
+      live(page, { kind: kindOf(id), namespace, whole: id !== 'pods' }, redraw),
+    ]),
+  );
   const { pods } = lists;
 
   /**
@@ -37,60 +53,124 @@ export function overviewPage(page) {
     const { metadata } = row.object;
     const query = {
       fieldSelector: `metadata.name=${metadata.name}`,
-      resourceVersion: revision, resourceVersionMatch: revision && 'Exact',
+      resourceVersion: revision,
+      resourceVersionMatch: revision && 'Exact',
     };
-    call(pathOf({ kind: kindOf('pods'), namespace: metadata.namespace }), { query, signal }).then(list => {
-      messages.set(row, list.items[0] && problemOf('pods', list.items[0])?.message);
-      redraw();
-    }, () => messages.delete(row));
+    call(pathOf({ kind: kindOf('pods'), namespace: metadata.namespace }), { query, signal }).then(
+      list => {
+        messages.set(row, list.items[0] && problemOf('pods', list.items[0])?.message);
+        redraw();
+      },
+      () => messages.delete(row),
+    );
     return '';
   }
 
   /** @param {string} title @param {string} id @param {boolean[]} states */
   function ratio(title, id, states) {
-    if (pending(lists[id])) return tile(title, '–', lists[id].error ? 'Not accessible' : 'Loading…');
+    if (pending(lists[id]))
+      return tile(title, '–', lists[id].error ? 'Not accessible' : 'Loading…');
     const good = states.filter(Boolean).length;
-    return tile(title, [good.toLocaleString(), h('span', 'muted', ` / ${states.length.toLocaleString()}`)],
-      h('progress', { class: good < states.length ? 'warn' : 'good', value: good, max: states.length || 1, 'aria-label': title }),
-      href(`/r/${id}`));
+    return tile(
+      title,
+      [good.toLocaleString(), h('span', 'muted', ` / ${states.length.toLocaleString()}`)],
+      h('progress', {
+        class: good < states.length ? 'warn' : 'good',
+        value: good,
+        max: states.length || 1,
+        'aria-label': title,
+      }),
+      href(`/r/${id}`),
+    );
   }
 
   function draw() {
-    const active = [...pods.rows.values()].filter(row => !/Completed|Terminating/.test(cellOf(pods, row, 'Status')));
+    const active = [...pods.rows.values()].filter(
+      row => !/Completed|Terminating/.test(cellOf(pods, row, 'Status')),
+    );
     const ready = active.map(row => /^(\d+)\/\1$/.test(cellOf(pods, row, 'Ready')));
-    refresh(tiles,
-      ratio('Nodes ready', 'nodes', objectsOf(lists.nodes).map(node => !!condition(node, 'Ready', 'True'))),
-      ratio('Workloads available', workloads[0], workloads.flatMap(id => objectsOf(lists[id])).map(isAvailable)),
+    refresh(
+      tiles,
+      ratio(
+        'Nodes ready',
+        'nodes',
+        objectsOf(lists.nodes).map(node => !!condition(node, 'Ready', 'True')),
+      ),
+      ratio(
+        'Workloads available',
+        workloads[0],
+        workloads.flatMap(id => objectsOf(lists[id])).map(isAvailable),
+      ),
       ratio('Pods ready', 'pods', ready),
-      ratio('Volume claims bound', 'persistentvolumeclaims',
-        objectsOf(lists.persistentvolumeclaims).map(claim => claim.status?.phase === 'Bound')));
+      ratio(
+        'Volume claims bound',
+        'persistentvolumeclaims',
+        objectsOf(lists.persistentvolumeclaims).map(claim => claim.status?.phase === 'Bound'),
+      ),
+    );
 
     /** @param {string} id @param {Json} object @param {Child} reason @param {Child} message */
     const line = (id, { metadata }, reason, message) => [
-      [h('span', 'muted', `${kindOf(id).kind} `), objectLink(id, metadata)], metadata.namespace ?? '–',
-      reason, prose(message)];
-    const failing = Object.entries(lists).filter(([id]) => id !== 'pods').flatMap(([id, list]) =>
-      objectsOf(list).flatMap(object => {
-        const problem = problemOf(id, object);
-        return problem ? [() => line(id, object, badge(problem.reason, 'bad'), problem.message)] : [];
-      }));
+      [h('span', 'muted', `${kindOf(id).kind} `), objectLink(id, metadata)],
+      metadata.namespace ?? '–',
+      reason,
+      prose(message),
+    ];
+    const failing = Object.entries(lists)
+      .filter(([id]) => id !== 'pods')
+      .flatMap(([id, list]) =>
+        objectsOf(list).flatMap(object => {
+          const problem = problemOf(id, object);
+          return problem
+            ? [() => line(id, object, badge(problem.reason, 'bad'), problem.message)]
+            : [];
+        }),
+      );
     /** @param {Row} row */
     const isWaiting = row => +/Pending|Creating/.test(cellOf(pods, row, 'Status'));
-    for (const row of active.filter((_, index) => !ready[index]).sort((a, b) => isWaiting(a) - isWaiting(b))) {
-      failing.push(() => line('pods', row.object,
-        badge(cellOf(pods, row, 'Status').replace('Running', 'NotReady')), podMessage(row)));
+    for (const row of active
+      .filter((_, index) => !ready[index])
+      .sort((a, b) => isWaiting(a) - isWaiting(b))) {
+      failing.push(() =>
+        line(
+          'pods',
+          row.object,
+          badge(cellOf(pods, row, 'Status').replace('Running', 'NotReady')),
+          podMessage(row),
+        ),
+      );
     }
     const isKnown = !pods.error && Object.values(lists).every(list => list.state === 'ready');
-    refresh(verdict, failing.length ? badge(counted(failing.length, 'problem'), 'bad') : isKnown && badge('Healthy'));
-    refresh(problems, failing.length
-      ? table(['Object', 'Namespace', 'Reason', 'Detail'], failing.slice(0, problemsMax).map(make => make()))
-      : isKnown ? empty('Nothing is failing', '', 'check') : pending(pods) || loading(),
-    failing.length > problemsMax && h('footer', 'muted', `and ${(failing.length - problemsMax).toLocaleString()} more`));
+    refresh(
+      verdict,
+      failing.length
+        ? badge(counted(failing.length, 'problem'), 'bad')
+        : isKnown && badge('Healthy'),
+    );
+    refresh(
+      problems,
+      failing.length
+        ? table(
+            ['Object', 'Namespace', 'Reason', 'Detail'],
+            failing.slice(0, problemsMax).map(make => make()),
+          )
+        : isKnown
+          ? empty('Nothing is failing', '', 'check')
+          : pending(pods) || loading(),
+      failing.length > problemsMax &&
+        h('footer', 'muted', `and ${(failing.length - problemsMax).toLocaleString()} more`),
+    );
   }
   draw();
   return [
-    heading(['Overview', verdict], namespace ? `Namespace ${namespace}` : 'All namespaces'), tiles,
-    usageCharts(page, namespace ? `namespaces/${encodeURIComponent(namespace)}/pods` : 'nodes', () => objectsOf(lists.nodes)),
-    card(revision ? 'Failing at that time' : 'Failing now', problems), eventsCard(page),
+    heading(['Overview', verdict], namespace ? `Namespace ${namespace}` : 'All namespaces'),
+    tiles,
+    usageCharts(
+      page,
+      namespace ? `namespaces/${encodeURIComponent(namespace)}/pods` : 'nodes',
+      () => objectsOf(lists.nodes),
+    ),
+    card(revision ? 'Failing at that time' : 'Failing now', problems),
+    eventsCard(page),
   ];
 }

@@ -2,7 +2,18 @@ import { call, codeOf, poll } from '../core/api.js';
 import { h, refresh } from '../core/dom.js';
 import { bytes, dateTime, items } from '../core/format.js';
 import { href } from '../core/route.js';
-import { badge, card, deferred, empty, failure, heading, loading, notice, table, tile } from '../widgets/basics.js';
+import {
+  badge,
+  card,
+  deferred,
+  empty,
+  failure,
+  heading,
+  loading,
+  notice,
+  table,
+  tile,
+} from '../widgets/basics.js';
 
 /** @param {Json} store */
 function status(store) {
@@ -11,42 +22,98 @@ function status(store) {
   const responding = members.filter(member => 'lag' in member).length;
   return [
     alarms.map(alarm => notice(alarm, 'bad')),
-    h('div', 'tiles',
+    h(
+      'div',
+      'tiles',
       tile('Leader', leader?.name ?? 'None', `Term ${store.term}`),
-      tile('Members responding', [responding, h('span', 'muted', ` / ${members.length}`)], `Revision ${store.revision.toLocaleString()}`),
-      tile('Size with history', bytes(store.bytes), store.quotaBytes ? `Quota ${bytes(store.quotaBytes)}` : 'No quota reported'),
-      tile('Alarms', alarms.length, alarms.length ? 'Writes may be refused' : 'None raised')),
-    card('Members', table(['Name', 'Role', 'ID', 'Client URL', 'Term', 'Applied index', 'Lag (entries)', 'Size'],
-      members.map(member => [
-        member.name, 'lag' in member ? badge(member.role, member === leader ? 'info' : 'plain') : badge('Unreachable'),
-        h('code', '', member.id), member.urls.join(', '), member.term ?? '–',
-        member.applied?.toLocaleString() ?? '–', member.lag ?? '–', member.bytes ? bytes(member.bytes) : '–',
-      ]))),
+      tile(
+        'Members responding',
+        [responding, h('span', 'muted', ` / ${members.length}`)],
+        `Revision ${store.revision.toLocaleString()}`,
+      ),
+      tile(
+        'Size with history',
+        bytes(store.bytes),
+        store.quotaBytes ? `Quota ${bytes(store.quotaBytes)}` : 'No quota reported',
+      ),
+      tile('Alarms', alarms.length, alarms.length ? 'Writes may be refused' : 'None raised'),
+    ),
+    card(
+      'Members',
+      table(
+        ['Name', 'Role', 'ID', 'Client URL', 'Term', 'Applied index', 'Lag (entries)', 'Size'],
+        members.map(member => [
+          member.name,
+          'lag' in member
+            ? badge(member.role, member === leader ? 'info' : 'plain')
+            : badge('Unreachable'),
+          h('code', '', member.id),
+          member.urls.join(', '),
+          member.term ?? '–',
+          member.applied?.toLocaleString() ?? '–',
+          member.lag ?? '–',
+          member.bytes ? bytes(member.bytes) : '–',
+        ]),
+      ),
+    ),
   ];
 }
 
 /** @param {Json[] | undefined} snapshots */
 function snapshotTable(snapshots) {
-  if (!snapshots) return empty('Managed by etcd', 'This cluster runs on an external store.', 'store');
-  if (!snapshots.length) return empty('No scheduled snapshots', 'Start the cluster with --snapshot-every 6h.', 'store');
-  return table(['Taken', 'Revision', 'Keys'],
-    snapshots.map(one => [dateTime(one.time), one.revision.toLocaleString(), one.keys.toLocaleString()]));
+  if (!snapshots)
+    return empty('Managed by etcd', 'This cluster runs on an external store.', 'store');
+  if (!snapshots.length)
+    return empty('No scheduled snapshots', 'Start the cluster with --snapshot-every 6h.', 'store');
+  return table(
+    ['Taken', 'Revision', 'Keys'],
+    snapshots.map(one => [
+      dateTime(one.time),
+      one.revision.toLocaleString(),
+      one.keys.toLocaleString(),
+    ]),
+  );
 }
 
 /** @param {Page} page */
 export function storePage(page) {
   const { signal } = page;
   const [body, snapshots] = [h('div', 'stack', loading()), h('div')];
-  const details = h('div', 'columns', deferred(page, async () => {
-    const sizes = items((await call('/dashboard/api/store/sizes', { signal })).items).sort((a, b) => b.bytes - a.bytes);
-    return card('Size by kind', table(['Kind', 'Objects', 'Size', 'Relative size'], sizes.map(one => [
-      h('a', { href: href(`/r/${one.resource}`, { ns: '' }) }, one.kind), one.count.toLocaleString(), bytes(one.bytes),
-      h('progress', { class: 'info', value: one.bytes, max: sizes[0].bytes, 'aria-label': `Size of ${one.kind}` }),
-    ])));
-  }), card('Snapshots', snapshots));
-  poll(signal, 2, () => call('/dashboard/api/store', { signal }).then(store => {
-    refresh(snapshots, snapshotTable(store.snapshots));
-    refresh(body, status(store), details);
-  }, error => codeOf(error) === 0 || refresh(body, card('', failure(error)))));
+  const details = h(
+    'div',
+    'columns',
+    deferred(page, async () => {
+      const sizes = items((await call('/dashboard/api/store/sizes', { signal })).items).sort(
+        (a, b) => b.bytes - a.bytes,
+      );
+      return card(
+        'Size by kind',
+        table(
+          ['Kind', 'Objects', 'Size', 'Relative size'],
+          sizes.map(one => [
+            h('a', { href: href(`/r/${one.resource}`, { ns: '' }) }, one.kind),
+            one.count.toLocaleString(),
+            bytes(one.bytes),
+            h('progress', {
+              class: 'info',
+              value: one.bytes,
+              max: sizes[0].bytes,
+              'aria-label': `Size of ${one.kind}`,
+            }),
+          ]),
+        ),
+      );
+    }),
+    card('Snapshots', snapshots),
+  );
+  poll(signal, 2, () =>
+    call('/dashboard/api/store', { signal }).then(
+      store => {
+        refresh(snapshots, snapshotTable(store.snapshots));
+        refresh(body, status(store), details);
+      },
+      error => codeOf(error) === 0 || refresh(body, card('', failure(error))),
+    ),
+  );
   return [heading('Store', 'The current state of the replicated store'), body];
 }

@@ -25,21 +25,35 @@ const icons = {
 
 /** @param {keyof typeof icons} name */
 export const icon = name =>
-  svg('svg', { class: 'icon', viewBox: '0 0 24 24', 'aria-hidden': 'true' }, svg('path', { d: icons[name] }));
+  svg(
+    'svg',
+    { class: 'icon', viewBox: '0 0 24 24', 'aria-hidden': 'true' },
+    svg('path', { d: icons[name] }),
+  );
 
 /** @param {string} text @param {Tone} tone */
 export const badge = (text, tone = toneOf(text)) => h('span', `badge ${tone}`, text);
 
 /** @param {Child} text @param {Tone} tone */
 export const notice = (text, tone = 'warn') =>
-  h('div', { class: `notice ${tone}`, role: tone === 'bad' && 'alert' }, icon('alert'), h('div', '', text));
+  h(
+    'div',
+    { class: `notice ${tone}`, role: tone === 'bad' && 'alert' },
+    icon('alert'),
+    h('div', '', text),
+  );
 
 /** @param {unknown} error */
-export const messageOf = error => error instanceof Error ? error.message : String(error);
+export const messageOf = error => (error instanceof Error ? error.message : String(error));
 
 /** @param {string} text @param {Tone} tone */
 export function toast(text, tone = 'good') {
-  const element = h('div', `toast ${tone}`, icon(tone === 'good' ? 'check' : 'alert'), h('span', '', text));
+  const element = h(
+    'div',
+    `toast ${tone}`,
+    icon(tone === 'good' ? 'check' : 'alert'),
+    h('span', '', text),
+  );
   document.getElementById('toasts')?.append(element);
   setTimeout(() => element.remove(), tone === 'good' ? 4000 : 10_000);
 }
@@ -73,41 +87,93 @@ let fieldCount = 0;
 export function field(text, control, hint = '') {
   control.id = `field-${++fieldCount}`;
   if (hint) control.setAttribute('aria-describedby', `${control.id}-hint`);
-  return h('div', 'field', h('label', { for: control.id }, text), control,
-    hint && h('small', { id: `${control.id}-hint` }, hint));
+  return h(
+    'div',
+    'field',
+    h('label', { for: control.id }, text),
+    control,
+    hint && h('small', { id: `${control.id}-hint` }, hint),
+  );
 }
 
 /** @param {string} text @param {boolean} checked @param {(checked: boolean) => unknown} changed */
-export const checkbox = (text, checked, changed) => h('label', 'check',
-  h('input', { type: 'checkbox', checked, onchange: event => changed(event.target.checked) }), text);
+export const checkbox = (text, checked, changed) =>
+  h(
+    'label',
+    'check',
+    h('input', { type: 'checkbox', checked, onchange: event => changed(event.target.checked) }),
+    text,
+  );
 
 /**
  * @param {string[][]} options Each a value and, if it differs, its text.
  * @param {string} chosen @param {(value: string) => unknown} [changed]
  */
 export const select = (options, chosen, changed) =>
-  h('select', { onchange: event => changed?.(event.target.value) },
-    options.map(([value, text]) => h('option', { value, selected: value === chosen }, text ?? value)));
+  h(
+    'select',
+    { onchange: event => changed?.(event.target.value) },
+    options.map(([value, text]) =>
+      h('option', { value, selected: value === chosen }, text ?? value),
+    ),
+  );
 
 /** @param {string} text @param {string} value @param {() => unknown} oninput */
 export const searchBox = (text, value, oninput) =>
   h('input', { type: 'search', placeholder: text, 'aria-label': text, value, oninput });
 
 /** @param {Child} title @param {Child} detail @param {Child[]} actions */
-export const heading = (title, detail, ...actions) => h('header', 'heading',
-  h('div', '', h('h1', '', title), h('p', 'muted', detail)), h('div', 'toolbar', actions));
+export const heading = (title, detail, ...actions) =>
+  h(
+    'header',
+    'heading',
+    h('div', '', h('h1', '', title), h('p', 'muted', detail)),
+    h('div', 'toolbar', actions),
+  );
 
 /** @param {Child} title @param {Child[]} body */
 export const card = (title, ...body) => h('section', 'card', title && h('h2', '', title), body);
 
 /** @param {string} title @param {Child} value @param {Child} detail @param {string} [href] */
-export const tile = (title, value, detail, href) => h(href ? 'a' : 'div', { class: 'card tile', href },
-  h('span', 'muted', title), h('strong', '', value), h('div', 'muted', detail));
+export const tile = (title, value, detail, href) =>
+  h(
+    href ? 'a' : 'div',
+    { class: 'card tile', href },
+    h('span', 'muted', title),
+    h('strong', '', value),
+    h('div', 'muted', detail),
+  );
 
 /** @param {Child[]} titles @param {Child[][]} rows */
-export const table = (titles, rows) => h('div', 'scroll', h('table', '',
-  h('thead', '', h('tr', '', titles.map(title => h('th', { scope: 'col' }, title)))),
-  h('tbody', '', rows.map(row => h('tr', '', row.map(cell => h('td', '', cell)))))));
+export const table = (titles, rows) =>
+  h(
+    'div',
+    'scroll',
+    h(
+      'table',
+      '',
+      h(
+        'thead',
+        '',
+        h(
+          'tr',
+          '',
+          titles.map(title => h('th', { scope: 'col' }, title)),
+        ),
+      ),
+      h(
+        'tbody',
+        '',
+        rows.map(row =>
+          h(
+            'tr',
+            '',
+            row.map(cell => h('td', '', cell)),
+          ),
+        ),
+      ),
+    ),
+  );
 
 /**
  * A table cell that may wrap.
@@ -120,10 +186,17 @@ export const objectLink = (id, object, tab = '') =>
   h('a', { href: objectHref(id, object, tab) }, object.name);
 
 /** @param {string[][]} links Each a title and a URL. @param {string} current */
-export const tabs = (links, current) => h('nav', { class: 'tabs', 'aria-label': 'Views' },
-  links.map(([title, href]) => h('a', { href, 'aria-current': title === current && 'page' }, title)));
+export const tabs = (links, current) =>
+  h(
+    'nav',
+    { class: 'tabs', 'aria-label': 'Views' },
+    links.map(([title, href]) =>
+      h('a', { href, 'aria-current': title === current && 'page' }, title),
+    ),
+  );
 
-export const loading = () => h('div', { class: 'state', role: 'status' }, h('span', 'spinner'), 'Loading…');
+export const loading = () =>
+  h('div', { class: 'state', role: 'status' }, h('span', 'spinner'), 'Loading…');
 
 /** @param {string} title @param {Child} detail @param {keyof typeof icons} symbol */
 export const empty = (title, detail = '', symbol = 'box') =>
@@ -132,16 +205,26 @@ export const empty = (title, detail = '', symbol = 'box') =>
 /** @param {unknown} error */
 export function failure(error) {
   /** @type {Record<number, string>} */
-  const titles = { 0: 'Disconnected', 403: 'Forbidden', 404: 'Not found', 410: 'No longer retained' };
+  const titles = {
+    0: 'Disconnected',
+    403: 'Forbidden',
+    404: 'Not found',
+    410: 'No longer retained',
+  };
   const code = codeOf(error);
-  return empty(titles[code] ?? 'Cannot load this', messageOf(error), code === 403 ? 'lock' : 'alert');
+  return empty(
+    titles[code] ?? 'Cannot load this',
+    messageOf(error),
+    code === 403 ? 'lock' : 'alert',
+  );
 }
 
 /**
  * What to show in place of a list that is not there yet.
  * @param {LiveList} list
  */
-export const pending = list => list.error ? failure(list.error) : list.state === 'loading' && loading();
+export const pending = list =>
+  list.error ? failure(list.error) : list.state === 'loading' && loading();
 
 /**
  * Content that loads once, or again after a lost connection.
@@ -149,23 +232,29 @@ export const pending = list => list.error ? failure(list.error) : list.state ===
  */
 export function deferred({ signal }, make) {
   const element = h('div', 'stack', loading());
-  const run = () => make().then(content => fill(element, content), error => {
-    fill(element, card('', failure(error)));
-    if (!isTransient(error)) return;
-    connection.addEventListener('online', () => setTimeout(run, 500), { once: true, signal });
-  });
+  const run = () =>
+    make().then(
+      content => fill(element, content),
+      error => {
+        fill(element, card('', failure(error)));
+        if (!isTransient(error)) return;
+        connection.addEventListener('online', () => setTimeout(run, 500), { once: true, signal });
+      },
+    );
   run();
   return element;
 }
 
 /** @param {string} time */
-const since = time => duration((Date.parse(route().query.get('at') ?? '') || Date.now()) - Date.parse(time));
+const since = time =>
+  duration((Date.parse(route().query.get('at') ?? '') || Date.now()) - Date.parse(time));
 
 /**
  * An age that keeps counting.
  * @param {string} [time]
  */
-export const age = time => time ? h('time', { datetime: time, title: dateTime(time) }, since(time)) : '–';
+export const age = time =>
+  time ? h('time', { datetime: time, title: dateTime(time) }, since(time)) : '–';
 
 setInterval(() => {
   for (const element of document.hidden ? [] : document.querySelectorAll('time')) {

@@ -20,8 +20,14 @@ export function ask({ title, body, verb, danger, wide }, action) {
   const problem = h('div');
   const submit = h('button', `button ${danger ? 'destructive' : 'primary'}`, verb);
   const cancel = button('Cancel', () => element.close());
-  const form = h('form', 'stack', h('h2', '', title), h('div', 'stack content', body), problem,
-    h('footer', 'toolbar', cancel, submit));
+  const form = h(
+    'form',
+    'stack',
+    h('h2', '', title),
+    h('div', 'stack content', body),
+    problem,
+    h('footer', 'toolbar', cancel, submit),
+  );
   const element = modal(title, form, wide ? 'wide' : '');
   if (!form.querySelector('input, select')) cancel.focus();
   element.addEventListener('close', () => closed.abort());

@@ -19,12 +19,14 @@ function compare(before, after) {
   for (let i = common.length ? old.length - 1 : -1; i >= 0; i--) {
     for (let j = next.length - 1; j >= 0; j--) {
       const at = i * width + j;
-      common[at] = old[i] === next[j]
-        ? common[at + width + 1] + 1 : Math.max(common[at + width], common[at + 1]);
+      common[at] =
+        old[i] === next[j]
+          ? common[at + width + 1] + 1
+          : Math.max(common[at + width], common[at + 1]);
     }
   }
   const result = before.slice(0, head).map(line => `  ${line}`);
-  for (let i = 0, j = 0; i < old.length || j < next.length;) {
+  for (let i = 0, j = 0; i < old.length || j < next.length; ) {
     const at = i * width + j;
     if (old[i] === next[j]) {
       result.push(`  ${old[i++]}`);
@@ -41,15 +43,20 @@ function compare(before, after) {
 /** @param {string[]} marked */
 function draw(marked) {
   const shown = marked.map((_, index) =>
-    marked.slice(Math.max(0, index - 3), index + 4).some(line => line[0] !== ' '));
-  return marked.map((line, index) => shown[index]
-    ? h(line[0] === '+' ? 'ins' : line[0] === '-' ? 'del' : 'div', '', line)
-    : shown[index - 1] !== false && h('div', 'muted', '  ⋯'));
+    marked.slice(Math.max(0, index - 3), index + 4).some(line => line[0] !== ' '),
+  );
+  return marked.map((line, index) =>
+    shown[index]
+      ? h(line[0] === '+' ? 'ins' : line[0] === '-' ? 'del' : 'div', '', line)
+      : shown[index - 1] !== false && h('div', 'muted', '  ⋯'),
+  );
 }
 
 /** @param {Json} value */
 const linesOf = value =>
-  value === undefined ? [] : (value && typeof value === 'string' ? value : toYAML(value)).split('\n');
+  value === undefined
+    ? []
+    : (value && typeof value === 'string' ? value : toYAML(value)).split('\n');
 
 /** @param {Json} before @param {Json} after */
 export const objectDiff = (before, after) =>
@@ -57,23 +64,47 @@ export const objectDiff = (before, after) =>
 
 /** @param {Change} change */
 export function fieldDiff({ fields, resource }) {
-  return h('div', 'diff', fields.map(({ path, before, after }) => {
-    const isEncoded = resource === 'secrets' && path.startsWith('data.');
-    const [old, next] = [before, after].map(value => linesOf(isEncoded && value ? decoded(value) : value));
-    if (old.length > 1 || next.length > 1) {
-      const [left, right] = [old, next].map(lines => lines.map(line => `  ${line}`));
-      return [h('div', '', `  ${path}:`), draw(compare(left, right))];
-    }
-    return [old.map(line => h('del', '', `- ${path}: ${line}`)),
-      next.map(line => h('ins', '', `+ ${path}: ${line}`))];
-  }));
+  return h(
+    'div',
+    'diff',
+    fields.map(({ path, before, after }) => {
+      const isEncoded = resource === 'secrets' && path.startsWith('data.');
+      const [old, next] = [before, after].map(value =>
+        linesOf(isEncoded && value ? decoded(value) : value),
+      );
+      if (old.length > 1 || next.length > 1) {
+        const [left, right] = [old, next].map(lines => lines.map(line => `  ${line}`));
+        return [h('div', '', `  ${path}:`), draw(compare(left, right))];
+      }
+      return [
+        old.map(line => h('del', '', `- ${path}: ${line}`)),
+        next.map(line => h('ins', '', `+ ${path}: ${line}`)),
+      ];
+    }),
+  );
+}
+
+/** @param {Change} change */
+function outline({ operation, fields }) {
+  if (operation !== 'updated') return fields.length > 0 && counted(fields.length, 'field');
+  return [...new Set(fields.map(({ path }) => path.replace(/^status\..*/, 'status')))].join(', ');
 }
 
 /** @type {Record<string, Tone>} */
-const tones = { created: 'good', updated: 'info', replaced: 'info', deleting: 'warn', deleted: 'bad' };
+const tones = {
+  created: 'good',
+  updated: 'info',
+  replaced: 'info',
+  deleting: 'warn',
+  deleted: 'bad',
+};
 
 /** @param {Change} change */
-export const operationBadge = ({ operation }) => badge(capitalized(operation), tones[operation] ?? 'plain');
+export const operationBadge = ({ operation }, isDone = true) =>
+  badge(
+    capitalized(isDone ? operation : operation.replace(/ated$/, 'ate')),
+    tones[operation] ?? 'plain',
+  );
 
 /**
  * Builds its content when it is first opened.
@@ -88,15 +119,31 @@ export function disclosure(summary, content, open) {
 }
 
 /**
- * The result of a diff, an undo or an apply.
+ * The result of a diff, or the preview of an undo or an apply.
  * @param {{items: Change[], notes: string[]}} result
  */
-export const changeList = ({ items, notes }, hasLinks = false) => [
+export const changeList = ({ items, notes }, isDone = false) => [
   notes.length > 0 && notice(notes.map(note => h('p', '', `${capitalized(note)}.`))),
-  items.length > 0 && h('div', 'card changes', items.map(change => disclosure(
-    [operationBadge(change), h('span', 'muted', change.kind), h('strong', '', change.name),
-      h('span', 'muted grow', change.namespace), h('span', 'muted', counted(change.fields.length, 'field'))],
-    () => [fieldDiff(change),
-      hasLinks && h('p', 'muted', 'Timeline of ', objectLink(change.resource, change, 'timeline'))],
-    items.length === 1 || (change.operation === 'updated' && items.length <= 10)))),
+  items.length > 0 &&
+    h(
+      'div',
+      'card changes',
+      items.map(change =>
+        disclosure(
+          [
+            operationBadge(change, isDone),
+            h('span', 'muted', change.kind),
+            h('strong', '', change.name),
+            h('span', 'muted grow', change.namespace),
+            h('span', 'muted clip paths', outline(change)),
+          ],
+          () => [
+            fieldDiff(change),
+            isDone &&
+              h('p', 'muted', 'Timeline of ', objectLink(change.resource, change, 'timeline')),
+          ],
+          items.length === 1 || (!isDone && change.operation === 'updated' && items.length <= 10),
+        ),
+      ),
+    ),
 ];

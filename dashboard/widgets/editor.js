@@ -11,7 +11,11 @@ export async function editor(value, readOnly = false) {
   await load('vendor/codemirror/mode/yaml/yaml.js');
   const [frame, problem] = [h('div', 'card editor'), h('div')];
   const view = CodeMirror(frame, {
-    value, readOnly, mode: 'yaml', lineNumbers: true, screenReaderLabel: 'YAML',
+    value,
+    readOnly,
+    mode: 'yaml',
+    lineNumbers: true,
+    screenReaderLabel: 'YAML',
     extraKeys: { Tab: false, 'Shift-Tab': false },
   });
   new ResizeObserver(() => view.refresh()).observe(frame);

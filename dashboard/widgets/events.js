@@ -8,8 +8,10 @@ import { age, badge, card, empty, loading, objectLink, pending, prose, table } f
 export function referenceLink(reference, namespace = reference.namespace) {
   const kind = referencedKind(reference);
   const { name } = reference;
-  return [h('span', 'muted', `${reference.kind} `),
-    kind ? objectLink(kind.id, { namespace: kind.namespaced ? namespace : '', name }) : name];
+  return [
+    h('span', 'muted', `${reference.kind} `),
+    kind ? objectLink(kind.id, { namespace: kind.namespaced ? namespace : '', name }) : name,
+  ];
 }
 
 /**
@@ -19,19 +21,28 @@ export function referenceLink(reference, namespace = reference.namespace) {
 export function eventsCard(page, subject) {
   const body = h('div', '', loading());
   const name = subject?.name.replace(/[\\,=]/g, '\\$&');
-  const fieldSelector = subject && `involvedObject.kind=${subject.kind.kind},involvedObject.name=${name}`;
+  const fieldSelector =
+    subject && `involvedObject.kind=${subject.kind.kind},involvedObject.name=${name}`;
   const { namespace } = subject ?? page;
   live(page, { kind: kindOf('events'), namespace, whole: true, query: { fieldSelector } }, list => {
-    const rows = objectsOf(list).sort((a, b) => b.metadata.resourceVersion - a.metadata.resourceVersion)
-      .slice(0, subject ? 30 : 8).map(event => [
+    const rows = objectsOf(list)
+      .sort((a, b) => b.metadata.resourceVersion - a.metadata.resourceVersion)
+      .slice(0, subject ? 30 : 8)
+      .map(event => [
         badge(event.reason ?? event.type, event.type === 'Warning' ? 'warn' : 'plain'),
-        subject ? event.source?.component ?? event.reportingComponent : referenceLink(event.involvedObject),
+        subject
+          ? (event.source?.component ?? event.reportingComponent)
+          : referenceLink(event.involvedObject),
         prose([event.message, event.count > 1 && h('span', 'muted', ` ×${event.count}`)]),
         age(lastSeen(event)),
       ]);
-    refresh(body, pending(list) || (rows.length
-      ? table(['Reason', subject ? 'Source' : 'Object', 'Message', 'Last seen'], rows)
-      : empty('No recent events', '', 'changes')));
+    refresh(
+      body,
+      pending(list) ||
+        (rows.length
+          ? table(['Reason', subject ? 'Source' : 'Object', 'Message', 'Last seen'], rows)
+          : empty('No recent events', '', 'changes')),
+    );
   });
   return card(subject ? 'Events' : 'Recent events', body);
 }

@@ -2,6 +2,7 @@
 import { h, refresh } from '../core/dom.js';
 import { counted, lastSeen, quantity } from '../core/format.js';
 import { age, badge, button, objectLink, prose } from './basics.js';
+import { referenceLink } from './events.js';
 
 const collator = new Intl.Collator(undefined, { numeric: true });
 
@@ -13,6 +14,8 @@ function cell(column, value) {
   if (['', '<none>', '<unset>'].includes(text)) return h('span', 'muted', '–');
   if (column === 'Status' || text === 'Warning' || text === 'Normal') return badge(text);
   if (column === 'Node') return objectLink('nodes', { name: text });
+  // The server's "5s ago" would go stale.
+  if (column === 'Restarts') return text.split(' ')[0];
   if (column === 'Message') return prose(text);
   return text.length > 40 ? h('div', { class: 'clip', title: text }, text) : text;
 }
@@ -20,26 +23,44 @@ function cell(column, value) {
 /** @param {Kind} kind @param {LiveList} list @param {{namespaces?: boolean, wide?: boolean}} options */
 function columnsOf(kind, list, { namespaces, wide }) {
   /** @type {Column[]} */
-  const columns = [{
-    name: 'Name', key: row => row.object.metadata.name,
-    cell: ({ object: { metadata } }) =>
-      h('div', { class: 'clip', title: metadata.name }, objectLink(kind.id, metadata)),
-  }];
+  const columns = [
+    {
+      name: 'Name',
+      key: row => row.object.metadata.name,
+      cell: ({ object: { metadata } }) =>
+        h('div', { class: 'clip', title: metadata.name }, objectLink(kind.id, metadata)),
+    },
+  ];
+  // An Event's own name says little, so its object takes that place.
+  const subject =
+    kind.kind === 'Event' && !wide ? list.columns.findIndex(one => one.name === 'Object') : -1;
+  if (subject >= 0) {
+    columns[0] = {
+      name: 'Object',
+      key: row => row.cells[subject],
+      cell: ({ object }) =>
+        h('div', 'clip', referenceLink(object.involvedObject ?? object.regarding ?? {})),
+    };
+  }
   /** @param {Row} row */
   const namespace = row => row.object.metadata.namespace;
   if (namespaces) columns.push({ name: 'Namespace', key: namespace, cell: namespace });
   list.columns.forEach(({ name, priority }, index) => {
-    if (name === 'Name' || (priority && !wide && !['Node', 'IP', 'Images'].includes(name))) return;
+    if (name === 'Name' || index === subject) return;
+    if (priority && !wide && !['Node', 'IP', 'Images'].includes(name)) return;
     if (['Age', 'Created At', 'Last Seen'].includes(name)) {
       /** @param {Row} row */
-      const time = ({ object }) => name === 'Last Seen' ? lastSeen(object) : object.metadata.creationTimestamp;
+      const time = ({ object }) =>
+        name === 'Last Seen' ? lastSeen(object) : object.metadata.creationTimestamp;
       columns.push({
         name: name === 'Created At' ? 'Age' : name,
-        key: row => -Date.parse(time(row)), cell: row => age(time(row)),
+        key: row => -Date.parse(time(row)),
+        cell: row => age(time(row)),
       });
     } else {
       columns.push({
-        name, key: ({ cells }) => quantity(String(cells[index])) || String(cells[index] ?? ''),
+        name,
+        key: ({ cells }) => quantity(String(cells[index])) || String(cells[index] ?? ''),
         cell: row => cell(name, row.cells[index]),
       });
     }
@@ -58,8 +79,12 @@ export function rowTable(kind, options) {
   let page = options.page || 1;
   let draw = () => {};
   const [head, body, footer] = [h('tr'), h('tbody'), h('footer', 'toolbar')];
-  const element = h('div', '', h('div', 'scroll',
-    h('table', { 'aria-label': kind.title }, h('thead', '', head), body)), footer);
+  const element = h(
+    'div',
+    '',
+    h('div', 'scroll', h('table', { 'aria-label': kind.title }, h('thead', '', head), body)),
+    footer,
+  );
 
   /** @param {string} newSort @param {number} newPage */
   function go(newSort, newPage) {
@@ -76,17 +101,43 @@ export function rowTable(kind, options) {
     const columns = columnsOf(kind, list, options);
     const sign = sort.startsWith('-') ? -1 : 1;
     const by = columns.find(column => column.name === sort.replace(/^-/, '')) ?? columns[0];
-    const sorted = rows.map(row => ({ row, key: by.key(row) })).sort(({ key: a }, { key: b }) =>
-      sign * (typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(`${a}`, `${b}`)));
+    const sorted = rows
+      .map(row => ({ row, key: by.key(row) }))
+      .sort(
+        ({ key: a }, { key: b }) =>
+          sign *
+          (typeof a === 'number' && typeof b === 'number'
+            ? a - b
+            : collator.compare(`${a}`, `${b}`)),
+      );
     const last = Math.ceil(rows.length / size);
     const current = Math.max(1, Math.min(Math.floor(page), last));
     if (list.state === 'ready') page = current;
     const start = (current - 1) * size;
     const shown = sorted.slice(start, start + size);
-    refresh(head, columns.map(({ name }) => h('th',
-      { scope: 'col', 'aria-sort': name === by.name && (sign > 0 ? 'ascending' : 'descending') },
-      h('button', { onclick: () => go(sort === name ? `-${name}` : name, 1) }, name))));
-    refresh(body, shown.map(({ row }) => h('tr', '', columns.map(one => h('td', '', one.cell(row))))));
+    refresh(
+      head,
+      columns.map(({ name }) =>
+        h(
+          'th',
+          {
+            scope: 'col',
+            'aria-sort': name === by.name && (sign > 0 ? 'ascending' : 'descending'),
+          },
+          h('button', { onclick: () => go(sort === name ? `-${name}` : name, 1) }, name),
+        ),
+      ),
+    );
+    refresh(
+      body,
+      shown.map(({ row }) =>
+        h(
+          'tr',
+          '',
+          columns.map(one => h('td', '', one.cell(row))),
+        ),
+      ),
+    );
     [previous.disabled, next.disabled] = [current === 1, current === last];
     const range = `${start + 1}–${start + shown.length} of ${counted(rows.length, 'row')}`;
     refresh(footer, last > 1 && [h('span', 'muted grow', range), previous, next]);

@@ -8,8 +8,16 @@ import { icon } from './basics.js';
 export function timeBar() {
   const slider = h('input', { type: 'range', step: 1, 'aria-label': 'Time' });
   const [shown, oldest, links] = [h('output'), h('span', 'muted'), h('div', 'toolbar')];
-  const element = h('div', { class: 'timebar', hidden: true },
-    icon('clock'), shown, oldest, slider, h('span', 'muted', 'now'), links);
+  const element = h(
+    'div',
+    { class: 'timebar', hidden: true },
+    icon('clock'),
+    shown,
+    oldest,
+    slider,
+    h('span', 'muted', 'now'),
+    links,
+  );
   /** @param {string} detail */
   function describe(detail, time = slider.valueAsNumber * 1000) {
     slider.setAttribute('aria-valuetext', dateTime(time));
@@ -34,9 +42,15 @@ export function timeBar() {
       element.hidden = !at;
       clearTimeout(timer);
       if (!at) return undefined;
-      fill(links,
-        h('a', { class: 'button small', href: href('/changes', { from: at, at: '' }) }, 'Changes since'),
-        h('a', { class: 'button small primary', href: withQuery({ at: '' }) }, 'Back to live'));
+      fill(
+        links,
+        h(
+          'a',
+          { class: 'button small', href: href('/changes', { from: at, at: '' }) },
+          'Changes since',
+        ),
+        h('a', { class: 'button small primary', href: withQuery({ at: '' }) }, 'Back to live'),
+      );
       const point = await call('/martlet/v1/revision', { query: { at }, signal });
       if (at === 'now') remember({ at: point.now });
       const start = Date.parse(point.oldest.time ?? point.now);
@@ -46,7 +60,10 @@ export function timeBar() {
       slider.max = String(Math.ceil(Date.parse(point.now) / 1000));
       if (document.activeElement !== slider) slider.value = String(time / 1000);
       oldest.textContent = dateTime(start);
-      describe(point.notes.length ? 'The oldest time available' : `Revision ${point.revision}, read-only`, time);
+      describe(
+        point.notes.length ? 'The oldest time available' : `Revision ${point.revision}, read-only`,
+        time,
+      );
       return Number(point.revision);
     },
   };

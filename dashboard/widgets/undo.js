@@ -10,8 +10,11 @@ import { changeList } from './diff.js';
  */
 export async function undo({ resource, namespace, name }, target, done) {
   /** @param {Query} extra */
-  const request = extra => call('/martlet/v1/undo',
-    { method: 'POST', query: { resource, namespace, name, ...target, ...extra } });
+  const request = extra =>
+    call('/martlet/v1/undo', {
+      method: 'POST',
+      query: { resource, namespace, name, ...target, ...extra },
+    });
   const preview = await request({ dryRun: true });
   const restores = preview.items.some((/** @type {Change} */ one) => one.operation === 'created');
   const verb = restores ? 'Restore' : 'Revert';

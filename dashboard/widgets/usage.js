@@ -13,21 +13,54 @@ const windowMilliseconds = 15 * 60_000;
 function chart(samples, resource, capacity) {
   const format = resource === 'cpu' ? cores : bytes;
   const [first, last] = [samples[0], samples[samples.length - 1]];
-  const unit = resource === 'cpu' ? 0.01 : 1 << 20;
-  const peak = Math.max(unit, ...samples.map(sample => sample[resource] * 1.1));
-  const top = unit * 2 ** Math.ceil(Math.log2(peak / unit));
+  const [least, base] = resource === 'cpu' ? [0.01, 10] : [1 << 20, 2];
+  const peak = Math.max(least, ...samples.map(sample => sample[resource] * 1.05));
+  const step = base ** Math.floor(Math.log2(peak) / Math.log2(base));
+  const top = Math.ceil(peak / step) * step;
   /** @param {Sample} sample */
-  const y = sample => 100 - sample[resource] / top * 100;
-  const line = `M0 ${y(first)}` + samples.map(sample =>
-    `L${100 - (last.time - sample.time) / (last.time - first.time || 1) * 100} ${y(sample)}`).join('');
-  const share = `of ${format(capacity)} (${Math.round(last[resource] / capacity * 100)}%)`;
-  return h('div', `chart ${resource}`,
-    h('p', '', h('strong', '', format(last[resource])), h('span', 'muted', capacity ? share : 'in use')),
-    h('div', 'axis y', [format(top), format(top / 2), '0'].map(text => h('span', '', text))),
-    svg('svg', { viewBox: '0 0 100 100', preserveAspectRatio: 'none', role: 'img', 'aria-label': `${resource} over time` },
+  const y = sample => 100 - (sample[resource] / top) * 100;
+  const line =
+    `M0 ${y(first)}` +
+    samples
+      .map(
+        sample =>
+          `L${100 - ((last.time - sample.time) / (last.time - first.time || 1)) * 100} ${y(sample)}`,
+      )
+      .join('');
+  const share = `of ${format(capacity)} (${Math.round((last[resource] / capacity) * 100)}%)`;
+  return h(
+    'div',
+    `chart ${resource}`,
+    h(
+      'p',
+      '',
+      h('strong', '', format(last[resource])),
+      h('span', 'muted', capacity ? share : 'in use'),
+    ),
+    h(
+      'div',
+      'axis y',
+      [format(top), format(top / 2), '0'].map(text => h('span', '', text)),
+    ),
+    svg(
+      'svg',
+      {
+        viewBox: '0 0 100 100',
+        preserveAspectRatio: 'none',
+        role: 'img',
+        'aria-label': `${resource} over time`,
+      },
       svg('path', { class: 'rules', d: 'M0 0H100M0 50H100M0 100H100' }),
-      svg('path', { class: 'area', d: `${line}V100H0Z` }), svg('path', { class: 'line', d: line })),
-    h('div', 'axis x', h('span', '', new Date(first.time).toLocaleTimeString()), h('span', '', 'now')));
+      svg('path', { class: 'area', d: `${line}V100H0Z` }),
+      svg('path', { class: 'line', d: line }),
+    ),
+    h(
+      'div',
+      'axis x',
+      h('span', '', new Date(first.time).toLocaleTimeString()),
+      h('span', '', 'now'),
+    ),
+  );
 }
 
 /**
@@ -48,13 +81,26 @@ export function usageCharts({ signal, revision }, path, nodes) {
   poll(signal, 5, async () => {
     try {
       const result = await call(`/apis/metrics.k8s.io/v1beta1/${path}`, { signal });
-      const usages = items(result.items ?? [result]).flatMap(one => one.containers ?? one).map(one => one.usage);
+      const usages = items(result.items ?? [result])
+        .flatMap(one => one.containers ?? one)
+        .map(one => one.usage);
       if (!usages.length) return show(none);
       const time = Date.now();
-      const samples = (series.get(path) ?? []).filter(sample => time - sample.time < windowMilliseconds);
+      const samples = (series.get(path) ?? []).filter(
+        sample => time - sample.time < windowMilliseconds,
+      );
       samples.push({ time, cpu: sum(usages, 'cpu'), memory: sum(usages, 'memory') });
       series.set(path, samples);
-      show(name => chart(samples, name, sum(nodes().map(node => node.status?.allocatable), name)));
+      show(name =>
+        chart(
+          samples,
+          name,
+          sum(
+            nodes().map(node => node.status?.allocatable),
+            name,
+          ),
+        ),
+      );
     } catch (error) {
       if (codeOf(error) !== 0) show(codeOf(error) === 404 ? none : () => failure(error));
     }
