@@ -191,6 +191,9 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
             self.assertIn(note, self.martlet(f"undo {kind}/kept --yes").out)
         self.kubectl(bound)
         self.assertEqual(self.get("pod kept")["spec"], spec)
+        self.kubectl("create -f - --raw /api/v1/namespaces/default/pods/kept/eviction",
+                     input=manifest("Eviction", "kept", version="policy/v1").removeprefix("---\n"))
+        self.assertRegex(self.martlet("history pod/kept --limit 1").out, "-admin +deleted")
 
     def test_undo_goes_through_admission(self):
         for line in ["create ns tight", "-n tight create secret generic s",
@@ -230,12 +233,12 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
             "CustomResourceDefinition", "hats.example.com", version="apiextensions.k8s.io/v1", spec={
                 "group": "example.com", "scope": "Namespaced",
                 "names": {"kind": "Hat", "plural": "hats"},
-                "versions": [{"name": "v1", "served": True, "storage": True,
-                              "schema": {"openAPIV3Schema": schema}}]}))
+                "versions": [{"name": name, "served": True, "storage": name == "v1",
+                              "schema": {"openAPIV3Schema": schema}} for name in ("v2", "v1")]}))
         wait_for("the kind", lambda: self.kubectl("get hats"))
         for size in (1, 2):
             self.martlet("apply --atomic -f -",
-                         input=manifest("Hat", "top", version="example.com/v1", size=size))
+                         input=manifest("Hat", "top", version=f"example.com/v{size}", size=size))
         self.assertRegex(self.martlet("history hat/top").out, "updated +size")
         self.martlet("undo hat/top -y")
         self.kubectl("delete hat top")

@@ -89,15 +89,17 @@ extension HistoryRequest {
     private func revertedObject(_ current: Object, _ past: Past) async throws(APIError) -> Object {
         var target: Object = current
         if let (version, _) = try await requestedVersion(ObjectName(current), past) {
-            target.json = version.json
+            target.json = try await current.kind.presented(version.json)
             // Past owners may be gone, in which case the object would be collected.
             for key in ["ownerReferences", "finalizers"] {
                 target.metadata[key] = current.metadata[key]
             }
         } else {
             let change: ObjectChange = try await changeToRevert(ObjectName(current), past)
+            let before: Object? = try await change.before?.presented(as: current.kind)
+            let after: Object? = try await change.after?.presented(as: current.kind)
             let reverted: JSON? = FieldChange.revert(
-                current.json, before: change.before?.json, after: change.after?.json)
+                current.json, before: before?.json, after: after?.json)
             target.json = reverted ?? current.json
         }
         for key in ["uid", "managedFields", "deletionTimestamp", "deletionGracePeriodSeconds"] {

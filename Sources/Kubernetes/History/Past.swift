@@ -2,6 +2,7 @@ import Admission
 import Basics
 import Documents
 import Keyspace
+import Kinds
 import Objects
 import Store
 
@@ -49,7 +50,13 @@ struct Past: Sendable {
 
     static func decode(_ value: KeyValue?, _ kind: ResourceKind) throws(APIError) -> Object? {
         guard let value else { return nil }
-        do { return try Object.decode(value, as: kind) } catch { throw .internalError("\(error)") }
+        do {
+            // A custom resource may have been stored in any of its versions.
+            let object: Object = try Object.decode(value, as: kind)
+            return Object(kind: object.latestKind, json: object.json, revision: object.revision)
+        } catch {
+            throw .internalError("\(error)")
+        }
     }
 
     func values(

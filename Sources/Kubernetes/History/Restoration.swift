@@ -40,7 +40,7 @@ struct Restoration {
         for object in objects { uids[object.uid] = StagedCommit.newUID() }
         uids[""] = nil
         for original in objects {
-            var object: Object = original
+            var object: Object = try await original.presented(as: original.kind)
             try await findOwners(of: &object)
             if object.kind == .persistentVolumeClaim { try await reattachVolume(&object) }
             clearRuntimeState(&object)

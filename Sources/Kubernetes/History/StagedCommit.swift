@@ -58,7 +58,8 @@ final class StagedCommit {
         (options.isApply, options.authorized) = (isApply, access)
         let write = try await request.pipeline.stage(new, over: old, uid: uid, options, session)
         writes.append(write)
-        changes.append(ObjectChange(subject: name, before: old, after: write.object))
+        let after: Object = try await write.object.presented(as: new.kind)
+        changes.append(ObjectChange(subject: name, before: old, after: after))
     }
 
     /// False if something that was read has changed since.

@@ -54,6 +54,6 @@ extension ResourceService {
         let decision: DeleteDecision = try Strategy.prepareDelete(
             .pod, old: marked, options: deletion, now: now)
         writes.append(try await pipeline.admit(.delete(old, decision), options, session, now: now))
-        return session.commit(writes)
+        return session.commit(writes).journaled(options)
     }
 }
