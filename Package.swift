@@ -222,9 +222,11 @@ let package = Package(
         .target(
             name: "CRI", dependencies: ["Basics", "HTTP", nioCore, protobuf],
             path: "Sources/Plugins/CRI", exclude: ["cri.proto"], swiftSettings: house),
+        floor("Plugins/PodModel", objects + ["Host", "Kinds", "NodeResources"]),
         floor(
             "Plugins/NodeAgent",
-            plugin + network + ["CMartlet", "CNode", "CRI", "Streams", "NodeResources", crypto]),
+            plugin + network
+                + ["CMartlet", "CNode", "CRI", "Streams", "NodeResources", "PodModel", crypto]),
         floor("Plugins/ServiceProxy", plugin + network + [crypto]),
         floor("Plugins/Ingress", plugin + network + ["PKI", "RE2", "CCrypt", crypto]),
         floor("Plugins/ClusterDNS", plugin + ["CLDNS", nioCore, nioPosix]),

@@ -134,7 +134,8 @@ class Containerd(SharedPodTests, unittest.TestCase):
                                           ports=[{"containerPort": 80, "hostPort": 18099}])))
         self.ready("port")
         script = f"until wget -qO- {self.status('port')['hostIP']}:18099/group; do sleep 1; done"
-        self.create(pod("host", container(script), hostNetwork=True))
+        self.create(pod("host", container(script + "; cat /etc/hosts"), hostNetwork=True))
+        self.assertIn("hosts file (host network).", self.output("host"))
         self.assertIn("root:x:0:", self.output("host"))
         self.assertEqual(self.status("host")["podIP"], self.status("host")["hostIP"])
         self.cluster.kubectl("delete", "pod", "port")

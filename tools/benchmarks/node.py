@@ -1,7 +1,7 @@
 """The agent's cost with idle pods, beside the kubelet's on the same containerd, and the time until
 a container's death shows in the API.
 
-The kubelet comes from MARTLET_TEST_KUBE_FOLDER. It runs after the agent's pods are gone, with static
+The kubelet comes from MARTLET_TEST_KUBE_FOLDER. It runs after the agent's turn, with static
 pods and no API server, which favours it. The benchmark needs root.
 """
 

@@ -19,7 +19,7 @@ LAYERS = [
     "CustomSchemas",
     "Kinds FieldManagement",
     "ObjectCache NodeResources",
-    "Admission",
+    "Admission PodModel",
     "CustomResources",
     "Access NodeGate Informers History Joining",
     "DynamicAdmission Fairness",

@@ -33,7 +33,7 @@ extension NodeAgent {
         return check()
     }
 
-    /// A controller replaces a failed pod at once, so each rejection in a row takes a second longer.
+    /// A controller replaces a failed pod at once, so each further rejection takes longer.
     func rejectionDelay(for pod: Object, isRejected: Bool, _ state: inout AgentState) -> UInt64 {
         guard let owner = pod.controllerOwner?.uid else { return 0 }
         if state.rejections.count > 1_000 { state.rejections = [:] }

@@ -188,9 +188,7 @@ extension NodeAgent {
         let present: [Object] = state.pods.values.filter(\.isStatic).map(\.object)
         for old in present where !pods.contains(where: { $0.uid == old.uid }) {
             apply(old.uid, &state, &group) { lifecycle, now, _ in
-                lifecycle.isRemoved = true
-                lifecycle.pod.isBeingDeleted = true
-                return lifecycle.advance(now: now)
+                lifecycle.manifestRemoved(now: now)
             }
         }
         for pod in pods where !present.contains(where: { $0.key == pod.key }) {

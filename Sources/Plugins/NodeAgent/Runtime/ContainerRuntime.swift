@@ -65,22 +65,6 @@ public protocol ContainerRuntime: StreamingRuntime {
     func shutdown() async
 }
 
-public struct RuntimeError: Error, Sendable, CustomStringConvertible {
-    /// The reason of a start that was abandoned because the pod changed.
-    static let interrupted: String = "Interrupted"
-
-    /// A waiting reason of Kubernetes, for example `CreateContainerError`.
-    public var reason: String
-    public var message: String
-
-    public init(_ reason: String, _ message: String) {
-        self.reason = reason
-        self.message = message
-    }
-
-    public var description: String { "\(reason): \(message)" }
-}
-
 public enum RuntimeEvent: Sendable {
     case containerExited(RuntimeContainer)
     case sandboxLost(sandbox: String)
@@ -106,22 +90,6 @@ public struct SandboxConfiguration: Sendable, Hashable {
         self.namespace = namespace
         self.name = name
         self.usesHostNetwork = usesHostNetwork
-    }
-}
-
-public struct PodSandbox: Sendable, Hashable {
-    public var id: String
-    public var namespace: String
-    public var name: String
-    public var ip: String
-    public var isReady: Bool
-
-    public init(id: String, namespace: String, name: String, ip: String, isReady: Bool) {
-        self.id = id
-        self.namespace = namespace
-        self.name = name
-        self.ip = ip
-        self.isReady = isReady
     }
 }
 
@@ -178,45 +146,6 @@ public struct ContainerConfiguration: Sendable, Hashable {
         self.image = image
         self.command = command
         self.arguments = arguments
-    }
-}
-
-public struct RuntimeContainer: Sendable, Hashable {
-    public enum State: Sendable, Hashable {
-        case created
-        case running
-        case exited(code: Int32, finishedAt: String)
-        /// The sandbox died with it before its end was recorded.
-        case lost
-    }
-
-    public var id: String
-    public var sandbox: String
-    public var name: String
-    public var attempt: Int
-    public var image: String
-    public var state: State
-    /// RFC 3339, empty before the start.
-    public var startedAt: String
-    /// What the container left in its termination message file.
-    public var terminationMessage = ""
-    public var imageID: String = ""
-    /// Why it ended, if the runtime knows, for example `OOMKilled`.
-    public var reason: String = ""
-
-    var hasEnded: Bool { state != .created && state != .running }
-
-    public init(
-        id: String, sandbox: String, name: String, attempt: Int, image: String, state: State,
-        startedAt: String
-    ) {
-        self.id = id
-        self.sandbox = sandbox
-        self.name = name
-        self.attempt = attempt
-        self.image = image
-        self.state = state
-        self.startedAt = startedAt
     }
 }
 

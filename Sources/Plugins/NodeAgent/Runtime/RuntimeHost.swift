@@ -4,15 +4,7 @@ import NIOPosix
 
 /// What a runtime and its agent share: the node's directory, network and threads.
 public struct RuntimeHost: Sendable {
-    /// How much of a pod's specification a runtime can enforce.
-    public enum Isolation: Sendable {
-        /// Plain processes, without root.
-        case unprivileged
-        /// Processes in their own namespaces, on the host's files.
-        case namespaces
-        /// Containers from images.
-        case containers
-    }
+    public typealias Isolation = RuntimeIsolation
 
     public let isolation: Isolation
     public let podRange: IPNetwork

@@ -34,7 +34,7 @@ public struct PodNames: Sendable {
     public func hosts(podIP: String, hostFile: String) -> String {
         var lines: [String] = ["# Kubernetes-managed hosts file."]
         if spec.hostNetwork {
-            lines.append(hostFile)
+            lines = ["# Kubernetes-managed hosts file (host network).", hostFile]
         } else {
             lines += [
                 "127.0.0.1\tlocalhost", "::1\tlocalhost ip6-localhost ip6-loopback",

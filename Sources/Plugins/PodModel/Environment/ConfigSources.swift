@@ -26,7 +26,7 @@ public struct ConfigSources: Sendable {
     /// By the `serviceAccountToken` source of a projected volume.
     public var tokens: [JSON: String] = [:]
     /// By the `fileKeyRef` of a variable.
-    var fileValues: [JSON: String] = [:]
+    public var fileValues: [JSON: String] = [:]
     /// The Services that the pod's containers get variables for.
     public var services: [Object] = []
 

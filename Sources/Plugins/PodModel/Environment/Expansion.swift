@@ -2,7 +2,7 @@
 /// known and stays as it stands if not; `$$` is a plain `$`.
 public enum Expansion {
     /// More than Linux passes to a program. Expansion stops here, and callers reject the result.
-    static let bytesMax: Int = 2 << 20
+    public static let bytesMax: Int = 2 << 20
 
     public static func expand(_ text: String, _ value: (String) -> String?) -> String {
         guard text.utf8.contains(UInt8(ascii: "$")) else { return text }

@@ -37,6 +37,13 @@ extension PodLifecycle {
         return advance(now: now)
     }
 
+    /// A static pod's file is gone or has changed. The pod gets its full grace period.
+    public mutating func manifestRemoved(now: MonotonicTime) -> [PodAction] {
+        isRemoved = true
+        pod.isBeingDeleted = true
+        return advance(now: now)
+    }
+
     /// Fails the whole pod: the node rejects or evicts it.
     public mutating func fail(_ error: RuntimeError, now: MonotonicTime) -> [PodAction] {
         guard !isEnding else { return advance(now: now) }

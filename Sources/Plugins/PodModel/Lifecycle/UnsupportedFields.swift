@@ -41,7 +41,7 @@ public enum UnsupportedFields {
 
     /// Paths such as `spec.containers[0].tty`.
     public static func of(
-        _ pod: Object, isolation: RuntimeHost.Isolation
+        _ pod: Object, isolation: RuntimeIsolation
     ) -> [String] {
         let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
         var rules: [String] = everywhere

@@ -70,7 +70,7 @@ public struct PodDescription: Sendable, Hashable {
         }
     }
 
-    var all: [ContainerDescription] { initContainers + containers + ephemeralContainers }
+    public var all: [ContainerDescription] { initContainers + containers + ephemeralContainers }
 }
 
 public struct ContainerDescription: Sendable, Hashable {

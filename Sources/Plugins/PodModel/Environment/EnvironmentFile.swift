@@ -3,7 +3,7 @@ import Basics
 /// The files of `fileKeyRef`: lines of `NAME='VALUE'`, blank lines and `#` comments. A value is
 /// literal, and may span lines.
 public enum EnvironmentFile {
-    static let bytesMax: Int = 1 << 20
+    public static let bytesMax: Int = 1 << 20
 
     /// The key's first value, or nil.
     public static func value(of key: String, in text: String) throws(RuntimeError) -> String? {

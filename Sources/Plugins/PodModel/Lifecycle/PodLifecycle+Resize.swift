@@ -6,7 +6,7 @@ import Views
 /// `actuated` once the runtime has applied it.
 extension PodLifecycle {
     /// Whether the node has to decide on the size that the pod asks for.
-    var wantsResize: Bool { (pod.size != allocated || resizeMisfit != nil) && !isEnding }
+    public var wantsResize: Bool { (pod.size != allocated || resizeMisfit != nil) && !isEnding }
 
     /// No container starts meanwhile, because it would get the old size.
     var isResizing: Bool { resizing == .underWay || (resizing == .idle && allocated != actuated) }

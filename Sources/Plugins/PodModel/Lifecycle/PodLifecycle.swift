@@ -1,6 +1,6 @@
 public import Basics
 public import Documents
-import NodeResources
+public import NodeResources
 import Objects
 import Views
 
@@ -22,7 +22,7 @@ public struct PodLifecycle: Sendable {
     var volumes = Step.idle
     /// When volumes made of API data are next compared with it; nil without such volumes.
     var volumesDue: MonotonicTime?
-    var isRefreshingVolumes = false
+    public var isRefreshingVolumes = false
     var sandbox = Step.idle
     /// Whether the sandbox, once up, is being or has been taken down.
     var sandboxStop = Step.idle
@@ -32,26 +32,26 @@ public struct PodLifecycle: Sendable {
     /// A pod that was over before this agent saw it; its status stays as it stands.
     var wasOver = false
     /// Why the whole pod failed, for example `DeadlineExceeded`.
-    var failure: (reason: String, message: String)?
+    public var failure: (reason: String, message: String)?
     var hasFinished = false
     /// Why the node will not run the pod, and when it fails for that.
-    var rejection: (error: RuntimeError, due: MonotonicTime)?
+    public var rejection: (error: RuntimeError, due: MonotonicTime)?
     /// Set by an eviction.
     var graceSecondsMax: Int64 = .max
     var isEvictedForPressure: Bool = false
     /// A `RestartAllContainers` rule has matched, and containers are being stopped.
     var isRestartingAll: Bool = false
-    var allocated: PodSize
-    var actuated: PodSize
+    public var allocated: PodSize
+    public var actuated: PodSize
     var resizing: Step = .idle
     var resizeMisfit: NodeFit.Misfit?
     var resizeFailure: String?
     /// The scheme of container ids in the status.
-    var runtimeName: String = "martlet"
+    public var runtimeName: String = "martlet"
     /// Failed steps in a row, for their back-off.
     var stepFailures: Int = 0
     var advancedAt: MonotonicTime?
-    var endingSince: MonotonicTime?
+    public var endingSince: MonotonicTime?
     /// How long the pod had been active before this agent saw it.
     private var earlierSeconds: Int64 = 0
 
@@ -87,7 +87,9 @@ public struct PodLifecycle: Sendable {
         }
     }
 
-    static func isFinal(_ phase: String) -> Bool { phase == "Succeeded" || phase == "Failed" }
+    public static func isFinal(_ phase: String) -> Bool {
+        phase == "Succeeded" || phase == "Failed"
+    }
 
     private static func stored(_ name: String, in status: JSON) -> JSON? {
         let view = CoreV1.PodStatus(status)
@@ -163,7 +165,7 @@ public struct PodLifecycle: Sendable {
     /// Whether the object has left the store.
     public var isObjectGone: Bool { isRemoved }
 
-    func index(_ name: String) -> Int? { records.firstIndex { $0.name == name } }
+    public func index(_ name: String) -> Int? { records.firstIndex { $0.name == name } }
 
     /// When `advance` is to be called again without another input; nil for never.
     public func wake() -> MonotonicTime? {

@@ -1,7 +1,7 @@
 import Basics
 import Documents
 public import Objects
-import Views
+public import Views
 
 /// Decides whether this node can honour what a pod asks for. Pure.
 public enum PodAdmission {
@@ -16,7 +16,7 @@ public enum PodAdmission {
 
     /// Why the pod fails without starting, or nil. The process runtime only warns.
     public static func rejection(
-        _ pod: Object, isolation: RuntimeHost.Isolation, unsafeSysctls: [String] = []
+        _ pod: Object, isolation: RuntimeIsolation, unsafeSysctls: [String] = []
     ) -> RuntimeError? {
         guard isolation == .containers else { return nil }
         let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
@@ -36,5 +36,5 @@ public enum PodAdmission {
 }
 
 extension CoreV1.Sysctl {
-    var dottedName: String { name.replacing("/", with: ".") }
+    public var dottedName: String { name.replacing("/", with: ".") }
 }

@@ -1,0 +1,2 @@
+// The runtimes' interface is written in these types.
+@_exported public import PodModel
