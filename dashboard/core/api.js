@@ -24,7 +24,7 @@ let probing;
 /** Resolves once the server is ready. */
 export function whenOnline() {
   return (probing ??= (async () => {
-    for (;;) {
+    for (let failures = 0; ; failures++) {
       const limit = new AbortController();
       setTimeout(() => limit.abort(), 4000);
       if (
@@ -34,7 +34,7 @@ export function whenOnline() {
         )
       )
         break;
-      connection.dispatchEvent(new Event('offline'));
+      if (failures > 0) connection.dispatchEvent(new Event('offline'));
       await sleep(500);
     }
     probing = undefined;
@@ -83,11 +83,29 @@ function lost(signal) {
   return new ApiError(0, 'The server cannot be reached.');
 }
 
-/** @param {string} path @param {Options} [options] @returns {Promise<Json>} */
-export async function call(path, options) {
-  return (await send(path, options)).json().catch(() => {
-    throw lost(options?.signal);
-  });
+/**
+ * Chromium aborts requests when its host gains or loses an interface, as it does with every local
+ * pod. Requests that are safe to repeat are therefore tried again.
+ * @param {string} path @param {Options} options @returns {Promise<Json>}
+ */
+export async function call(path, options = {}) {
+  const { method = 'GET', query, signal } = options;
+  const isRepeatable =
+    ['GET', 'PATCH'].includes(method) ||
+    query?.dryRun ||
+    /(\/parse|\/eviction|reviews)$/.test(path);
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await (await send(path, options)).json().catch(() => {
+        throw lost(signal);
+      });
+    } catch (error) {
+      if (codeOf(error) !== 0 || signal?.aborted || attempt === 5) throw error;
+      if (!isRepeatable)
+        throw new ApiError(0, 'The connection was lost. The change may have been made.');
+      await sleep(100 * attempt);
+    }
+  }
 }
 
 /**

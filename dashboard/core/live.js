@@ -2,6 +2,7 @@ import {
   ApiError,
   call,
   codeOf,
+  connection,
   isTransient,
   lines,
   pathOf,
@@ -46,6 +47,8 @@ export function live({ signal, revision }, source, listener) {
     fieldSelector: source.name && `metadata.name=${source.name.replace(/[\\,=]/g, '\\$&')}`,
     ...source.query,
   };
+  /** Where the watch resumes; empty while a list is needed. */
+  let resourceVersion = '';
   let watches = source.kind.verbs.includes('watch');
 
   /**
@@ -84,9 +87,8 @@ export function live({ signal, revision }, source, listener) {
     return body.metadata.resourceVersion;
   }
 
-  /** @param {string} resourceVersion */
-  async function watch(resourceVersion) {
-    for (;;) {
+  async function watch() {
+    while (resourceVersion) {
       const options = { ...query, watch: true, allowWatchBookmarks: true, resourceVersion };
       for await (const batch of lines(
         await send(path, { accept, signal, query: options }),
@@ -107,23 +109,27 @@ export function live({ signal, revision }, source, listener) {
     }
   }
 
+  // After an outage the store may have been restored to an earlier revision.
+  connection.addEventListener('offline', () => (resourceVersion = ''), { signal });
+
   (async () => {
     while (!signal.aborted) {
       let isListed = false;
       try {
-        const version = await readAll();
+        if (!resourceVersion || !watches) resourceVersion = await readAll();
         if (revision) return;
         isListed = true;
-        await (watches ? watch(version) : sleep(5000));
+        await (watches ? watch() : sleep(5000));
       } catch (error) {
         if (signal.aborted) return;
+        if (codeOf(error) !== 0) resourceVersion = '';
         if (isListed && codeOf(error) === 403) watches = false;
         const isFailure = !isListed && (list.state === 'loading' || !isTransient(error));
         if (isFailure) {
           Object.assign(list, { rows: new Map(), state: 'ready', error });
           notify();
         }
-        await sleep(isFailure && !isTransient(error) ? 15_000 : 500);
+        await sleep(isFailure && !isTransient(error) ? 15_000 : resourceVersion ? 50 : 500);
         await whenOnline();
       }
     }
