@@ -9,6 +9,8 @@ extension APIServer {
         _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters, _ identity: Identity
     ) async throws(APIError) -> APIResponse? {
         guard info.path.hasPrefix(HistoryRequest.pathPrefix) else { return nil }
+        // A namespace must not be restored without its custom resources.
+        await refreshDiscovery()
         let call = HistoryRequest(
             pipeline: service.pipeline, authorizer: access.authorizer, user: identity.info,
             query: { query[$0] })
