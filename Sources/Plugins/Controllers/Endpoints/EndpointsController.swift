@@ -111,8 +111,10 @@ public struct EndpointsController: Reconciler {
     private func selectedPods(_ service: CoreV1.Service, _ view: ClusterView) -> [Object] {
         let selector: [String: String] = service.spec.selector
         let namespace: String = service.metadata.namespace
-        guard let entry = selector.min(by: { $0.key < $1.key }) else { return [] }
-        return view.all(.pod, index: .label, key: "\(entry.key)=\(entry.value)").filter { pod in
+        func count(_ key: String) -> Int { view.count(.pod, index: .label, key: key) }
+        let keys: [String] = selector.map { "\($0.key)=\($0.value)" }
+        guard let rarest = keys.min(by: { count($0) < count($1) }) else { return [] }
+        return view.all(.pod, index: .label, key: rarest).filter { pod in
             pod.namespace == namespace && selector.allSatisfy { pod.label($0) == $1 }
         }
     }

@@ -106,6 +106,7 @@ struct LocalStorage: Sendable {
             guard let volume = try await access.get(key), isReclaimable(volume) else { return nil }
             let path: String = directory + "/" + volume.name
             try await host.blocking { Files.remove(path) }
+            if Files.exists(path) { return "\(path) cannot be removed" }
             if case .failed(let error) = await access.delete(volume) { throw error }
             return nil
         } catch {
