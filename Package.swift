@@ -77,6 +77,7 @@ func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
 let package = Package(
     name: "martlet",
     products: [
+        .library(name: "MartletPlugin", targets: ["MartletPlugin"]),
         .library(name: "MartletStore", targets: ["MartletStore"]),
         .executable(name: "martlet", targets: ["martlet"]),
         .executable(name: "martlet-dump", targets: ["martlet-dump"]),
@@ -237,6 +238,7 @@ let package = Package(
         floor(
             "Libraries/MartletStore",
             network + ["Basics", "Host", "Keyspace", "ReplicaCore", "Replica", "Store"]),
+        floor("Libraries/MartletPlugin", plugin + network + ["Streams", "DynamicAdmission"]),
         // Floor 8
         floor(
             "Programs/Cluster",
@@ -244,8 +246,8 @@ let package = Package(
                 "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "HTTP",
                 "ReplicaCore", "Replica", "EtcdMessages", "Store", "EtcdAPI", "PKI", "Documents",
                 "Objects",
-                "Access", "APIServer", "Informers", "Backup", "Joining", "Dashboard",
-                "DynamicAdmission",
+                "Access", "APIServer", "Informers", "Backup", "MartletPlugin", "Joining",
+                "Dashboard",
                 "Controllers", "Scheduler", "NodeAgent", "NodeGate", "ServiceProxy", "ClusterDNS",
                 "Ingress", nioCore, nioPosix, nioSSL,
             ]),

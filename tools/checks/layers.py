@@ -25,7 +25,8 @@ LAYERS = [
     "DynamicAdmission Fairness",
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",
-    "Cluster MartletStore MartletPlugin",
+    "MartletStore MartletPlugin",
+    "Cluster",
     "CLI",
     "martlet",
 ]

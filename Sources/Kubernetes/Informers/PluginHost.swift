@@ -101,7 +101,7 @@ public final class PluginHost {
             do {
                 try await crashGuard.share(through: store)
                 let term = try await leadership.acquire()
-                log("leads")
+                (configuration.environment.notice ?? configuration.log)("\(configuration.plugin): leads")
                 configuration.environment.onLeadership(true)
                 defer { configuration.environment.onLeadership(false) }
                 let started = MonotonicTime.now()

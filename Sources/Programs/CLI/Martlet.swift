@@ -11,7 +11,7 @@ public struct Martlet: AsyncParsableCommand {
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
             TokenCommand.self, NodeCommand.self,
             PluginsCommand.self, NetworkCommand.self,
-            ImageCommand.self,
+            ImageCommand.self, CheckCommand.self, ResetCommand.self,
             HistoryCommand.self, DiffCommand.self, UndoCommand.self, ApplyCommand.self,
             DashboardCommand.self,
         ])
@@ -21,6 +21,11 @@ public struct Martlet: AsyncParsableCommand {
     /// Runs the command of this process and ends it.
     public static func start() async {
         martlet_survive_file_limit()
-        await main()
+        do {
+            await main(try ConfigFile.expand(Array(CommandLine.arguments.dropFirst())))
+        } catch {
+            reportError(error)
+            exit(withError: ExitCode.validationFailure)
+        }
     }
 }

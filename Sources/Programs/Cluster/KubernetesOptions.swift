@@ -9,6 +9,8 @@ package struct KubernetesOptions: Sendable {
 
     package var disabled: Set<Component> = []
     package var access: AccessOptions = AccessOptions()
+    /// Programs built with MartletPlugin.
+    package var pluginPaths: [String] = []
     /// Nil for the default; 0 keeps all history.
     package var historyRetentionSeconds: UInt64?
     package var schedulerFile: String?

@@ -25,7 +25,11 @@ public struct OverlayPlan: Sendable {
     public init(own: Peer, clusterRange: IPNetwork, usesVXLAN: Bool) {
         self.own = own
         self.clusterRange = clusterRange
-        device = usesVXLAN ? HostTopology.interfacePrefix + "v" + clusterRange.base.bytes.hex : nil
+        device = usesVXLAN ? Self.deviceName(for: clusterRange) : nil
+    }
+
+    static func deviceName(for clusterRange: IPNetwork) -> String {
+        HostTopology.interfacePrefix + "v" + clusterRange.base.bytes.hex
     }
 
     /// Nil for this host, and for a Node whose fields would divert traffic that is not its own.

@@ -22,6 +22,9 @@ struct AgentCommand: AsyncParsableCommand {
     @OptionGroup var kubernetes: KubernetesFlags
 
     func validate() throws {
+        if node == nil, !kubernetes.process.plugin.isEmpty {
+            throw ValidationError("--plugin is a flag of servers")
+        }
         if node != nil, let flag = join.given {
             throw ValidationError("\(flag) does not go with --node; did you mean --node-name?")
         }

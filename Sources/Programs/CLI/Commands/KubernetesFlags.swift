@@ -9,6 +9,7 @@ struct KubernetesFlags: ParsableArguments {
 
     @OptionGroup var access: AccessFlags
     @OptionGroup var scheduler: SchedulerFlags
+    @OptionGroup var process: ProcessFlags
     @OptionGroup var retention: RetentionFlags
     @OptionGroup var network: NetworkFlags
     @OptionGroup var node: NodeFlags
@@ -32,6 +33,7 @@ struct KubernetesFlags: ParsableArguments {
         options.disabled = Set(disabledNames.compactMap(KubernetesOptions.Component.init))
         options.access = access.options
         options.schedulerFile = scheduler.path
+        options.pluginPaths = process.plugin
         options.historyRetentionSeconds = retention.seconds
         options.arguments = arguments
         options.network = network.options
@@ -45,6 +47,7 @@ struct KubernetesFlags: ParsableArguments {
         arguments += disabledNames.map { "--disable=\($0)" }
         arguments += access.arguments
         arguments += scheduler.arguments
+        arguments += process.arguments
         arguments += retention.arguments
         arguments += network.arguments
         arguments += node.arguments

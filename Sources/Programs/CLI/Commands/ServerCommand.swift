@@ -54,6 +54,10 @@ struct ServerCommand: AsyncParsableCommand {
         if replica != nil, let flag = join.given {
             throw ValidationError("\(flag) does not go with --replica")
         }
+        if replica == nil { try kubernetes.process.checkPlugins() }
+        if let path = kubernetes.process.config, !runsHost, replica == nil, external.store == nil {
+            throw ValidationError("\(path) must set cluster-init or server")
+        }
         guard let apiPort else { return }
         guard replica == nil, external.store != nil || runsHost else {
             throw ValidationError("--api-port needs --store-endpoints without --replica")

@@ -48,6 +48,7 @@ struct UpCommand: ParsableCommand {
     @OptionGroup var kubernetes: KubernetesFlags
 
     func validate() throws {
+        try kubernetes.process.checkPlugins()
         try kubernetes.retention.validate(with: external)
         if let replicas, ![1, 3, 5].contains(replicas) {
             throw ValidationError("--replicas is 1, 3 or 5, not \(replicas)")

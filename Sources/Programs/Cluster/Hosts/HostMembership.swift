@@ -59,7 +59,7 @@ actor HostMembership {
             end(error.message, code: FatalExit.foreignDirectory.rawValue)
         } catch {
             if "\(error)" != lastFailure, !Task.isCancelled {
-                log.line("cannot register: \(error)")
+                log.warning("cannot register: \(error)")
                 link?.send(.waiting("for a server: \(error)"))
             }
             lastFailure = "\(error)"
@@ -82,7 +82,7 @@ actor HostMembership {
     }
 
     private func end(_ reason: String, code: Int32) -> Never {
-        log.line(reason)
+        log.warning(reason)
         link?.send(.failed(reason))
         _exit(code)
     }

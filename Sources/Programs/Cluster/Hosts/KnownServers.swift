@@ -68,7 +68,7 @@ final class KnownServers: Sendable {
         adjust()
         await follow(channel) { listed in
             adjust()
-            do { try save(listed) } catch { ProcessLog().line("\(error)") }
+            do { try save(listed) } catch { ProcessLog().warning("\(error)") }
         }
         let running: [Task<Void, Never>] = Array(tasks.values)
         await withTaskCancellationHandler {

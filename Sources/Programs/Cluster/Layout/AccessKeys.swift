@@ -56,7 +56,7 @@ struct AccessKeys {
                 return log.line(
                     "Secret encryption: \(rewritten) rewritten, \(unreadable) without a key")
             } catch {
-                log.line("Secret encryption will try again: \(error.message)")
+                log.warning("Secret encryption will try again: \(error.message)")
                 try? await Task.sleep(for: .seconds(30))
             }
         }

@@ -40,9 +40,9 @@ struct HostNetwork: Sendable {
         try? await relay?.close()
         // The pods of a joined host outlive its processes.
         guard process.joined == nil else { return }
-        do { try await policies?.remove() } catch { process.log.line("\(error)") }
-        do { try await backend?.remove() } catch { process.log.line("\(error)") }
-        do { try await interface?.remove() } catch { process.log.line("\(error)") }
+        do { try await policies?.remove() } catch { process.log.warning("\(error)") }
+        do { try await backend?.remove() } catch { process.log.warning("\(error)") }
+        do { try await interface?.remove() } catch { process.log.warning("\(error)") }
     }
 
     private mutating func startProxy(_ settings: NetworkSettings, _ host: HostTopology) async {
@@ -63,7 +63,7 @@ struct HostNetwork: Sendable {
             return process.warn("the Service proxy and outbound NAT are off: \(error)")
         }
         let log: ProcessLog = process.log
-        proxy = backend.map { ProxyPlugin(host: host, backend: $0, log: { log.line($0) }) }
+        proxy = backend.map { ProxyPlugin(host: host, backend: $0, log: { log.warning($0) }) }
         if routesServices, !host.ownsServiceRange {
             process.warn(
                 "cluster IPs work only from pods: this host already routes \(host.serviceRange)")
@@ -100,7 +100,7 @@ struct HostNetwork: Sendable {
                 upstreams: {
                     // The file is read anew because a laptop's resolvers change with its network.
                     given.isEmpty ? DNSUpstream.ofHost().filter { $0.address != address } : given
-                }, log: { log.line($0) })
+                }, log: { log.warning($0) })
         } catch {
             process.warn("cluster DNS is off: cannot listen on \(address):53: \(error)")
         }

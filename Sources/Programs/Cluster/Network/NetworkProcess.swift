@@ -46,7 +46,8 @@ package struct NetworkProcess: Sendable {
         let channel: GRPCChannel = try servers.channel(try clientTLS(), group)
         let overlay: Overlay? = try makeOverlay(settings)
         let store: RemoteStore = RemoteStore(channel: channel)
-        let cache: ObjectCache = ObjectCache(store: store, scope: .perKind, log: { log.line($0) })
+        let cache: ObjectCache = ObjectCache(
+            store: store, scope: .perKind, log: { log.warning($0) })
         let network: HostNetwork = await HostNetwork(self, settings, group: group)
         let ingress: IngressPlugin? = await startIngress(store, cache, group)
         await stop.run(grace: .seconds(2)) {
@@ -64,7 +65,7 @@ package struct NetworkProcess: Sendable {
     }
 
     func warn(_ text: String) {
-        log.line(text)
+        log.warning(text)
         link?.send(.notice("warning: " + text))
     }
 
@@ -91,7 +92,7 @@ package struct NetworkProcess: Sendable {
             statusAddresses: [host], hostName: hostName())
         let ingress: IngressPlugin = await IngressPlugin.start(
             joinedIngressOptions ?? local, store: store, cache: cache, group: group,
-            log: { log.line($0) })
+            log: { log.warning($0) })
         for failure in ingress.failures {
             let flag: String = failure.isTLS ? "--ingress-tls-port" : "--ingress-port"
             warn("the ingress \(failure.message); choose another port with \(flag)")

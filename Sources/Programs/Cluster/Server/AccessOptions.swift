@@ -27,7 +27,7 @@ package struct AccessOptions: Sendable {
         do {
             return try AuditLog(
                 path: auditLogPath, policy: policy, bytesMax: auditLogMegabytesMax << 20,
-                backups: auditLogBackups, log: { log.line($0) })
+                backups: auditLogBackups, log: { log.warning($0) })
         } catch {
             throw CommandError("--audit-log-path: \(error)")
         }

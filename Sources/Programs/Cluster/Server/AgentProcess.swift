@@ -51,7 +51,7 @@ package struct AgentProcess {
         configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, group: group)
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
-        configuration.log = { [log] in log.line($0) }
+        configuration.log = { [log] in log.warning($0) }
         let agent = NodeAgent(configuration, store: store, runtime: runtime)
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await agent.run() }
@@ -71,7 +71,7 @@ package struct AgentProcess {
         try? await group.shutdownGracefully()
     }
 
-    private func makeRuntime(
+    func makeRuntime(
         podRange: IPNetwork?, _ network: NodeNetwork, _ group: any EventLoopGroup
     ) async throws -> any ContainerRuntime {
         let settings: RuntimeSettings = try RuntimeSettings.read(directory)
@@ -82,7 +82,7 @@ package struct AgentProcess {
             return try await CRIRuntime(
                 backend, directory: directory.nodePath(node), nodeName: node,
                 clusterID: hexadecimal(layout.clusterID),
-                podRange: podRange, node: network, group: group, log: { [log] in log.line($0) })
+                podRange: podRange, node: network, group: group, log: { [log] in log.warning($0) })
         }
         let program = try executablePath()
         let folder = program.prefix(upTo: program.lastIndex(of: "/") ?? program.startIndex)

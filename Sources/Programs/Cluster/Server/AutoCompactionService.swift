@@ -39,7 +39,7 @@ struct AutoCompactionService: Sendable {
         } catch {
             // Somebody else has compacted further, or the next time does it.
             if error.code != .compacted {
-                log.line("auto-compaction to revision \(revision): \(error.message)")
+                log.warning("auto-compaction to revision \(revision): \(error.message)")
             }
         }
     }

@@ -40,7 +40,7 @@ struct ControlPlane {
         let network: NetworkSettings = try NetworkSettings.read(directory)
         options.serviceRange = network.serviceRange.description
         options.network = try network.systemNetwork(directory, kubernetes)
-        options.log = { log.line($0) }
+        options.log = { log.warning($0) }
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
         options.auditLog = try kubernetes.access.openAuditLog(log)
         let cache = ObjectCache(store: store, log: options.log)
@@ -62,10 +62,10 @@ struct ControlPlane {
             host: join == nil ? replica.host : "0.0.0.0", port: replica.apiPort,
             tls: try CertificateFiles.server(
                 directory.pkiPath, replica.name, "api", authority: "api-ca",
-                warn: { log.line($0) }),
+                warn: { log.warning($0) }),
             group: group, limits: limits, handler: join?.handler(before: handler) ?? handler,
             onTunnel: { join?.isRevoked($0) == true ? $1.close() : server.tunnels.accept($0, $1) },
-            log: { log.line($0) })
+            log: { log.warning($0) })
         log.line("\(replica.name) serves the Kubernetes API on port \(port.port)")
         var told = ""
         while !stop.isRaised {
@@ -76,7 +76,7 @@ struct ControlPlane {
                 break
             } catch {
                 if told != error.message {
-                    log.line("bootstrap of the API waits: \(error.message)")
+                    log.warning("bootstrap of the API waits: \(error.message)")
                 }
                 told = error.message
                 try await Task.sleep(for: .milliseconds(200))

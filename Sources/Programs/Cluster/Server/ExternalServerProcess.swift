@@ -41,7 +41,7 @@ package struct ExternalServerProcess {
             port = try await plane.serve(group, until: stop)
             link?.send(.ready)
             let compaction = CompactionService(
-                store: store, intervalSeconds: compactionSeconds, log: { log.line($0) })
+                store: store, intervalSeconds: compactionSeconds, log: { log.warning($0) })
             async let compacting: Void = stop.run(compaction.run)
             await plane.runPlugins(group, isOnEtcd: true, until: stop)
             await compacting
@@ -62,12 +62,12 @@ package struct ExternalServerProcess {
             if let version = look.version {
                 store.use(version)
                 log.line("the state is in etcd \(version) at \(external.text)")
-                for trouble in look.troubles { log.line(trouble) }
+                for trouble in look.troubles { log.warning(trouble) }
                 return true
             }
             let reason = "for etcd at \(external.text): " + look.troubles.joined(separator: "; ")
             if reason != told {
-                log.line("waits \(reason)")
+                log.warning("waits \(reason)")
                 link?.send(.waiting(reason))
             }
             told = reason

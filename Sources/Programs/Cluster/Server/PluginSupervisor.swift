@@ -25,22 +25,37 @@ struct PluginSupervisor: Sendable {
     let kubernetes: KubernetesOptions
     let log: ProcessLog
     let api: APIServer?
+    /// The index of a `--plugin` program to run instead. Such a child always runs.
+    var userPlugin: Int?
+
+    private var userProgram: String? { userPlugin.map { kubernetes.pluginPaths[$0] } }
 
     /// Runs until the task is cancelled.
     func run() async {
+        await withTaskGroup(of: Void.self) { tasks in
+            for index in kubernetes.pluginPaths.indices {
+                var supervisor: PluginSupervisor = self
+                supervisor.userPlugin = index
+                tasks.addTask { [supervisor] in await supervisor.keepChildRunning() }
+            }
+            await keepChildRunning()
+        }
+    }
+
+    private func keepChildRunning() async {
         let components: [KubernetesOptions.Component] = [.controllers, .scheduler]
         let plugins: [String] = components.filter(kubernetes.isEnabled).map(\.rawValue)
         var restarts: RestartPolicy = RestartPolicy()
         var hasFailed: Bool = false
-        while !plugins.isEmpty, !Task.isCancelled {
+        while !plugins.isEmpty || userPlugin != nil, !Task.isCancelled {
             // After a crash the child starts at once, to publish which object caused it.
-            if !hasFailed, !(await waitForTurn(plugins)) { continue }
+            if !hasFailed, userPlugin == nil, !(await waitForTurn(plugins)) { continue }
             do {
                 try await serveChild()
                 hasFailed = false
             } catch {
                 hasFailed = true
-                log.line("plugin process: \(error)")
+                log.error("plugin \(userProgram ?? "process"): \(error)")
                 if case .restart(let delay) = restarts.died(exitCode: nil, now: .now()) {
                     try? await Task.sleep(for: .milliseconds(delay))
                 }
@@ -86,14 +101,20 @@ struct PluginSupervisor: Sendable {
         var arguments: [String] = [CommandLine.arguments.first ?? "martlet", "plugins"]
         arguments += ["--data-dir", directory.path, "--replica", String(replica)]
         arguments += ["--socket-folder", socket.folder] + kubernetes.arguments
+        let folder: String =
+            directory.pluginsPath(replica) + (userPlugin.map { "-\($0 + 1)" } ?? "")
+        if let userProgram {
+            arguments = [userProgram, "--socket-folder", socket.folder, "--crash-dir", folder]
+        }
         if isOnEtcd { arguments.append("--on-etcd") }
         // This is the server's own program even after an upgrade has replaced the file.
         let pid: pid_t = unsafe withCStrings(arguments) { words in
-            unsafe martlet_spawn("/proc/self/exe", words, environ, childLink, STDERR_FILENO)
+            unsafe martlet_spawn(
+                userProgram ?? "/proc/self/exe", words, environ, childLink, STDERR_FILENO)
         }
         guard pid > 0 else { return "cannot start: \(systemMessage(errno))" }
-        let pidPath: String = directory.pluginsPath(replica) + "/pid"
-        try? Files.makeDirectory(directory.pluginsPath(replica), mode: 0o700)
+        let pidPath: String = folder + "/pid"
+        try? Files.makeDirectory(folder, mode: 0o700)
         try? Host.Files.replace(pidPath, with: Bytes("\(pid)\n".utf8))
         defer { Files.removeTree(pidPath) }
         let status: Int32 = await withTaskCancellationHandler {
@@ -102,7 +123,8 @@ struct PluginSupervisor: Sendable {
             shutdown(link, Int32(SHUT_RDWR))
         }
         if status & 0x7f != 0 { return "ended by signal \(status & 0x7f)" }
-        return status == 0 ? nil : "exited with code \(status >> 8)"
+        return status == 0 && (userPlugin == nil || Task.isCancelled)
+            ? nil : "exited with code \(status >> 8)"
     }
 
     private static func waitForExit(of pid: pid_t) async -> Int32 {

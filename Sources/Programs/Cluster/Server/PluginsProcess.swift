@@ -1,15 +1,11 @@
 import Access
-import Admission
 import Basics
 import Controllers
-import DynamicAdmission
 import Glibc
-import HTTP
 import Host
 import Informers
 import Kinds
-import NIOCore
-import NIOPosix
+import MartletPlugin
 import ObjectCache
 import Objects
 import Scheduler
@@ -36,7 +32,7 @@ package struct PluginsProcess: Sendable {
     }
 
     /// Runs until the server ends or other processes lead every plugin.
-    package func run(_ link: SupervisorLink, socketFolder: String) async throws(CommandError) {
+    package func run(_ link: SupervisorLink, socketFolder: String) async throws {
         let stop: StopLatch = StopLatch()
         StopSignals.whenRaised { stop.raise() }
         link.whenSupervisorEnds {
@@ -48,21 +44,11 @@ package struct PluginsProcess: Sendable {
         try? Host.Files.write(Bytes("martlet".utf8), to: "/proc/self/comm")
         // When memory runs out, the kernel should end this process rather than the store.
         try? Host.Files.write(Bytes("500".utf8), to: "/proc/self/oom_score_adj")
-        let socketPath: String = try PluginSocket.claim(in: socketFolder)
-        let channel: GRPCChannel = GRPCChannel(
-            endpoints: [GRPCChannel.Endpoint(unixPath: socketPath)], tls: nil,
-            group: MultiThreadedEventLoopGroup(numberOfThreads: 1))
-        let store: RemoteStore = RemoteStore(
-            channel: channel, timeoutMilliseconds: 60_000, commitsWhole: !isOnEtcd)
-        let server: ServerLink = ServerLink(socketPath: socketPath, group: channel.eventLoop)
+        let server: ServerLink = try ServerLink(socketFolder: socketFolder, isOnEtcd: isOnEtcd)
         let leading: Locked<Int> = Locked(0)
-        var environment: PluginEnvironment = PluginEnvironment()
-        let cache = ObjectCache(store: store, namesOnly: [.event], log: { log.line($0) })
-        environment.cache = cache
-        environment.admission = .forPlugins(cache: cache, backends: server.backends) {
-            log.line($0)
-        }
-        environment.backends = server.backends
+        var environment: PluginEnvironment = server.environment(
+            namesOnly: [.event], log: log.warning)
+        environment.notice = log.line
         environment.crashDirectory = directory.pluginsPath(replica)
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
         let standby: Task<Void, any Error> = Task {
@@ -74,7 +60,7 @@ package struct PluginsProcess: Sendable {
             stop.raise()
         }
         defer { standby.cancel() }
-        await stop.run { [environment] in await runPlugins(store, environment, server) }
+        await stop.run { [environment] in await runPlugins(server.store, environment, server) }
     }
 
     private func runPlugins(
@@ -83,13 +69,13 @@ package struct PluginsProcess: Sendable {
         var controllers = ControllerService.Configuration()
         controllers.environment = environment
         controllers.podMetrics = { try await server.podMetrics(namespace: $0, labelSelector: $1) }
-        controllers.log = { log.line($0) }
+        controllers.log = { log.warning($0) }
         controllers.rootCertificatePEM = try? Files.readText(directory.pkiPath + "/api-ca.crt")
         do {
             controllers.tokenKey = try AccessKeys(directory: directory).tokenKey()
             controllers.authority = try AccessKeys(directory: directory).authority()
         } catch {
-            log.line("cannot sign certificates or tokens: \(error)")
+            log.error("cannot sign certificates or tokens: \(error)")
         }
         controllers.podRanges = (try? NetworkSettings.read(directory)).map {
             PodRanges($0.clusterRange)
@@ -100,7 +86,7 @@ package struct PluginsProcess: Sendable {
         var scheduler = SchedulerService.Configuration()
         scheduler.environment = environment
         scheduler.file = kubernetes.schedulerFile
-        scheduler.log = { log.line($0) }
+        scheduler.log = { log.warning($0) }
         let controllerService = ControllerService(store: store, controllers)
         let schedulerService = SchedulerService(store: store, scheduler)
         await withTaskGroup(of: Void.self) { tasks in

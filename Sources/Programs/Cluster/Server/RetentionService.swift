@@ -29,7 +29,7 @@ struct RetentionService: Sendable {
                     status.raised.contains { $0.kind == .noSpace }
                     || HistoryRetention.isUnderPressure(status, disk: diskSpace())
                 if isUnderPressure, !wasUnderPressure {
-                    log.line("space is low: compacting history before its retention ends")
+                    log.warning("space is low: compacting history before its retention ends")
                 }
                 let target: Int64? = retention.advance(
                     byMilliseconds: Int64(clamping: now.milliseconds(since: last)), status,
@@ -51,7 +51,9 @@ struct RetentionService: Sendable {
             _ = try await store.compact(to: revision)
         } catch {
             // Another replica may have compacted further.
-            if error.code != .compacted { log.line("compacting to \(revision) failed: \(error)") }
+            if error.code != .compacted {
+                log.warning("compacting to \(revision) failed: \(error)")
+            }
         }
     }
 

@@ -86,7 +86,7 @@ package struct ServerProcess {
         let (log, link) = (log, link)
         configuration.notice = { log.line("replica: \($0)") }
         configuration.onFailure = { failure in
-            log.line("the replica has failed: \(failure)")
+            log.error("the replica has failed: \(failure)")
             link?.send(.failed("\(failure)"))
             exit(failure.exitCode)
         }
@@ -97,7 +97,8 @@ package struct ServerProcess {
         guard !layout.isPlaintext else { return nil }
         if let told = options.peerTLS { return told }
         let (certificate, authority) = try CertificateFiles.own(
-            directory.pkiPath, replica.name, "peer", authority: "peer-ca", warn: { log.line($0) })
+            directory.pkiPath, replica.name, "peer", authority: "peer-ca", warn: { log.warning($0) }
+        )
         return ReplicaConfiguration.PeerTLS(authorityPEM: authority, certificate: certificate)
     }
 
@@ -129,7 +130,7 @@ package struct ServerProcess {
                         ? nil
                         : try CertificateFiles.server(
                             directory.pkiPath, replica.name, "store", authority: "ca",
-                            clientCertificates: .required, warn: { log.line($0) }))
+                            clientCertificates: .required, warn: { log.warning($0) }))
             ]
         var started: [HTTPServer] = []
         for port in ports { started.append(try await start(port, handler, group)) }
@@ -146,7 +147,7 @@ package struct ServerProcess {
         limits.concurrentStreamsMax = options.concurrentStreamsMax
         return try await HTTPServer.start(
             host: port.host, port: port.port, tls: port.tls, group: group, limits: limits,
-            handler: handler, log: { log.line($0) })
+            handler: handler, log: { log.warning($0) })
     }
 
     /// From now on an empty directory of this replica has lost data.
@@ -170,7 +171,7 @@ package struct ServerProcess {
         while !stop.isRaised {
             if running.status.isWaitingForReplacement, !hasReported, patience <= .now() {
                 hasReported = true
-                log.line(
+                log.warning(
                     "\(replica.name) has no data, and its cluster has begun: no vote until replaced"
                         + " by `martlet store member replace \(replica.name)` or, if it never was"
                         + " a member, added")
@@ -220,7 +221,7 @@ package struct ServerProcess {
             initialDelay: .milliseconds(500), delay: .milliseconds(500)
         ) { _ in
             guard !stop.isRaised, Files.identity(path) != first else { return }
-            log.line("\(path) was removed under the running replica")
+            log.error("\(path) was removed under the running replica")
             link?.send(.failed("\(path) was removed under the running replica"))
             exit(1)
         }

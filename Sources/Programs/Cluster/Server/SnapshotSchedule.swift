@@ -67,7 +67,7 @@ package final class SnapshotSchedule: Sendable {
                 told = ""
             } catch {
                 if told != error.message {
-                    log.line("snapshots wait: \(error.message)")
+                    log.warning("snapshots wait: \(error.message)")
                     link?.send(.waiting("with its snapshots: \(error.message)"))
                 }
                 told = error.message

@@ -1,0 +1,74 @@
+import Admission
+package import Documents
+import DynamicAdmission
+import Glibc
+import HTTP
+import Host
+package import Informers
+import NIOCore
+import NIOPosix
+import ObjectCache
+package import Objects
+package import Store
+package import Streams
+
+/// What a plugin process gets from its server: the store, and the way to the nodes.
+package struct ServerLink: Sendable {
+    package static let socketName: String = "/store.sock"
+
+    package let store: RemoteStore
+    package let backends: BackendClient
+    private let socket: LocalConnection
+
+    package init(socketFolder: String, isOnEtcd: Bool) throws {
+        let socketPath: String = try Self.claimSocket(in: socketFolder)
+        let group: any EventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        let channel: GRPCChannel = GRPCChannel(
+            endpoints: [GRPCChannel.Endpoint(unixPath: socketPath)], tls: nil, group: group)
+        store = RemoteStore(channel: channel, timeoutMilliseconds: 60_000, commitsWhole: !isOnEtcd)
+        let socket: LocalConnection = LocalConnection(path: socketPath, group: group)
+        self.socket = socket
+        backends = BackendClient(group: group) {
+            try await socket.connection().openStream($0.streamTarget).stream
+        }
+    }
+
+    /// Removes the socket's name, and returns a path that still reaches it.
+    private static func claimSocket(in folder: String) throws -> String {
+        // O_PATH, which Glibc does not export to Swift.
+        let pathOnly: Int32 = 0o10000000
+        let handle: Int32 = unsafe open(folder + socketName, pathOnly | O_CLOEXEC)
+        guard handle >= 0 else {
+            throw Plugin.StartError(description: "cannot open \(folder): \(errnoText(errno))")
+        }
+        _ = unsafe unlink(folder + socketName)
+        _ = unsafe rmdir(folder)
+        return "/proc/self/fd/\(handle)"
+    }
+
+    package func environment(
+        namesOnly: [ResourceKind], log: @escaping @Sendable (String) -> Void
+    ) -> PluginEnvironment {
+        let cache: ObjectCache = ObjectCache(store: store, namesOnly: namesOnly, log: log)
+        var environment: PluginEnvironment = PluginEnvironment()
+        environment.cache = cache
+        environment.admission = .forPlugins(cache: cache, backends: backends, log: log)
+        environment.backends = backends
+        return environment
+    }
+
+    /// Returns a `PodMetricsList`.
+    package func podMetrics(namespace: String, labelSelector: String) async throws -> JSON {
+        let escaped: [String] = labelSelector.utf8.map {
+            ($0 < 16 ? "%0" : "%") + String($0, radix: 16)
+        }
+        let path: String = "/apis/metrics.k8s.io/v1beta1/namespaces/\(namespace)/pods"
+        let response: HTTPClientResponse = try await socket.connection()
+            .request(HTTPClientRequest(target: path + "?labelSelector=" + escaped.joined()))
+        let body: JSON = try JSON.parse(response.body)
+        guard response.status == 200 else {
+            throw HTTPError(.refused, body["message"]?.stringValue ?? "status \(response.status)")
+        }
+        return body
+    }
+}

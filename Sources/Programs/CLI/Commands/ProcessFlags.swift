@@ -1,0 +1,46 @@
+import ArgumentParser
+import Basics
+import Glibc
+import Host
+
+/// Configuration file, logs and users' plugins.
+struct ProcessFlags: ParsableArguments {
+    /// Includes etcd's names, because `martlet server` takes its flags.
+    private static let levels: [String: ProcessLog.Level] = [
+        "debug": .info, "info": .info, "warn": .warning, "warning": .warning, "error": .error,
+        "dpanic": .error, "panic": .error, "fatal": .error,
+    ]
+
+    @Option(help: ArgumentHelp("YAML file whose keys are this command's flags.", valueName: "file"))
+    var config: String?
+
+    @Option(help: "Least severe messages to log: info, warning or error.")
+    var logLevel: String = "info"
+
+    @Option(help: "Form of the logs: text or json.")
+    var logFormat: String = "text"
+
+    @Option(help: ArgumentHelp("Program built with MartletPlugin; repeatable.", valueName: "path"))
+    var plugin: [String] = []
+
+    func validate() throws {
+        guard let level = Self.levels[logLevel.lowercased()] else {
+            throw ValidationError("--log-level is info, warning or error, not \(logLevel)")
+        }
+        guard ["text", "console", "json"].contains(logFormat) else {
+            throw ValidationError("--log-format is text or json, not \(logFormat)")
+        }
+        ProcessLog.settings.withLock { $0 = (level, logFormat == "json") }
+    }
+
+    /// Only for the command that the user typed: a missing plugin must not stop a child's restart.
+    func checkPlugins() throws {
+        for path in plugin where unsafe access(path, X_OK) != 0 || Host.Files.isDirectory(path) {
+            throw ValidationError("--plugin \(path) is not an executable file")
+        }
+    }
+
+    var arguments: [String] {
+        ["--log-level=\(logLevel)", "--log-format=\(logFormat)"] + plugin.map { "--plugin=\($0)" }
+    }
+}

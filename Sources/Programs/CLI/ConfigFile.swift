@@ -1,0 +1,81 @@
+import ArgumentParser
+import Basics
+import Documents
+import Host
+import Objects
+
+/// Turns the keys of `--config FILE` into flags, so that both are parsed and checked alike.
+enum ConfigFile {
+    /// The arguments, plus the file's settings for flags that they do not give.
+    static func expand(_ arguments: [String]) throws(CommandError) -> [String] {
+        guard
+            let command = Martlet.configuration.subcommands.first(where: {
+                $0.configuration.commandName == arguments.first
+            }),
+            let path = path(in: arguments)
+        else { return arguments }
+        let help: JSON? = try? JSON.parse(Bytes(command._dumpHelp().utf8))
+        let flags: [JSON] = help?.path("command", "arguments")?.elements ?? []
+        let given: Set<String> = Set(
+            arguments.filter { $0.hasPrefix("--") }.map {
+                String($0.dropFirst(2).prefix { $0 != "=" })
+            })
+        var result: [String] = arguments
+        for member in try settings(path) {
+            guard !["config", "help", "version"].contains(member.key),
+                let flag = flags.first(where: { names(of: $0).contains(member.key) })
+            else {
+                throw CommandError(
+                    "\(path): unknown key \"\(member.key)\"; see martlet \(arguments[0]) --help")
+            }
+            let isSwitch: Bool = flag["kind"] == "flag"
+            let isList: Bool = flag["isRepeating"] == true
+            let values: [JSON] = (isList ? member.value.arrayValue : nil) ?? [member.value]
+            for value in values where given.isDisjoint(with: names(of: flag)) {
+                if isSwitch, let isOn = value.boolValue {
+                    if isOn { result.append("--" + member.key) }
+                } else if !isSwitch, let text = value.stringValue ?? value.intValue?.description,
+                    !text.isEmpty
+                {
+                    result.append("--\(member.key)=\(text)")
+                } else {
+                    let wanted: String =
+                        isSwitch
+                        ? "true or false" : isList ? "a list of strings" : "one string or integer"
+                    throw CommandError("\(path): \(member.key) must be \(wanted)")
+                }
+            }
+        }
+        return result
+    }
+
+    private static func path(in arguments: [String]) -> String? {
+        guard
+            let index = arguments.lastIndex(where: { $0 == "--config" || $0.hasPrefix("--config=") }
+            )
+        else { return nil }
+        if arguments[index] == "--config" { return arguments.dropFirst(index + 1).first }
+        return String(arguments[index].trimmingPrefix("--config="))
+    }
+
+    private static func names(of flag: JSON) -> [String] {
+        flag["names"]?.elements.filter { $0["kind"] == "long" }.compactMap {
+            $0["name"]?.stringValue
+        } ?? []
+    }
+
+    private static func settings(_ path: String) throws(CommandError) -> JSONObject {
+        var duplicates: [String] = []
+        let json: JSON
+        do {
+            json = try YAML.parse(try Host.Files.read(path), duplicates: &duplicates)
+        } catch {
+            throw CommandError("--config \(path): \(error)")
+        }
+        if let key = duplicates.first { throw CommandError("\(path): duplicate key: \(key)") }
+        guard let members = json.isNull ? JSONObject() : json.objectValue else {
+            throw CommandError("\(path): expected lines of the form \"flag: value\"")
+        }
+        return members
+    }
+}

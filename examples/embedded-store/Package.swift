@@ -1,0 +1,13 @@
+// swift-tools-version: 6.2
+import PackageDescription
+
+let package: Package = Package(
+    name: "embedded-store",
+    // In your own package, use .package(url:from:) with the address of Martlet's repository.
+    dependencies: [.package(name: "martlet", path: "../..")],
+    targets: [
+        .executableTarget(
+            name: "embedded-store",
+            dependencies: [.product(name: "MartletStore", package: "martlet")])
+    ]
+)

@@ -1,0 +1,8 @@
+# The keys are the flags of `martlet server` or `martlet agent`, without the leading dashes.
+#
+# On the first server:
+# cluster-init: true
+#
+# On every other host, with a token from `martlet token create`:
+# server: https://192.0.2.1:6443
+# token: TOKEN
