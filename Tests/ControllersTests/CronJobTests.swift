@@ -27,6 +27,19 @@ struct CronJobTests {
         #expect(cluster.all(.cronJob)[0].status["active"]?.elements.count == expected.count)
     }
 
+    @Test mutating func aJobInAnotherNamespaceDoesNotCount() {
+        create("* * * * *", ["concurrencyPolicy": "Forbid"])
+        var job = BatchV1.Job(Samples.job(["suspend": true]))
+        job.metadata.name = "foreign"
+        job.metadata.finalizers = ["example.com/keep"]
+        job.metadata.annotations = ["batch.kubernetes.io/cronjob-scheduled-timestamp": "now"]
+        let owner = OwnerReference(controller: cluster.all(.cronJob)[0])
+        job.metadata.ownerReferences = [.init(owner.json)]
+        cluster.create(.job, job.json, in: "other")
+        cluster.wait(seconds: 61)
+        #expect(minutes == [1])
+    }
+
     @Test mutating func historyIsLimited() {
         create("* * * * *", ["successfulJobsHistoryLimit": 2])
         for _ in 0..<4 {

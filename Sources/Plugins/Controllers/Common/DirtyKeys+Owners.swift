@@ -17,6 +17,12 @@ extension ClusterView {
         else { return nil }
         return owner
     }
+
+    /// Anyone can name an owner's UID, so only objects in its namespace count.
+    func controlled(_ kind: ResourceKind, by owner: Object) -> [Object] {
+        let namespace: String = owner.namespace
+        return controlled(kind, byUID: owner.uid).filter { $0.namespace == namespace }
+    }
 }
 
 extension DirtyKeys {

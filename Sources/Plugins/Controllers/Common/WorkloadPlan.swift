@@ -48,7 +48,7 @@ struct WorkloadPlan {
     ) -> [Object]? {
         let claims = Claims(
             owner: owner, selector: LabelMatcher(owner.workloadSelector),
-            controlled: view.controlled(kind, byUID: owner.uid),
+            controlled: view.controlled(kind, by: owner),
             orphans: view.orphans(kind, in: owner.namespace).filter(adopts))
         for (old, new) in claims.released { update(old, to: new) }
         for (old, new) in claims.adopted {

@@ -57,7 +57,7 @@ public struct DeploymentController: Reconciler {
         if selector.matchesEverything { return selectsAll(deployment) }
         let claims = Claims(
             owner: deployment, selector: selector,
-            controlled: context.view.controlled(.replicaSet, byUID: deployment.uid),
+            controlled: context.view.controlled(.replicaSet, by: deployment),
             orphans: context.view.orphans(.replicaSet, in: deployment.namespace))
         var rollout = Rollout(deployment: deployment, claims: claims, now: context.now)
         if deployment.isBeingDeleted {

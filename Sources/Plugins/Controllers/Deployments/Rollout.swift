@@ -98,7 +98,7 @@ struct Rollout {
     private func oldPodsRun(_ view: ClusterView) -> Bool {
         for index in oldIndices {
             if sets[index].actual > 0 { return true }
-            let pods = view.controlled(.pod, byUID: sets[index].object.uid)
+            let pods = view.controlled(.pod, by: sets[index].object)
             if pods.contains(where: { !$0.podHasEnded }) { return true }
         }
         return false

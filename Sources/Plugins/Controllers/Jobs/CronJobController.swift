@@ -29,7 +29,7 @@ struct CronJobController: Reconciler {
         WorkloadPlan.make(key, &context) { work in
             let spec: BatchV1.CronJobSpec = BatchV1.CronJob(work.owner).spec
             var status = BatchV1.CronJobStatus(work.owner.status)
-            let jobs: [Object] = work.view.controlled(.job, byUID: work.owner.uid)
+            let jobs: [Object] = work.view.controlled(.job, by: work.owner)
             let listed: Set<String> = Set(status.active.map(\.uid))
             for job in jobs {
                 guard let result: BatchV1.JobCondition = job.jobResult else { continue }

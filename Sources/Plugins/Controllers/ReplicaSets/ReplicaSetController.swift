@@ -40,7 +40,7 @@ public struct ReplicaSetController: Reconciler {
         if selector.matchesEverything { return plan }
         let claims = Claims(
             owner: set, selector: selector,
-            controlled: context.view.controlled(.pod, byUID: set.uid),
+            controlled: context.view.controlled(.pod, by: set),
             orphans: context.view.orphans(.pod, in: set.namespace))
         var active = claims.owned.filter(\.podIsActive)
         var terminating = claims.owned.filter(\.podIsTerminating)
@@ -137,7 +137,8 @@ public struct ReplicaSetController: Reconciler {
     private func related(to set: Object, _ own: [Object], _ view: ClusterView) -> [Object] {
         guard let owner = set.controllerOwner else { return own }
         return view.controlled(kind, byUID: owner.uid)
-            .flatMap { view.controlled(.pod, byUID: $0.uid) }
+            .filter { $0.namespace == set.namespace }
+            .flatMap { view.controlled(.pod, by: $0) }
             .filter(\.podIsActive)
     }
 }

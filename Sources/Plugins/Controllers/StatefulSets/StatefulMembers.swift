@@ -104,7 +104,7 @@ struct StatefulMembers {
         }
         if !deletesClaimsWithSet {
             // These include the claims of ordinals that were scaled down earlier.
-            for claim in work.view.controlled(.persistentVolumeClaim, byUID: set.uid) {
+            for claim in work.view.controlled(.persistentVolumeClaim, by: set) {
                 if assign(claim, to: nil, from: [set.uid], &work) { isSettled = false }
             }
         }
