@@ -36,6 +36,8 @@ class NetworkSetup(unittest.TestCase):
         third = self.cluster()
         self.assertRegex(third.up(), "warning: .*8080")
         self.assertEqual(third.settings["serviceCIDR"], "10.97.0.0/16")
+        self.assertEqual(third.get_json("servicecidr", "kubernetes")["spec"]["cidrs"],
+                         ["10.97.0.0/16"])
 
         cases = [(first, "a", "10.96.0.50"), (second, "b", "10.96.0.50"),
                  (third, "c", "10.97.0.50")]

@@ -58,6 +58,15 @@ struct NetworkBootstrap: Sendable {
         }
         try await publishAPI()
         try await publishDNS()
+        // It only informs clients, so a refusal must not keep the server from starting.
+        try? await publishServiceRange()
+    }
+
+    private func publishServiceRange() async throws(APIError) {
+        let range: JSON = .string(bootstrap.service.allocator.range.description)
+        let spec: JSON = ["cidrs": [range]]
+        try await ensure(
+            .serviceCIDR, "", "kubernetes", labels: ["provider": "kubernetes"], ["spec": spec])
     }
 
     func publishAPI() async throws(APIError) {

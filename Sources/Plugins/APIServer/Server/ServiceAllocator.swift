@@ -10,7 +10,7 @@ import Views
 /// Gives Services their cluster addresses and node ports. Uniqueness holds by a guard of the same
 /// commit: no Service changed since the ones in use were read.
 struct ServiceAllocator: Allocator {
-    private let range: IPNetwork
+    let range: IPNetwork
     private static let nodePorts: ClosedRange<Int64> = 30000...32767
     private static let apiOffset: Int64 = 1
     private static let dnsOffset: Int64 = 10
