@@ -101,7 +101,8 @@ public final class PluginHost {
             do {
                 try await crashGuard.share(through: store)
                 let term = try await leadership.acquire()
-                (configuration.environment.notice ?? configuration.log)("\(configuration.plugin): leads")
+                (configuration.environment.notice ?? configuration.log)(
+                    "\(configuration.plugin): leads")
                 configuration.environment.onLeadership(true)
                 defer { configuration.environment.onLeadership(false) }
                 let started = MonotonicTime.now()
