@@ -208,6 +208,27 @@ class CustomResources(unittest.TestCase):
         self.patch(v2 + "/b", {"metadata": {"finalizers": None}})
         self.api.until(v2, 404)
 
+    def test_undo_keeps_the_fields_of_another_version(self):
+        first, second = version({"old": TEXT}), version({"new": TEXT}, "v2")
+        path = self.define("Draft", first, second,
+                           conversion={"strategy": "Webhook", "webhook": self.start_converter()})
+
+        def undo(name):
+            status, answer = self.api.ask(
+                "POST", f"/martlet/v1/undo?resource=drafts.v2.test.dev&name={name}")
+            self.assertEqual(status, 200, answer)
+            self.assertEqual(self.read(f"{path}/{name}")["spec"], {"old": "x"})
+
+        for name in "ab":
+            self.api.create(path, named(name, old="x"))
+        self.patch(path + "/a", {"spec": {"old": "y"}})
+        undo("a")
+        self.api.ask("DELETE", path + "/b")
+        self.redefine("drafts", {**first, "storage": False}, {**second, "storage": True})
+        self.patch(path + "/a", {"spec": {"old": "z"}})
+        undo("a")
+        undo("b")
+
     def test_quota_and_namespace_deletion(self):
         self.api.create("/api/v1/namespaces", {"metadata": {"name": "brief"}})
         self.api.create("/api/v1/namespaces/brief/resourcequotas",
