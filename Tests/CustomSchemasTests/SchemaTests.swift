@@ -26,6 +26,13 @@ private func definitionErrors(_ schema: String) throws -> String {
 }
 
 @Suite struct SchemaTests {
+    @Test(arguments: ["anyOf", "oneOf"]) func nestedAlternatives(keyword: String) throws {
+        var schema: String = "enum: [a]"
+        for _ in 0..<40 { schema = "\(keyword): [{\(schema)}]" }
+        let found: String = try errors("type: string, " + schema, "b")
+        #expect(found.contains("(\(keyword))"))
+    }
+
     @Test(arguments: [
         ["type: integer", "1", "1.5", "must be of type integer"],
         ["x-int-or-string: true", "a", "true", "integer,string"],

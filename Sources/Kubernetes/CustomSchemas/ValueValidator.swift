@@ -208,15 +208,20 @@ private struct ValueValidator {
     }
 
     private mutating func checkCombinations(_ json: JSON, _ limits: Constraints) {
-        if let first: SchemaNode = limits.anyOf.first,
-            !limits.anyOf.contains(where: { trial(json, $0).isEmpty })
-        {
-            failCombination("validate at least one schema (anyOf)", causes: trial(json, first))
+        // Trying an alternative twice would double the work at each level of nesting.
+        if let first: SchemaNode = limits.anyOf.first {
+            let faults: [FieldError] = trial(json, first)
+            let others: ArraySlice<SchemaNode> = limits.anyOf.dropFirst()
+            if !faults.isEmpty, !others.contains(where: { trial(json, $0).isEmpty }) {
+                failCombination("validate at least one schema (anyOf)", causes: faults)
+            }
         }
         if let first: SchemaNode = limits.oneOf.first {
-            let valid: Int = limits.oneOf.count { trial(json, $0).isEmpty }
+            let faults: [FieldError] = trial(json, first)
+            var valid: Int = faults.isEmpty ? 1 : 0
+            for other in limits.oneOf.dropFirst() where trial(json, other).isEmpty { valid += 1 }
             let text: String = "validate one and only one schema (oneOf). Found"
-            if valid == 0 { failCombination("\(text) none valid", causes: trial(json, first)) }
+            if valid == 0 { failCombination("\(text) none valid", causes: faults) }
             if valid > 1 { failCombination("\(text) \(valid) valid alternatives") }
         }
         let causes: [FieldError] = limits.allOf.flatMap { trial(json, $0) }
