@@ -45,6 +45,7 @@ struct HistoryTests {
         let texts: [String] = [
             "\u{feff}---\r\n\(yaml)--- # next\n\(yaml)---\n# empty\n", "\(json)\n\(json)\n",
             "%YAML 1.1\n---\n\(yaml)...\n\(yaml)", "kind: List\nitems: [\(json), \(json)]",
+            "\(json)\(json)", "\n\(json)\n  \(json)",
         ]
         for text in texts { #expect(try Manifests.parse(Bytes(text.utf8)) == [object, object]) }
         let wide: Bytes = yaml.utf8.flatMap { [$0, 0] }

@@ -70,12 +70,27 @@ public enum Manifests {
     /// Separates concatenated JSON objects, of which the YAML parser would read only the first.
     private static func jsonLines(_ text: Bytes, at line: Int) -> [(line: Int, text: Bytes)] {
         let brace: UInt8 = UInt8(ascii: "{")
-        guard text.first == brace, (try? JSON.parse(text)) == nil else { return [(line, text)] }
-        var result: [(line: Int, text: Bytes)] = []
-        let rows = text.split(separator: 0x0a, omittingEmptySubsequences: false)
-        for (index, row) in rows.enumerated() {
-            if row.first == brace { result.append((line + index, [])) }
-            result[result.count - 1].text += Bytes(row) + [0x0a]
+        let first: UInt8? = text.first { $0 > 0x20 }
+        guard first == brace, (try? JSON.parse(text)) == nil else { return [(line, text)] }
+        var result: [(line: Int, text: Bytes)] = [(line, [])]
+        var (row, depth): (Int, Int) = (line, 0)
+        var (isQuoted, isEscaped, isComplete): (Bool, Bool, Bool) = (false, false, false)
+        for byte in text {
+            if isQuoted {
+                isQuoted = isEscaped || byte != UInt8(ascii: "\"")
+                isEscaped = !isEscaped && byte == UInt8(ascii: "\\")
+            } else if byte > 0x20 {
+                let startsRow: Bool = result[result.count - 1].text.last == 0x0a
+                if byte == brace, isComplete || (startsRow && depth == 0) {
+                    result.append((row, []))
+                }
+                if byte == brace { depth += 1 }
+                if byte == UInt8(ascii: "}") { depth -= 1 }
+                isComplete = depth == 0 && byte == UInt8(ascii: "}")
+                isQuoted = byte == UInt8(ascii: "\"")
+            }
+            if byte == 0x0a { row += 1 }
+            result[result.count - 1].text.append(byte)
         }
         return result
     }
