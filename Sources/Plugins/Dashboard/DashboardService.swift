@@ -92,6 +92,10 @@ public struct DashboardService: Sendable {
         switch (head.method, head.path) {
         case ("POST", "/dashboard/api/links"):
             let user: UserInfo = try await signedInUser(head)
+            // A session would outlive the revocation of a removed host's certificates.
+            guard user.nodeName == nil, user.networkHost == nil else {
+                throw APIError.forbidden("a node's credentials cannot sign in to the dashboard")
+            }
             try requireFiles()
             let hasCertificate: Bool = head.peer?.commonName.isEmpty == false
             guard hasCertificate || token != nil else { throw APIError.unauthorized }
