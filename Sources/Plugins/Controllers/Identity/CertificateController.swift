@@ -81,6 +81,8 @@ struct CertificateController: Reconciler {
         _ spec: CertificatesV1.CertificateSigningRequestSpec, _ parsed: SigningRequest,
         _ view: ClusterView
     ) -> String? {
+        // The new certificate would lack the group by which a removed host is refused.
+        if spec.groups.contains(where: { $0.hasPrefix("martlet:host:") }) { return nil }
         let policy = RBACPolicy(view.all(.clusterRole) + view.all(.clusterRoleBinding))
         let user = UserInfo(name: spec.username, groups: spec.groups)
         let kind: ResourceKind = .certificateSigningRequest
