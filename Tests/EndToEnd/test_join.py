@@ -128,6 +128,7 @@ class JoinTests(unittest.TestCase):
         self.spare.join("agent", self.s2, *PROCESS).ready().stop()
         pair = ["--cert", f"{self.spare.data}/pki/node.crt", "--key", f"{self.spare.data}/pki/node.key"]
         self.assertEqual(self.request("/api", *pair), "200")
+        self.assertEqual(self.request("/dashboard/api/links", "-d", "{}", *pair), "403")
         self.s2.run("martlet", "node", "remove", "spare")
         wait_for("the revocation", lambda: self.request("/api", *pair) == "403")
         self.assertEqual(self.spare.start().process.wait(timeout=60), 71)
