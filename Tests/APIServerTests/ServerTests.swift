@@ -39,7 +39,7 @@ import Testing
         #expect(
             await cluster.ask("GET", "/metrics").text.contains(
                 "apiserver_request_total{code=\"200\",group=\"\",resource=\"pods\","
-                    + "subresource=\"\",verb=\"LIST\",version=\"v1\"} 1"))
+                    + "scope=\"namespace\",subresource=\"\",verb=\"LIST\",version=\"v1\"} 1"))
     }
 
     @Test func discovery() async throws {

@@ -130,6 +130,7 @@ public final class FlowControl: Sendable {
         var text: String = ""
         func add(_ suffix: String, _ type: String, _ value: (String, PriorityLevel) -> Int) {
             let metric: String = "apiserver_flowcontrol_" + suffix
+            text += "# HELP \(metric) By priority level.\n"
             text += "# TYPE \(metric) \(type)\n"
             for (name, level) in now.levels.sorted(by: { $0.key < $1.key }) {
                 text += "\(metric){priority_level=\"\(name)\"} \(value(name, level))\n"

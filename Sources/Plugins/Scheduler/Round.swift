@@ -25,6 +25,8 @@ struct Round {
     let now: WallTime
     var random: SeededRandom
     var plan: Plan = Plan()
+    /// How the latest attempt ended. Nil if it waits for something.
+    var outcome: SchedulerMetrics.Outcome?
     /// Work on pods that did not fit, in nodes visited. It ends a round that would delay bindings.
     var effort: Int = 0
     /// Pods that count on a node until the round ends.
@@ -69,6 +71,8 @@ struct Round {
         -> Bool
     {
         var pod = CoreV1.Pod(object)
+        if reason == .unschedulable { outcome = .unschedulable }
+        if reason == .error { outcome = .error }
         let isNews: Bool = pod.scheduledCondition?.message != message
         guard isNews || pod.status.nominatedNodeName != node else { return false }
         pod.status.nominatedNodeName = node

@@ -113,10 +113,12 @@ extension Scheduler {
         } else if attempt.chain.binds {
             hold(node, attempt, &round)
             extenders.binding[attempt.reference] = name
+            round.outcome = .scheduled
             extenders.ask(attempt.chain, .bind(name), about: attempt.pod, &round.plan)
         } else {
             assume(attempt.reference, attempt.search.needs.footprint, on: node, &round)
             round.bind(attempt.pod, to: name)
+            round.outcome = .scheduled
             written.append((attempt.reference, nil))
         }
     }

@@ -30,6 +30,7 @@ public struct Scheduler: Reconciler {
     var extenders: ExtenderCalls
     var searches: [PodNeeds: NodeSearch] = [:]
     var cursor: Int = 0
+    private var metrics: SchedulerMetrics?
     /// The pods that the last plan wrote: with their new message, or nil if it bound them.
     var written: [(pod: ObjectReference, message: String?)] = []
     private var nominations: [ObjectReference: String] = [:]
@@ -38,6 +39,13 @@ public struct Scheduler: Reconciler {
     public init(_ configuration: SchedulerConfiguration = SchedulerConfiguration()) {
         self.configuration = configuration
         extenders = ExtenderCalls(configuration.extenders)
+    }
+
+    func measured(by metrics: SchedulerMetrics?) -> Scheduler {
+        var copy: Scheduler = self
+        copy.metrics = metrics
+        metrics?.pending.set(0)
+        return copy
     }
 
     public var indexes: [ResourceKind: [ObjectIndex]] {
@@ -59,6 +67,7 @@ public struct Scheduler: Reconciler {
         case .pod:
             observePlaced(change)
             observePending(change)
+            metrics?.pending.set(pending.entries.count)
         case .persistentVolume, .persistentVolumeClaim, .storageClass: pending.fire(.storage)
         default: return
         }
@@ -97,6 +106,7 @@ public struct Scheduler: Reconciler {
         }
         nominations[reference] = nominated.isEmpty ? nil : nominated
         if let entry = pending.entries[reference], !isOurs || entry.uid != pod.metadata.uid {
+            if !pod.spec.nodeName.isEmpty { metrics?.bound(waitingSince: entry.queued) }
             pending.remove(reference)
             extenders.forget(reference)
             // Others may have been refused the room that was planned for this pod.
@@ -111,7 +121,8 @@ public struct Scheduler: Reconciler {
         if templates.count >= Self.templatesMax { templates = [] }
         pending.entries[reference] = PendingPods.Entry(
             uid: object.uid, created: object.creationTimestamp ?? WallTime(seconds: 0),
-            needs: templates.insert(PodNeeds(object, profile: profile)).memberAfterInsert)
+            needs: templates.insert(PodNeeds(object, profile: profile)).memberAfterInsert,
+            queued: metrics?.now())
         pending.enqueue(reference)
     }
 
@@ -133,7 +144,10 @@ public struct Scheduler: Reconciler {
                 round.nominees.removeLast()
                 assume(next.pod, next.footprint, on: next.node, &round)
             }
+            let started: MonotonicTime? = metrics?.now()
+            round.outcome = nil
             if let pod: Object = round.view[reference] { schedule(pod, needs, &round) }
+            metrics?.attempted(round.outcome, since: started)
         }
         for entry in round.assumed.values { cluster.count(entry.footprint, -1, on: entry.node) }
         round.writeBudgets()

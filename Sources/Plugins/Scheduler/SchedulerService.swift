@@ -9,6 +9,7 @@ public struct SchedulerService: Sendable {
         public var environment = PluginEnvironment()
         /// The path of a KubeSchedulerConfiguration.
         public var file: String?
+        public var metrics: SchedulerMetrics?
         public var leaseSeconds: Int64 = 3
         public var log: @Sendable (String) -> Void = { _ in }
 
@@ -31,9 +32,10 @@ public struct SchedulerService: Sendable {
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
         host.log = configuration.log
+        let metrics: SchedulerMetrics? = configuration.metrics
         await PluginHost(
             store: store, configuration: host, seed: .random(in: .min ... .max),
-            reconcilers: { [Scheduler(settings)] }
+            reconcilers: { [Scheduler(settings).measured(by: metrics)] }
         ).run()
     }
 

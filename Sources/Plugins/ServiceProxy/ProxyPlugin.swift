@@ -14,12 +14,15 @@ public final class ProxyPlugin: Sendable {
     private struct Work {
         /// Nil until the first view has been seen. Rules from before a restart stay until then.
         var services: [String: CompiledService]?
+        /// When the oldest of these changes arrived.
+        var changed: MonotonicTime?
         var isCheckDue: Bool = false
         var isPosted: Bool = false
     }
 
     private static let checkInterval: Duration = .seconds(5)
 
+    public let metrics: ProxyMetrics = ProxyMetrics()
     private let host: Locked<HostTopology>
     private let backend: any ProxyBackend
     private let log: @Sendable (String) -> Void
@@ -56,6 +59,7 @@ public final class ProxyPlugin: Sendable {
         }
         post { [compiled] work in
             if work.services == nil { work.services = [:] }
+            if work.changed == nil, !compiled.isEmpty { work.changed = MonotonicTime.now() }
             work.services?.merge(compiled) { _, new in new }
         }
     }
@@ -69,9 +73,12 @@ public final class ProxyPlugin: Sendable {
         var listeners: ListenerSet = ListenerSet(group: group, log: log)
         var flows: StaleFlows = StaleFlows()
         var succeeded: Bool?
+        var changed: MonotonicTime?
         while !Task.isCancelled {
             let batch: Work = await nextWork()
             guard !Task.isCancelled, let services = batch.services else { continue }
+            let started: MonotonicTime = .now()
+            changed = changed ?? batch.changed
             let (old, new) = table.update(services.mapValues(\.routes))
             flows.note(old: old, new: new)
             var isCurrent: Bool = succeeded == true
@@ -81,6 +88,10 @@ public final class ProxyPlugin: Sendable {
                 let all: RouteSet = table.all
                 flows.note(old: RouteSet(), new: all)
                 do { try await backend.replace(with: all) } catch { failure = error }
+            }
+            if failure == nil {
+                metrics.synced(started: started, changed: changed)
+                changed = nil
             }
             await listeners.update(services)
             if batch.isCheckDue { await listeners.retry() }

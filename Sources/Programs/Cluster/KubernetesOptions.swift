@@ -14,6 +14,8 @@ package struct KubernetesOptions: Sendable {
     /// Nil for the default; 0 keeps all history.
     package var historyRetentionSeconds: UInt64?
     package var schedulerFile: String?
+    package var schedulerMetricsPort: Int?
+    package var proxyMetricsPort: Int?
     /// The flags that give a child process these options.
     package var arguments: [String] = []
     /// The node settings, each `NAME=VALUE`.

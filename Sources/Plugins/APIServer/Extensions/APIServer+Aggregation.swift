@@ -12,7 +12,10 @@ extension APIServer {
         let api: AggregatedAPI
         let monitor: Task<Void, Never>
         /// The stored status, which another server may have written since this one's last probe.
-        var isReportedAvailable: Bool = false
+        var isReportedAvailable: Bool = false {
+            didSet { if oldValue, !isReportedAvailable { outages += 1 } }
+        }
+        var outages: Int = 0
     }
 
     /// The API that serves this request instead of this server. Throws 503 if it is down.

@@ -10,6 +10,8 @@ struct APIResponse: Sendable {
     var contentType = "application/json"
     var headers = HTTPHeaders()
     var body: Bytes
+    /// What follows `body` in a long list.
+    var remainder: ListRemainder?
     /// Each goes out as a `Warning` header, which kubectl prints.
     var warnings: [String] = []
     /// What the body was made from, if it may have to be encoded again.
@@ -92,13 +94,33 @@ struct APIResponse: Sendable {
     }
 
     func send(to writer: HTTPResponseWriter) {
-        var headers = headers
+        writer.respond(status: status, headers: allHeaders, body: body)
+    }
+
+    /// Also sends the remainder, as fast as the client reads it.
+    func stream(to writer: HTTPResponseWriter) async throws(APIError) {
+        guard var rest: ListRemainder = remainder else { return send(to: writer) }
+        writer.start(status: status, headers: allHeaders)
+        var part: Bytes? = body
+        while let bytes: Bytes = part {
+            do {
+                try await writer.write(bytes)
+            } catch {
+                return writer.abort()
+            }
+            part = try await rest.next()
+        }
+        writer.finish()
+    }
+
+    private var allHeaders: HTTPHeaders {
+        var headers = self.headers
         headers.set("content-type", contentType)
         if headers.first("cache-control") == nil {
             headers.set("cache-control", "no-cache, private")
         }
         for warning in limitedWarnings { headers.add("warning", "299 - \(Self.quoted(warning))") }
-        writer.respond(status: status, headers: headers, body: body)
+        return headers
     }
 
     /// A quoted-string of RFC 9110, on one line.

@@ -4,6 +4,8 @@ import Kinds
 import Objects
 
 extension Representation {
+    static let listEnd: Bytes = Bytes("]}\n".utf8)
+
     /// A watch has no YAML form; its JSON lines are also YAML.
     var watchContentType: String {
         media == .protobuf ? media.rawValue + ";stream=watch" : Media.json.rawValue
@@ -50,7 +52,7 @@ extension Representation {
                 if index > 0 { out.append(0x2c) }
                 try appendJSON(item, to: &out)
             }
-            out += "]}\n".utf8
+            out += Self.listEnd
             return out
         case .yaml:
             list["items"] = .array(try items.map { item throws(APIError) in try document(item) })
@@ -86,7 +88,7 @@ extension Representation {
     }
 
     /// Copies the stored bytes when they are what the client wants.
-    private func appendJSON(_ item: StoredItem, to out: inout Bytes, withHeaders: Bool = true)
+    func appendJSON(_ item: StoredItem, to out: inout Bytes, withHeaders: Bool = true)
         throws(APIError)
     {
         if form == .full, item.kind.storageKind == item.kind { return item.appendWire(to: &out) }

@@ -1,6 +1,7 @@
 import Admission
 import Basics
 import Documents
+import HTTP
 import Keyspace
 import ObjectCache
 import Objects
@@ -18,12 +19,38 @@ extension ResourceService {
     }
 
     func list(_ context: RequestContext) async throws(APIError) -> APIResponse {
+        if let response: APIResponse = try await streamedList(context) { return response }
         let page = try await listPage(context)
         var metadata: JSON = ["resourceVersion": .string(String(page.revision))]
         if let next = page.next { metadata["continue"] = .string(next.text) }
         if let remaining = page.remaining { metadata["remainingItemCount"] = .integer(remaining) }
         return APIResponse(
             body: try context.representation.list(context.kind, page.items, metadata: metadata))
+    }
+
+    /// The start of a whole collection in JSON. Nil for any other list.
+    private func streamedList(_ context: RequestContext) async throws(APIError) -> APIResponse? {
+        let wanted: Representation = context.representation
+        guard wanted.media == .json, wanted.form != .table, context.kind.custom == nil,
+            context.query["continue"] == nil, context.request.head.method == "GET"
+        else { return nil }
+        let selection: Selection = try Selection(context)
+        let options = try ResourceVersionOptions(context.query, isWatch: false)
+        let size: Int64 = ListRemainder.pageItems
+        guard selection.isEverything, let limit: Int64 = Int64(context.query["limit"] ?? "0"),
+            limit == 0 || options.version == 0,
+            options.exactVersion(limit: size) == options.exactVersion(limit: 0)
+        else { return nil }
+        let page: Page = try await collect(selection, options, limit: size, token: nil)
+        let metadata: JSON = ["resourceVersion": .string(String(page.revision))]
+        var response: APIResponse = APIResponse(
+            body: try wanted.list(context.kind, page.items, metadata: metadata))
+        guard let next: ContinueToken = page.next else { return response }
+        response.body.removeLast(Representation.listEnd.count)
+        response.remainder = ListRemainder(
+            service: self, selection: selection, options: options, representation: wanted,
+            position: next)
+        return response
     }
 
     struct Page {
@@ -104,7 +131,7 @@ extension ResourceService {
     }
 
     /// Reads ranges until `limit` objects are selected; all ranges are of one revision.
-    private func collect(
+    func collect(
         _ selection: Selection, _ options: ResourceVersionOptions, limit: Int64,
         token: ContinueToken?
     ) async throws(APIError) -> Page {

@@ -139,6 +139,11 @@ public final class APIServer: Sendable {
                 flowControl.release(claim)
             }
             response = try await route(request, info, query, kind, Identity(info: user), writer)
+            if audit?.record?.level == AuditPolicy.Level.requestResponse {
+                while let part: Bytes = try await response?.remainder?.next() {
+                    response?.body.append(contentsOf: part)
+                }
+            }
         } catch {
             failure = error
             if writer.hasStarted { writer.abort() } else { response = APIResponse(error) }
@@ -155,11 +160,15 @@ public final class APIServer: Sendable {
         // The request itself may have loaded a custom kind.
         let served =
             kind ?? Kinds.find(group: info.group, version: info.version, plural: info.resource)
-        response?.negotiated(request, query, served).send(to: writer)
+        do throws(APIError) {
+            try await response?.negotiated(request, query, served).stream(to: writer)
+        } catch {
+            failure = error
+            writer.abort()
+            options.log("\(request.head.path): the list is incomplete: \(error)")
+        }
         let code: Int = failure?.code ?? response?.status ?? 200
-        metrics.requestEnded(
-            info, isKnown: kind != nil, code: code,
-            milliseconds: MonotonicTime.now().milliseconds(since: started))
+        metrics.requestEnded(info, isKnown: kind != nil, code: code, started: started)
     }
 
     private func route(
@@ -193,6 +202,27 @@ public final class APIServer: Sendable {
             kind: kind)
     }
 
+    private func metricsPage() async -> String {
+        let status = try? await service.store.status()
+        var page: MetricsText = MetricsText(of: [metrics, ProcessMetrics()])
+        if let status {
+            page.gauge("martlet_store_revision", "Newest revision of the store.", status.revision)
+            page.gauge("martlet_store_file_bytes", "Size of the keyspace file.", status.fileBytes)
+        }
+        let routes: [String: AggregatedRoute] = aggregated.withLock { $0 }
+        for route in routes.values {
+            let name: String = route.api.name.filter { $0 != "\"" && $0 != "\\" && !$0.isNewline }
+            let labels: String = "name=\"\(name)\""
+            page.sample(
+                "aggregator_unavailable_apiservice", .gauge, "1 if the APIService is down.",
+                labels: labels, value: route.isReportedAvailable ? "0" : "1")
+            page.sample(
+                "aggregator_unavailable_apiservice_total", .counter, "Outages of the APIService.",
+                labels: labels, value: String(route.outages))
+        }
+        return page.text + flowControl.metrics
+    }
+
     /// Everything that is no resource.
     private func path(
         _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters
@@ -210,11 +240,8 @@ public final class APIServer: Sendable {
         case "version"? where info.path == "/version":
             return APIResponse(json: ServerVersion.json)
         case "metrics"? where info.path == "/metrics":
-            let status = try? await service.store.status()
-            return .text(
-                metrics.text(
-                    revision: status?.revision ?? 0, fileBytes: status?.fileBytes ?? 0)
-                    + flowControl.metrics)
+            let page: String = await metricsPage()
+            return .text(page)
         default:
             if info.path.hasPrefix("/apis") || info.path.hasPrefix("/openapi") {
                 await refreshDiscovery()

@@ -2,81 +2,95 @@ import Basics
 import Objects
 
 /// Counters behind `/metrics`, in upstream's names.
-final class Metrics: Sendable {
+final class Metrics: MetricSource {
     private struct Key: Hashable {
         var verb: String
         var group: String
         var version: String
         var resource: String
         var subresource: String
+        var scope: String
         var code: Int
+        var isStream: Bool
 
         /// Labels in the order of the exposition.
         var labels: String {
-            "code=\"\(code)\",group=\"\(group)\",resource=\"\(resource)\","
-                + "subresource=\"\(subresource)\",verb=\"\(verb)\",version=\"\(version)\""
+            let target: String = "group=\"\(group)\",resource=\"\(resource)\",scope=\"\(scope)\""
+            return "code=\"\(code)\",\(target),subresource=\"\(subresource)\","
+                + "verb=\"\(verb)\",version=\"\(version)\""
         }
     }
-    private struct Counts {
-        var requests = 0
-        var seconds = 0.0
-    }
-    private struct State {
-        var counts: [Key: Counts] = [:]
-        var watches = 0
-        var inflight = 0
-    }
 
-    private let state = Locked(State())
+    /// The standard recording rules select the bounds 1, 5 and 30.
+    private static let bounds: [Double] = [
+        0.001, 0.005, 0.025, 0.05, 0.1, 0.2, 0.4, 1, 2, 5, 10, 30, 60,
+    ]
+    private static let verbs: [String: String] = [
+        "get": "GET", "list": "LIST", "watch": "WATCH", "create": "POST", "post": "POST",
+        "update": "PUT", "put": "PUT", "patch": "PATCH", "delete": "DELETE",
+        "deletecollection": "DELETE", "head": "HEAD",
+    ]
 
-    func requestStarted() { state.withLock { $0.inflight += 1 } }
-    func watchStarted() { state.withLock { $0.watches += 1 } }
-    func watchEnded() { state.withLock { $0.watches -= 1 } }
+    private let durations: Locked<[Key: Histogram]> = Locked([:])
+    private let watches: Gauge = Gauge()
+    private let inflight: Gauge = Gauge()
 
-    private static let verbs: Set<String> = Set(ResourceKind.allVerbs + ["head", "post", "put"])
+    func requestStarted() { inflight.add(1) }
+    func watchStarted() { watches.add(1) }
+    func watchEnded() { watches.add(-1) }
 
     /// Labels come from fixed sets, so clients cannot add series or break the syntax.
-    func requestEnded(_ info: RequestInfo, isKnown: Bool, code: Int, milliseconds: UInt64) {
+    func requestEnded(_ info: RequestInfo, isKnown: Bool, code: Int, started: MonotonicTime) {
         let isKnown: Bool = isKnown && Subresource(rawValue: info.subresource) != nil
-        let key = Key(
-            verb: Self.verbs.contains(info.verb) ? info.verb.uppercased() : "OTHER",
-            group: isKnown ? info.group : "",
-            version: isKnown ? info.version : "", resource: isKnown ? info.resource : "",
-            subresource: isKnown ? info.subresource : "", code: code)
-        state.withLock {
-            $0.inflight -= 1
-            $0.counts[key, default: Counts()].requests += 1
-            $0.counts[key, default: Counts()].seconds += Double(milliseconds) / 1000
+        var verb: String = Self.verbs[info.verb] ?? "OTHER"
+        if info.subresource == "log" || info.connection != nil { verb = "CONNECT" }
+        var scope: String = info.namespace.isEmpty ? "cluster" : "namespace"
+        if !info.name.isEmpty || verb == "POST" { scope = "resource" }
+        let key: Key = Key(
+            verb: verb, group: isKnown ? info.group : "", version: isKnown ? info.version : "",
+            resource: isKnown ? info.resource : "", subresource: isKnown ? info.subresource : "",
+            scope: isKnown ? scope : "", code: code,
+            isStream: verb == "WATCH" || verb == "CONNECT")
+        let histogram: Histogram = durations.withLock { all in
+            if let known: Histogram = all[key] { return known }
+            let new: Histogram = Histogram(Metrics.bounds)
+            all[key] = new
+            return new
         }
+        histogram.observe(from: started, to: MonotonicTime.now())
+        inflight.add(-1)
     }
 
-    /// Prometheus' text format.
-    func text(revision: Int64, fileBytes: Int64) -> String {
-        let snapshot = state.withLock { $0 }
-        let lines = snapshot.counts.map { (labels: $0.key.labels, counts: $0.value) }
-            .sorted { $0.labels < $1.labels }
-        var out = ""
-        func head(_ name: String, _ type: String, _ help: String) {
-            out += "# HELP \(name) \(help)\n# TYPE \(name) \(type)\n"
+    func write(to text: inout MetricsText) {
+        let all: [Key: Histogram] = durations.withLock { $0 }
+        for (key, histogram) in all.sorted(by: { $0.key.labels < $1.key.labels }) {
+            let labels: String = key.labels
+            let count: String = String(histogram.cumulative.last ?? 0)
+            text.sample(
+                "apiserver_request_total", .counter, "Requests answered.", labels: labels,
+                value: count)
+            text.histogram(
+                "apiserver_request_duration_seconds", "Time to the complete answer.",
+                labels: labels, histogram)
+            if !key.isStream {
+                text.histogram(
+                    "apiserver_request_sli_duration_seconds",
+                    "Time to the complete answer, except for streams.", labels: labels, histogram)
+            }
+            // For an eviction, 429 means that a disruption budget is exhausted.
+            if key.code == 429, key.subresource != "eviction" {
+                text.sample(
+                    "apiserver_request_terminations_total", .counter,
+                    "Requests refused because of load.", labels: labels, value: count)
+            }
         }
-        head("apiserver_request_total", "counter", "Requests answered.")
-        for line in lines {
-            out += "apiserver_request_total{\(line.labels)} \(line.counts.requests)\n"
-        }
-        head("apiserver_request_duration_seconds", "summary", "Time to the complete answer.")
-        for line in lines {
-            out += "apiserver_request_duration_seconds_sum{\(line.labels)} \(line.counts.seconds)\n"
-            out +=
-                "apiserver_request_duration_seconds_count{\(line.labels)} \(line.counts.requests)\n"
-        }
-        head("apiserver_current_inflight_requests", "gauge", "Requests being answered.")
-        out += "apiserver_current_inflight_requests \(snapshot.inflight)\n"
-        head("apiserver_longrunning_requests", "gauge", "Open watches.")
-        out += "apiserver_longrunning_requests{verb=\"WATCH\"} \(snapshot.watches)\n"
-        head("martlet_store_revision", "gauge", "Newest revision of the store.")
-        out += "martlet_store_revision \(revision)\n"
-        head("martlet_store_file_bytes", "gauge", "Size of the keyspace file.")
-        out += "martlet_store_file_bytes \(fileBytes)\n"
-        return out
+        text.gauge(
+            "apiserver_current_inflight_requests", "Requests being answered.", inflight.value)
+        text.sample(
+            "apiserver_longrunning_requests", .gauge, "Open watches.", labels: "verb=\"WATCH\"",
+            value: String(watches.value))
+        text.sample(
+            "kubernetes_build_info", .gauge, "The served Kubernetes version.",
+            labels: "git_version=\"\(ServerVersion.gitVersion)\"", value: "1")
     }
 }

@@ -13,6 +13,8 @@ struct PendingPods: Sendable {
         let uid: String
         let created: WallTime
         var needs: PodNeeds
+        /// Set only for metrics.
+        var queued: MonotonicTime?
         /// Consecutive attempts that ended in an error or a failed write.
         var errors: Int = 0
         var isQueued: Bool = false

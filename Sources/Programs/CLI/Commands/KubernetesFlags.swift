@@ -13,6 +13,7 @@ struct KubernetesFlags: ParsableArguments {
     @OptionGroup var retention: RetentionFlags
     @OptionGroup var network: NetworkFlags
     @OptionGroup var node: NodeFlags
+    @OptionGroup var metrics: MetricsFlags
 
     private static let componentNames: String =
         KubernetesOptions.Component.allCases.map(\.rawValue).joined(separator: ", ")
@@ -38,6 +39,8 @@ struct KubernetesFlags: ParsableArguments {
         options.arguments = arguments
         options.network = network.options
         options.kubeletArguments = node.kubeletArg
+        options.schedulerMetricsPort = metrics.schedulerMetricsPort
+        options.proxyMetricsPort = metrics.proxyMetricsPort
         return options
     }
 
@@ -51,6 +54,7 @@ struct KubernetesFlags: ParsableArguments {
         arguments += retention.arguments
         arguments += network.arguments
         arguments += node.arguments
+        arguments += metrics.arguments
         return arguments
     }
 }

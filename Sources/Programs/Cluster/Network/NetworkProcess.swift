@@ -56,6 +56,9 @@ package struct NetworkProcess: Sendable {
                 tasks.addTask { await servers.follow(channel) }
                 tasks.addTask { await followNodes(cache, overlay, stop) }
                 tasks.addTask { await ingress?.run() }
+                tasks.addTask {
+                    await MetricsPort.serve(network.proxy?.metrics, on: kubernetes.proxyMetricsPort)
+                }
                 tasks.addTask { await follow(cache, network) }
                 tasks.addTask { await network.proxy?.run(group: group, report: report) }
             }

@@ -86,10 +86,14 @@ package struct PluginsProcess: Sendable {
         var scheduler = SchedulerService.Configuration()
         scheduler.environment = environment
         scheduler.file = kubernetes.schedulerFile
+        let metricsPort: Int? = kubernetes.schedulerMetricsPort
+        let metrics: SchedulerMetrics? = metricsPort == nil ? nil : SchedulerMetrics()
+        scheduler.metrics = metrics
         scheduler.log = { log.warning($0) }
         let controllerService = ControllerService(store: store, controllers)
         let schedulerService = SchedulerService(store: store, scheduler)
         await withTaskGroup(of: Void.self) { tasks in
+            tasks.addTask { await MetricsPort.serve(metrics, on: metricsPort) }
             if kubernetes.isEnabled(.controllers) {
                 tasks.addTask { await controllerService.run() }
             }

@@ -1,0 +1,27 @@
+import ArgumentParser
+
+struct MetricsFlags: ParsableArguments {
+    @Option(help: ArgumentHelp("Serve the scheduler's metrics on 127.0.0.1.", valueName: "port"))
+    var schedulerMetricsPort: Int?
+
+    @Option(help: ArgumentHelp("Serve the proxy's metrics on 127.0.0.1.", valueName: "port"))
+    var proxyMetricsPort: Int?
+
+    private var given: [(flag: String, port: Int)] {
+        var all: [(flag: String, port: Int)] = []
+        if let port: Int = schedulerMetricsPort { all.append(("--scheduler-metrics-port", port)) }
+        if let port: Int = proxyMetricsPort { all.append(("--proxy-metrics-port", port)) }
+        return all
+    }
+
+    var arguments: [String] { given.map { "\($0.flag)=\($0.port)" } }
+
+    func validate() throws {
+        for (flag, port) in given where port < 1 || port > 65_535 {
+            throw ValidationError("\(flag): \(port) is not a port from 1 to 65535")
+        }
+        if schedulerMetricsPort != nil, schedulerMetricsPort == proxyMetricsPort {
+            throw ValidationError("--scheduler-metrics-port and --proxy-metrics-port must differ")
+        }
+    }
+}

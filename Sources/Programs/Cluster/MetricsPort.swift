@@ -1,0 +1,34 @@
+import Basics
+import HTTP
+import NIOCore
+import NIOPosix
+
+/// Serves a component's `/metrics` on loopback.
+enum MetricsPort {
+    /// Runs until the task is cancelled. It waits for a busy port, which a predecessor may hold.
+    static func serve(_ source: (any MetricSource)?, on port: Int?) async {
+        guard let source, let port else { return }
+        let sources: [any MetricSource] = [source, ProcessMetrics()]
+        let handler: AsyncHTTPHandler = AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
+            guard request.head.path == "/metrics" else { return writer.respond(status: 404) }
+            writer.respond(
+                status: 200, headers: ["content-type": "text/plain; version=0.0.4"],
+                body: Bytes(MetricsText(of: sources).text.utf8))
+        }
+        var server: HTTPServer?
+        var hasWarned: Bool = false
+        while server == nil, !Task.isCancelled {
+            do {
+                server = try await HTTPServer.start(
+                    host: "127.0.0.1", port: port, group: MultiThreadedEventLoopGroup.singleton,
+                    handler: handler)
+            } catch {
+                if !hasWarned { ProcessLog().warning("metrics are not served yet: \(error)") }
+                hasWarned = true
+                try? await Task.sleep(for: .seconds(1))
+            }
+        }
+        while !Task.isCancelled { try? await Task.sleep(for: .seconds(86_400)) }
+        await server?.stop()
+    }
+}
