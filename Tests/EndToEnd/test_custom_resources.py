@@ -106,6 +106,12 @@ class CustomResources(unittest.TestCase):
         self.assertIn("dev.test.v1.Deployment", self.read("/openapi/v2")["definitions"])
         self.assertEqual(self.api.get(path, {"Impersonate-User": "nobody"}), 403)
 
+    def test_a_schemaless_kind_is_published_as_a_plain_object(self):
+        self.define("Blob", version({}, schema={"openAPIV3Schema": {"type": "object", **FREE}}))
+        published = self.read("/openapi/v2")["definitions"]["dev.test.v1.Blob"]
+        self.assertEqual(set(published), {"type", "x-kubernetes-group-version-kind"})
+        self.assertIn("<empty>", self.cluster.kubectl("explain", "blobs").out)
+
     def test_a_bad_definition_is_rejected_with_the_path(self):
         costly = [{"rule": "self.all(a, self.all(b, a == b))"}]
         for schema, field in [

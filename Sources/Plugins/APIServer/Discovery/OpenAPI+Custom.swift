@@ -8,7 +8,9 @@ extension OpenAPI {
     /// The definitions of a custom kind and of its list, by their published names.
     func customSchemas(_ kind: ResourceKind) -> [(name: String, schema: JSON)] {
         guard let document: JSON = kind.custom?.schemaDocument() else { return [] }
-        var object: JSON = published(document, isRoot: true)
+        // Version 2 describes a root that keeps unknown fields as just an object.
+        let isOpen: Bool = document["x-kubernetes-preserve-unknown-fields"] == true
+        var object: JSON = version == .v2 && isOpen ? [:] : published(document, isRoot: true)
         object["type"] = "object"
         let fields: [JSON] = kind.rules.selectableFields.map { ["fieldPath": .string($0.name)] }
         if !fields.isEmpty { object["x-kubernetes-selectable-fields"] = .array(fields) }
