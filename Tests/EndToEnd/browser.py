@@ -26,6 +26,13 @@ def chromium():
             yield browser
 
 
+def keep_addresses_stable():
+    """Chromium aborts all requests when a pod's link gains or loses its IPv6 address."""
+    setting = pathlib.Path("/proc/sys/net/ipv6/conf/default/disable_ipv6")
+    if os.environ.get("MARTLET_ISOLATED") and os.geteuid() == 0 and setting.exists():
+        setting.write_text("1")
+
+
 def new_page(browser, **options):
     page = browser.new_page(ignore_https_errors=True, locale="en-US",
                             viewport={"width": 1440, "height": 900}, **options)

@@ -9,7 +9,7 @@ import unittest
 from unittest import mock
 
 from api_client import Client
-from browser import chromium, new_page, playwright, sign_in_link
+from browser import chromium, keep_addresses_stable, new_page, playwright, sign_in_link
 from cluster import MARTLET, ROOT, Cluster, run, wait_for
 
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -18,6 +18,7 @@ MARKUP = "<img src=x onerror=alert(1)>"
 class Dashboard(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
+        keep_addresses_stable()
         cls.cluster = Cluster(replicas=1)
         cls.addClassCleanup(cls.cluster.close)
         cls.output = cls.cluster.up()
@@ -174,6 +175,15 @@ class Dashboard(unittest.TestCase):
         self.assertNotIn("sesame", self.page.content())
         self.click("Show values")
         self.see("sesame")
+
+    def test_interrupted_requests_are_repeated(self):
+        self.go("/r/namespaces/-/default/yaml")
+        self.see("kind: Namespace")
+        for path in ("shell.js", "codemirror.js", "v1/parse*"):
+            self.page.route("**/" + path, lambda route: route.abort(), times=1)
+        self.page.reload(wait_until="commit")
+        self.click("Review changes")
+        self.see("Nothing has changed", "#toasts")
 
     def test_lists_are_live_and_linkable(self):
         self.page.locator("main").press("Control+k")

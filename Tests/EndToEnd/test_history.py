@@ -244,6 +244,15 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
         self.kubectl("delete hat top")
         self.martlet("undo hat/top -y")
         self.assertEqual(self.get("hat top")["size"], 1)
+        self.martlet("apply --atomic -f -", input=manifest("Namespace", "rack")
+                     + manifest("Hat", "cap", "rack", version="example.com/v1", size=5))
+        self.kubectl("delete ns rack")
+        self.kubectl("delete crd hats.example.com")
+        self.assertIn("undo crd/hats.example.com", self.martlet("undo ns/rack --dry-run").out)
+        self.martlet("undo crd/hats.example.com -y")
+        self.kubectl("wait crd/hats.example.com --for=condition=Established")
+        self.martlet("undo ns/rack -y")
+        self.assertEqual(self.get("hat cap -n rack")["size"], 5)
 
     def test_bad_arguments(self):
         for line, message in [

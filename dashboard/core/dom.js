@@ -70,14 +70,15 @@ const loaded = new Map();
 
 /**
  * Loads a library's script or style sheet once.
- * @param {string} path
+ * @param {string} path @returns {Promise<unknown>}
  */
-export function load(path) {
+export function load(path, retries = 3) {
   const promise =
     loaded.get(path) ??
     new Promise((onload, reject) => {
       const onerror = () => {
         loaded.delete(path);
+        if (retries > 0) return onload(load(path, retries - 1));
         reject(new Error(`Cannot load ${path}. The server needs libjs-codemirror and node-xterm.`));
       };
       document.head.prepend(

@@ -103,7 +103,8 @@ export function logsTab(page, subject) {
       }
     } catch (error) {
       if (signal.aborted) return;
-      fill(problem, notice(messageOf(error), codeOf(error) === 403 ? 'bad' : 'warn'));
+      if (codeOf(error) !== 0)
+        fill(problem, notice(messageOf(error), codeOf(error) === 403 ? 'bad' : 'warn'));
       later();
       if (isTransient(error)) await sleep(1000).then(() => (signal.aborted ? undefined : read()));
     }

@@ -34,7 +34,7 @@ extension HistoryRequest {
                         .presented(as: kind)
                     if old != nil, try flag("createOnly") { throw .alreadyExists(kind, name.name) }
                     let new = Object(kind: name.kind, json: try merge(json, kind, into: old))
-                    try await commit.add(new, over: old, isApply: true)
+                    try await commit.add(new, over: old, isApply: true, requestKind: kind)
                 } catch {
                     var named: APIError = error
                     named.message = "\(name): \(error.message)"

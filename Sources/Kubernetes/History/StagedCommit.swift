@@ -45,7 +45,8 @@ final class StagedCommit {
 
     /// With `isApply`, the object carries its own managed fields.
     func add(
-        _ new: Object, over old: Object?, uid: String = newUID(), isApply: Bool
+        _ new: Object, over old: Object?, uid: String = newUID(), isApply: Bool,
+        requestKind: ResourceKind? = nil
     ) async throws(APIError) {
         let name: ObjectName = ObjectName(new)
         var access: AccessRequest = name.access(old == nil ? "create" : "update")
@@ -56,6 +57,7 @@ final class StagedCommit {
         guard new.kind.verbs.contains(access.verb) else { throw .methodNotAllowed() }
         var options: WriteOptions = options
         (options.isApply, options.authorized) = (isApply, access)
+        options.requestKind = requestKind
         let write = try await request.pipeline.stage(new, over: old, uid: uid, options, session)
         writes.append(write)
         let after: Object = try await write.object.presented(as: new.kind)
