@@ -98,12 +98,6 @@ class StreamTests(PodTools):
             code, _, err = self.call(protocol, "exec", "web", "--", "absent")
             self.assertEqual(code, 1)
             self.assertIn("executable file not found", err)
-        with open("/dev/zero") as endless:
-            deaf = [self.spawn(protocol, "exec", "-i", "web", "--", "sh", "-c", "sleep 1; echo end",
-                               stdin=endless) for protocol in PROTOCOLS]
-        for process in deaf:
-            out, err = process.communicate(timeout=60)
-            self.assertEqual((process.returncode, out), (0, b"end\n"), err)
 
     def test_a_terminal_is_resized(self):
         for protocol in PROTOCOLS:
@@ -195,10 +189,11 @@ class Containerd(StreamTests, unittest.TestCase):
         cls.start(replicas=1, flags=["--runtime=containerd"])
 
     def test_debug_sees_the_processes_of_its_target(self):
-        code, out, err = self.call("websocket", "debug", "web", "-i", "--image", BUSYBOX,
-                                   "--target=main", "--", "sh", input=b"ps; sleep 1; exit\n")
-        self.assertEqual(code, 0, err)
-        self.assertIn(b"httpd -p 80", out)
+        process, master, expect = self.terminal(
+            "websocket", "debug", "web", "-it", "--image", BUSYBOX, "--target=main", "--", "sh")
+        expect(b"ps\n", b"httpd -p 80")
+        os.write(master, b"exit\n")
+        self.assertEqual(process.wait(60), 0)
 
 
 @unittest.skipUnless(os.getuid() == 0, "pods have their own network only as root")
@@ -227,6 +222,14 @@ class Processes(StreamTests, unittest.TestCase):
             return self.connection.getresponse()
 
         return request
+
+    def test_a_command_may_leave_its_input_unread(self):
+        with open("/dev/zero") as endless:
+            deaf = [self.spawn(protocol, "exec", "-i", "web", "--", "sh", "-c", "sleep 1; echo end",
+                               stdin=endless) for protocol in PROTOCOLS]
+        for process in deaf:
+            out, err = process.communicate(timeout=60)
+            self.assertEqual((process.returncode, out), (0, b"end\n"), err)
 
     def test_every_server_reaches_the_node(self):
         for offset in range(3):

@@ -35,12 +35,16 @@ package final class ExecReaper: Sendable {
         }
     }
 
-    /// Sends SIGHUP after a grace, then SIGKILL, until the task is cancelled.
+    /// Sends SIGHUP after a grace, then SIGKILL. Returns when no process could be this exec's,
+    /// because containerd does not report the end of a command that left much input unread.
     func abandon(_ ticket: Ticket, _ host: RuntimeHost) async throws {
         try await Task.sleep(for: .seconds(2))
         running.withLock { $0[ticket.container]?[ticket.number]?.isAbandoned = true }
         var signal: Int32 = SIGHUP
-        while true {
+        var emptyScans: Int = 0
+        let own: Exec? = running.withLock { $0[ticket.container]?[ticket.number] }
+        let began: Int = own?.began ?? 0
+        while emptyScans < 4 {
             let leaders: [Leader] = try await host.blocking { Self.commands(in: ticket.container) }
             let execs: [Exec] = running.withLock {
                 Array($0[ticket.container, default: [:]].values)
@@ -48,6 +52,7 @@ package final class ExecReaper: Sendable {
             let victims: [Int] = Self.abandoned(starts: leaders.map(\.started), execs: execs)
             for index in victims { kill(-leaders[index].pid, signal) }
             if !victims.isEmpty { signal = SIGKILL }
+            if leaders.allSatisfy({ $0.started < began }) { emptyScans += 1 }
             try await Task.sleep(for: .seconds(1))
         }
     }

@@ -111,7 +111,7 @@ public struct CommandSession: Sendable {
                 try await client.send(message)
             } else if status.count < ByteStream.chunkBytes {
                 status += bytes.readableBytesView
-                // The status comes last. containerd does not close while input is unread.
+                // The status comes last.
                 if let complete = try? JSON.parse(status) { return complete }
             }
         }
