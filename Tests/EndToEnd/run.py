@@ -2,7 +2,8 @@
 
 Each module runs in its own network, mount and PID namespaces (tools/isolated). Modules run in
 parallel, except those that set `RUN_ALONE = True`. Numbered tests build on one another, so
-selecting one also selects the earlier ones of its class.
+selecting one also selects the earlier ones of its class. A module's `EXTRA_SECONDS` are added to
+its timeout.
 """
 
 import argparse
@@ -86,16 +87,17 @@ def work(module, report, part):
 
 def run_isolated(module, arguments):
     start = time.monotonic()
+    timeout = arguments.timeout + getattr(sys.modules.get(module), "EXTRA_SECONDS", 0)
     with tempfile.NamedTemporaryFile() as report, tempfile.TemporaryFile() as log:
         try:
             code = subprocess.run(
                 [ISOLATED, sys.executable, "-u", __file__, "--worker", module, report.name,
                  arguments.filter],
-                stdin=subprocess.DEVNULL, stdout=log, stderr=log, timeout=arguments.timeout
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, timeout=timeout
             ).returncode
             problem = f"exited with code {code}" if code else ""
         except subprocess.TimeoutExpired:
-            problem = f"timed out after {arguments.timeout:g} s"
+            problem = f"timed out after {timeout:g} s"
         counts = report.read()
         outcome = Outcome(module, time.monotonic() - start,
                           *(json.loads(counts) if counts and not problem else (0, 1, 0)))

@@ -33,6 +33,8 @@ class Response:
 class Server:
     def __init__(self, port: int, pki: Path, pid: int) -> None:
         self.pid = pid
+        self.store_pids: list[int] = []
+        self.authority = pki / "api-ca.crt"
         context = ssl.create_default_context(cafile=pki / "api-ca.crt")
         encoded = re.findall(r"client-\w+-data: (\S+)", (pki.parent / "kubeconfig").read_text())
         (pki / "admin.pem").write_bytes(b"\n".join(map(base64.b64decode, encoded)))
@@ -62,9 +64,11 @@ def missing_peer() -> str | None:
                 None)
 
 
-def start_servers(stack: ExitStack, as_deployed: bool = False) -> tuple[Server, Server]:
+def start_servers(stack: ExitStack, as_deployed: bool = False,
+                  for_load: bool = False) -> tuple[Server, Server]:
     """Returns kube-apiserver and Martlet, which share Martlet's certificates. `as_deployed`
-    turns on Martlet's controllers and the peer's watch cache and fairness."""
+    turns on Martlet's controllers and the peer's watch cache and fairness. `for_load` turns on
+    the peer's watch cache, fairness, RBAC and fsync."""
     folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kube-compare-")))
     pki = folder / "martlet/pki"
     log = stack.enter_context((folder / "log").open("w"))
@@ -92,7 +96,8 @@ def start_servers(stack: ExitStack, as_deployed: bool = False) -> tuple[Server, 
         f"--data-dir={folder}/martlet", "--replicas=1", "--nodes=0", "--api-port=17443",
         "--store-port=17379", f"--disable={disabled}").terminate)
     stack.callback(start(
-        peer("etcd"), f"--data-dir={folder}/etcd", "--unsafe-no-fsync", "--log-level=error",
+        peer("etcd"), f"--data-dir={folder}/etcd", f"--unsafe-no-fsync={not for_load}",
+        "--log-level=error",
         "--listen-client-urls=http://127.0.0.1:16379", "--listen-peer-urls=http://127.0.0.1:16380",
         "--advertise-client-urls=http://127.0.0.1:16379").kill)
     martlet = connect(17443, processes[0].pid)
@@ -102,10 +107,14 @@ def start_servers(stack: ExitStack, as_deployed: bool = False) -> tuple[Server, 
         "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
         f"--client-ca-file={pki}/api-ca.crt", f"--tls-cert-file={pki}/replica-1/api.crt",
         f"--tls-private-key-file={pki}/replica-1/api.key", "--service-account-issuer=compare",
-        f"--service-account-key-file={pki}/replica-1/api.crt", f"--watch-cache={as_deployed}",
-        f"--enable-priority-and-fairness={as_deployed}",
+        f"--service-account-key-file={pki}/replica-1/api.crt",
+        f"--watch-cache={as_deployed or for_load}",
+        "--authorization-mode=" + ("RBAC" if for_load else "AlwaysAllow"),
+        f"--enable-priority-and-fairness={as_deployed or for_load}",
         # Martlet does not taint a Node when it is created.
         "--disable-admission-plugins=TaintNodesByCondition",
         f"--service-account-signing-key-file={pki}/replica-1/api.key",
         "--feature-gates=" + ",".join(f"{name}=true" for name in FEATURES)).kill)
-    return connect(16443, processes[-1].pid), martlet
+    upstream = connect(16443, processes[-1].pid)
+    upstream.store_pids = [processes[1].pid]
+    return upstream, martlet
