@@ -230,7 +230,7 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
     def test_custom_resources(self):
         schema = {"type": "object", "properties": {"size": {"type": "integer"}}}
         self.kubectl("create -f -", input=manifest(
-            "CustomResourceDefinition", "hats.example.com", version="apiextensions.k8s.io/v1", spec={
+            "CustomResourceDefinition", "hats.example.com", None, "apiextensions.k8s.io/v1", spec={
                 "group": "example.com", "scope": "Namespaced",
                 "names": {"kind": "Hat", "plural": "hats"},
                 "versions": [{"name": name, "served": True, "storage": name == "v1",

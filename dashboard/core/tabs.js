@@ -5,6 +5,7 @@ const channel = new BroadcastChannel('session');
 /** @type {(token: string) => void} */
 let receive = () => {};
 
+/** @param {MessageEvent} event */
 channel.onmessage = ({ data }) => {
   if (data.type === 'offer') receive(data.token);
   else if (data.type === 'ask' && token()) channel.postMessage({ type: 'offer', token: token() });
