@@ -70,7 +70,8 @@ class Machine(Place):
 
     def logs(self):
         paths = [*self.home.glob("output"), *sorted(self.data.glob("*/*.log"))]
-        return "".join(f"\n--- {path}\n{path.read_text(errors='replace')[-2000:]}" for path in paths)
+        return "".join(f"\n--- {path}\n{path.read_text(errors='replace')[-2000:]}"
+                       for path in paths)
 
     def stop(self):
         if self.process:

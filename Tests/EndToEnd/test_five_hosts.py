@@ -1,8 +1,9 @@
-"""Three servers and two agents on containerd and VXLAN, through a network partition."""
+"""Three servers and two agents from the package, on containerd and VXLAN. Two get cut off."""
 
+import tempfile
 import unittest
 
-from cluster import wait_for
+from cluster import BINARIES, ROOT, run, wait_for
 from hosts import Lan, is_ready
 from images import BUSYBOX, require_containerd
 
@@ -18,7 +19,11 @@ class FiveHostTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         require_containerd()
-        cls.lan = Lan()
+        folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="martlet-package-"))
+        built = run([f"{ROOT}/tools/package", "--fast", "--binaries", str(BINARIES),
+                     "--output", folder], timeout=300)
+        run(["dpkg-deb", "-x", built.out.splitlines()[-1], folder])
+        cls.lan = Lan(programs=folder + "/usr/bin")
         cls.addClassCleanup(cls.lan.close)
         cls.s1, cls.s2, cls.s3, cls.a1, cls.a2 = map(cls.lan.add, ["s1", "s2", "s3", "a1", "a2"])
         cls.s1.start("server", "--cluster-init").ready()
@@ -95,7 +100,8 @@ class FiveHostTests(unittest.TestCase):
         answers = self.shell("friend", "cat /tmp/answers").split()
         self.assertGreater(len(answers), 10)
         self.assertNotIn("outage", answers)
-        self.assertEqual(self.s2.nodes(), {"s1": False, "a1": False, "s2": True, "s3": True, "a2": True})
+        self.assertEqual(self.s2.nodes(),
+                         {"s1": False, "a1": False, "s2": True, "s3": True, "a2": True})
         wait_for("no request fails", lambda: len(self.fetch("friend", times=20)) == 20)
         health = self.a2.run("curl", "-sS", "--noproxy", "*", "--cacert",
                              "/var/lib/martlet/pki/api-ca.crt", "https://10.96.0.1/readyz")
@@ -104,7 +110,9 @@ class FiveHostTests(unittest.TestCase):
     def test_4_both_hosts_rejoin(self):
         for host in (self.s1, self.a1):
             host.connect(True)
-        wait_for("five ready nodes", lambda: list(self.s1.nodes().values()) == [True] * 5, every=0.5)
-        wait_for("the old pods end", lambda: len(self.s1.get("pods", "-l", "app=web")["items"]) == 5)
+        wait_for("five ready nodes",
+                 lambda: list(self.s1.nodes().values()) == [True] * 5, every=0.5)
+        wait_for("the old pods end",
+                 lambda: len(self.s1.get("pods", "-l", "app=web")["items"]) == 5)
         wait_for("the tunnel", lambda: self.shell("friend", "echo back", self.s1) == "back\n")
         self.assertEqual(self.s1.voters(), ["s1", "s2", "s3"])

@@ -40,7 +40,8 @@ class HostRunbookTests(unittest.TestCase):
     def check_agent(self, server):
         server.wait("fresh", server.pod("fresh", "a1"), 8080)
         server.wait("web", self.web, 8080)
-        self.assertEqual(server.get("pod", "web")["status"]["containerStatuses"][0]["restartCount"], 0)
+        status = server.get("pod", "web")["status"]
+        self.assertEqual(status["containerStatuses"][0]["restartCount"], 0)
 
     def restore(self, address):
         for server in (self.s1, self.s2):
@@ -119,7 +120,7 @@ class MixedReleaseTests(unittest.TestCase):
                 wait_for("a write", lambda number=number: cluster.kubectl(
                     "create", "secret", "generic", names[-1][7:], context=f"martlet-{number}"))
             for number in numbers:
-                listed = cluster.kubectl("get", "secrets", "-o", "name", context=f"martlet-{number}")
+                listed = cluster.kubectl("get", "secrets", "-oname", context=f"martlet-{number}")
                 self.assertEqual(listed.out.split(), names)
 
         names, servers = [], {number: start(PREVIOUS, number) for number in (1, 2, 3)}

@@ -41,7 +41,8 @@ class JoinTests(unittest.TestCase):
     def request(self, path, *flags):
         """The status code of a request to s1."""
         return run(["curl", "-s", "--noproxy", "*", "-o", "/dev/null", "-w", "%{http_code}",
-                    "--cacert", str(self.s1.data / "pki/api-ca.crt"), *flags, self.s1.url + path]).out
+                    "--cacert", str(self.s1.data / "pki/api-ca.crt"), *flags,
+                    self.s1.url + path]).out
 
     def test_1_an_agent_joins_with_labels_and_taints(self):
         (self.agent.home / "token").write_bytes(f"\ufeff{self.token}\r\n".encode())
@@ -50,7 +51,8 @@ class JoinTests(unittest.TestCase):
         (self.agent.home / "token").unlink()
         node = self.s1.get("node", "worker")
         self.assertEqual(node["metadata"]["labels"]["disk"], "ssd")
-        self.assertIn({"key": "gpu", "value": "yes", "effect": "NoSchedule"}, node["spec"]["taints"])
+        self.assertIn({"key": "gpu", "value": "yes", "effect": "NoSchedule"},
+                      node["spec"]["taints"])
         self.assertEqual(node["spec"]["podCIDR"], "10.50.2.0/24")
         self.assertEqual(node["status"]["addresses"][0]["address"], self.agent.address)
         self.assertEqual(sorted(os.listdir(self.agent.data / "pki")),
@@ -106,7 +108,8 @@ class JoinTests(unittest.TestCase):
         expired = plant_certificate(self.agent, self.s1, "20210101000000Z")
         self.agent.start().ready()
         self.assertNotEqual((self.agent.data / "pki/node.crt").read_text(), expired)
-        self.assertEqual(self.s1.get("pod", "web")["status"]["containerStatuses"][0]["restartCount"], 0)
+        status = self.s1.get("pod", "web")["status"]
+        self.assertEqual(status["containerStatuses"][0]["restartCount"], 0)
 
     def test_5_the_cluster_grows_to_three_servers(self):
         self.s1.kubectl("create", "secret", "generic", "shared", "--from-literal=a=b")
@@ -126,14 +129,16 @@ class JoinTests(unittest.TestCase):
 
     def test_6_a_removed_host_is_locked_out(self):
         self.spare.join("agent", self.s2, *PROCESS).ready().stop()
-        pair = ["--cert", f"{self.spare.data}/pki/node.crt", "--key", f"{self.spare.data}/pki/node.key"]
+        pair = ["--cert", f"{self.spare.data}/pki/node.crt",
+                "--key", f"{self.spare.data}/pki/node.key"]
         self.assertEqual(self.request("/api", *pair), "200")
         self.assertEqual(self.request("/dashboard/api/links", "-d", "{}", *pair), "403")
         self.s2.run("martlet", "node", "remove", "spare")
         wait_for("the revocation", lambda: self.request("/api", *pair) == "403")
         self.assertEqual(self.spare.start().process.wait(timeout=60), 71)
         self.assertIn("was removed from the cluster", self.spare.output)
-        wait_for("its route is gone", lambda: self.spare.address not in self.s1.run("ip", "route").out)
+        wait_for("its route is gone",
+                 lambda: self.spare.address not in self.s1.run("ip", "route").out)
 
     def test_7_the_cluster_shrinks_and_the_agent_follows(self):
         for server in (self.s1, self.s2):
@@ -141,7 +146,8 @@ class JoinTests(unittest.TestCase):
             self.assertEqual(server.process.wait(timeout=60), 71, server.logs())
         self.assertEqual(self.s3.voters(), ["s3"])
         self.assertEqual(self.s3.nodes(), {"s3": True, "worker": True})
-        self.assertIn("only server", self.s3.run("martlet", "node", "remove", "s3", check=False).err)
+        self.assertIn("only server",
+                      self.s3.run("martlet", "node", "remove", "s3", check=False).err)
         self.s3.wait("later", self.s3.pod("later", "worker"), 8080)
         self.s3.kubectl("logs", "later")
         self.agent.stop()
@@ -199,7 +205,8 @@ class VariantTests(unittest.TestCase):
         self.s1.wait("web", address, 8080)
         soon = time.strftime("%Y%m%d000000Z", time.gmtime(time.time() + 30 * 86400))
         ending = plant_certificate(agent, self.s1, soon)
-        wait_for("renewal", lambda: (agent.data / "pki/node.crt").read_text() != ending, seconds=120)
+        wait_for("renewal", lambda: (agent.data / "pki/node.crt").read_text() != ending,
+                 seconds=120)
 
     @long
     def test_ingress_and_iptables_across_hosts(self):
@@ -225,7 +232,8 @@ class VariantTests(unittest.TestCase):
     @long
     def test_a_server_that_lost_its_replica_is_rebuilt(self):
         self.s1.start("server", "--cluster-init", *PROCESS).ready()
-        s2, _ = [self.lan.add(name).join("server", self.s1, *PROCESS).ready() for name in ("s2", "s3")]
+        s2, _ = [self.lan.add(name).join("server", self.s1, *PROCESS).ready()
+                 for name in ("s2", "s3")]
         wait_for("three voters", lambda: len(s2.voters()) == 3)
         self.s1.stop()
         shutil.rmtree(self.s1.data / "replica-1")

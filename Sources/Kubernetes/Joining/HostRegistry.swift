@@ -25,7 +25,7 @@ struct HostRegistry: Sendable {
         guard try await store.record(Self.revokedPrefix + host.id.utf8) == nil else {
             throw rejection(
                 410,
-                "\(host.name) was removed from the cluster; run `martlet reset` and delete its data"
+                "\(host.name) was removed from the cluster; run `martlet reset --delete-data`"
                     + " before it joins again")
         }
         for attempt in 1...20 {

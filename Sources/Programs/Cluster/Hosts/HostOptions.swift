@@ -1,7 +1,7 @@
 package import Basics
 package import Joining
 
-/// What the flags of a joining host ask for. Nil or empty means the remembered value or the default.
+/// What the flags of a joining host ask for. Nil or empty means the remembered or default value.
 package struct HostOptions: Sendable {
     package var role: HostRole
     package var server: ServerAddress?

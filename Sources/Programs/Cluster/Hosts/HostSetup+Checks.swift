@@ -45,8 +45,8 @@ extension HostSetup {
         else { return }
         guard address == old.address, old.storePort == options.storePort ?? old.storePort else {
             throw CommandError(
-                "the replica of \(old.name) is at \(old.address):\(old.storePort); to move a server,"
-                    + " remove it and join it again, or restore a snapshot")
+                "the replica of \(old.name) is at \(old.address):\(old.storePort); to move"
+                    + " a server, remove it and join it again, or restore a snapshot")
         }
     }
 

@@ -150,7 +150,7 @@ struct HostSetup {
         {
             throw CommandError(
                 "the token pins another CA than that of the cluster in \(directory.path); to change"
-                    + " clusters, run `martlet reset` and delete the data")
+                    + " clusters, run `martlet reset --delete-data`")
         }
         var layout: ClusterLayout = try directory.readLayout()
         if let store = options.externalStore {
