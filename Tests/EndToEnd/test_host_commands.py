@@ -32,6 +32,7 @@ class HostCommands(unittest.TestCase):
                 ("cluster_init: true", 'unknown key "cluster_init"'), ("- a", "flag: value"),
                 ("cluster-init: 3", "true or false"), ("node-name: [a]", "one string"),
                 ("token: a\ntoken: b", "duplicate"), ("a: b\n c: [", "line 2"),
+                ("token: a\n---\nserver: b", "more than one"),
                 ("log-level: loud", "not loud"), ("# empty\n", "cluster-init or server"),
                 ("cluster-init: true\nplugin: /tmp", "not an executable")]:
             self.config.write_text(text)

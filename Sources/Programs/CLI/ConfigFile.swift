@@ -8,7 +8,7 @@ import Objects
 enum ConfigFile {
     /// The arguments, plus the file's settings for flags that they do not give.
     static func expand(_ arguments: [String]) throws(CommandError) -> [String] {
-        guard
+        guard ["up", "server", "agent", "network"].contains(arguments.first),
             let command = Martlet.configuration.subcommands.first(where: {
                 $0.configuration.commandName == arguments.first
             }),
@@ -68,9 +68,17 @@ enum ConfigFile {
         var duplicates: [String] = []
         let json: JSON
         do {
-            json = try YAML.parse(try Host.Files.read(path), duplicates: &duplicates)
+            let bytes: Bytes = try Host.Files.read(path)
+            let lines: [Substring] = String(decoding: bytes, as: UTF8.self).trimmingPrefix(
+                "\u{feff}"
+            )
+            .split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("#") }
+            if lines.dropFirst().dropLast().contains(where: { $0.hasPrefix("---") }) {
+                throw CommandError("it has more than one YAML document")
+            }
+            json = try YAML.parse(bytes, duplicates: &duplicates)
         } catch {
-            throw CommandError("--config \(path): \(error)")
+            throw CommandError("--config \(path): \(CommandError(wrapping: error).message)")
         }
         if let key = duplicates.first { throw CommandError("\(path): duplicate key: \(key)") }
         guard let members = json.isNull ? JSONObject() : json.objectValue else {
