@@ -53,7 +53,7 @@ import Testing
                 "replicasets/scale", "replicasets/status",
                 "statefulsets", "statefulsets/scale", "statefulsets/status",
             ])
-        #expect(await cluster.ask("GET", "/apis").json["groups"]?.elements.count == 20)
+        #expect(await cluster.ask("GET", "/apis").json["groups"]?.elements.count == 21)
         #expect(await cluster.ask("GET", "/apis/apps").json["name"] == "apps")
         #expect(await cluster.ask("GET", "/apis/none").status == 404)
         let accept =

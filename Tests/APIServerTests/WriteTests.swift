@@ -45,7 +45,8 @@ extension TestCluster {
         let created = await apply("fieldManager=a", body)
         #expect(created.status == 201)
         #expect(await apply("fieldManager=a", body).json == created.json)
-        #expect(await apply("fieldManager=a", "dta: {}").message.hasSuffix("unknown field \"dta\""))
+        #expect(
+            await apply("fieldManager=a", "dta: {}").message.contains(".dta: field not declared"))
         #expect(await apply("fieldManager=a", "metadata: {resourceVersion: '1'}").status == 409)
         #expect(await apply("fieldManager=b", "data: {k: b}").status == 409)
         #expect(await apply("fieldManager=b&force=true", "data: {k: b}").json["data"] == ["k": "b"])
