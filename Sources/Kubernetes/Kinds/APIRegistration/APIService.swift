@@ -42,7 +42,8 @@ private func validate(_ object: Field) {
     if spec["insecureSkipTLSVerify"].isTrue, !spec["caBundle"].isEmpty {
         spec["insecureSkipTLSVerify"].invalid("cannot be combined with caBundle")
     }
-    if Kinds.builtIn.contains(where: { $0.group == group && $0.version == version }) {
+    let isBuiltIn: Bool = Kinds.builtIn.contains { $0.group == group && $0.version == version }
+    if isBuiltIn, object["metadata"]["name"].text == name {
         service.forbidden("a built-in API version cannot be replaced")
     }
 }

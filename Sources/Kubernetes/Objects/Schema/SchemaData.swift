@@ -62,7 +62,7 @@ reinvocationPolicy 10 s p
 matchConditions 12 *.MatchCondition Lmap Kname Pmerge Mname
 !MutatingWebhookConfiguration
 metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
-webhooks 2 *.MutatingWebhook
+webhooks 2 *.MutatingWebhook Lmap Kname Pmerge Mname
 !MutatingWebhookConfigurationList
 metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
 items 2 *.MutatingWebhookConfiguration r a
@@ -140,7 +140,7 @@ admissionReviewVersions 8 *s r Latomic a
 matchConditions 11 *.MatchCondition Lmap Kname Pmerge Mname
 !ValidatingWebhookConfiguration
 metadata 1 apimachinery.pkg.apis.meta.v1.ObjectMeta
-webhooks 2 *.ValidatingWebhook
+webhooks 2 *.ValidatingWebhook Lmap Kname Pmerge Mname
 !ValidatingWebhookConfigurationList
 metadata 1 apimachinery.pkg.apis.meta.v1.ListMeta
 items 2 *.ValidatingWebhookConfiguration r a
