@@ -63,7 +63,12 @@ EXPLAINED = [
      r'/(kind|apiVersion)=""$', r"^only Martlet reports <nil>: .*rules were not checked"),
     ("each server writes this status under its own name and in its own words",
      r" APIService/", r"managedFields\.\w+-apiserver|^\.status\.conditions\[0\]\.message"),
+    ("one server adds a follow-up error to an empty resource or variable",
+     r' admissionregistration.*/(resources/\d|variables/\d/\w+)=(""|null)$',
+     r"^only \w+ reports .*(only subresources|undefined field)"),
     # Peculiar to the peer.
+    ("upstream swaps the paths of a webhook Service's name and namespace",
+     r"/clientConfig/service/name", r"^only \w+ reports \S+\.service\.name(space)?: Required"),
     ("the peer runs without the controllers that write this status",
      r" (FlowSchema|ValidatingAdmissionPolicy)/",
      r'^\.status|managedFields\.martlet-apiserver|^\.cells.*"\?"'),
