@@ -67,6 +67,8 @@ extension World {
             return nil
         }
         Strategy.applyDefaults(kind, &json)
+        // A plugin's create keeps its status, and a definition's must not be empty.
+        if kind == .customResourceDefinition { kind.rules.prepareCreate(&json, now) }
         _ = Strategy.validateVersion(kind, json, old: nil)
         let stored = Object(kind: kind.storageKind, json: kind.toStorage(json))
         // Earlier versions validated less, so these must cope with invalid values too.
