@@ -957,15 +957,15 @@ image 2 s
 command 3 *s
 args 4 *s
 workingDir 5 s
-ports 6 *.ContainerPort
+ports 6 *.ContainerPort Lmap KcontainerPort,protocol Pmerge McontainerPort
 envFrom 19 *.EnvFromSource
-env 7 *.EnvVar
+env 7 *.EnvVar Lmap Kname Pmerge Mname
 resources 8 .ResourceRequirements
 resizePolicy 23 *.ContainerResizePolicy
 restartPolicy 24 s p
 restartPolicyRules 25 *.ContainerRestartRule
-volumeMounts 9 *.VolumeMount
-volumeDevices 21 *.VolumeDevice
+volumeMounts 9 *.VolumeMount Lmap KmountPath Pmerge MmountPath
+volumeDevices 21 *.VolumeDevice Lmap KdevicePath Pmerge MdevicePath
 livenessProbe 10 .Probe p
 readinessProbe 11 .Probe p
 startupProbe 22 .Probe p
