@@ -30,7 +30,8 @@ class Libraries(unittest.TestCase):
         def label(team):
             cluster.kubectl("label", "--overwrite", "namespace", "default", f"team={team}")
             wait_for(team, lambda: cluster.get_json("configmap", "team")["data"] == {"name": team})
-            return [int(path.read_text()) for path in Path(cluster.directory).glob("plugins-*-1/pid")]
+            return [int(path.read_text())
+                    for path in Path(cluster.directory).glob("plugins-*-1/pid")]
 
         for pid in label("red"):
             os.kill(pid, signal.SIGKILL)
