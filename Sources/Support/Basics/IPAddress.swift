@@ -3,13 +3,14 @@ import Glibc
 /// An IPv4 or IPv6 address. Its description is canonical and safe to put in a rule or a header.
 public struct IPAddress: Sendable, Hashable, Comparable, CustomStringConvertible {
     /// The address as a number; IPv4 uses the low 32 bits.
-    public let value: UInt128
+    public var value: UInt128 { bits.value }
+    private let bits: Split128
     public let isIPv6: Bool
 
     public init(v4 value: UInt32) { self.init(value: UInt128(value), isIPv6: false) }
 
     init(value: UInt128, isIPv6: Bool) {
-        self.value = value
+        bits = Split128(value)
         self.isIPv6 = isIPv6
     }
 

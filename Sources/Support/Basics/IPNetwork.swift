@@ -3,13 +3,13 @@ public struct IPNetwork: Sendable, Hashable, CustomStringConvertible {
     public let base: IPAddress
     public let prefixLength: Int
     /// The offset of the last address from `base`.
-    public let hostMask: UInt128
+    public var hostMask: UInt128 { ~(UInt128.max << (base.bitWidth - prefixLength)) }
 
     public init?(_ address: IPAddress, prefixLength: Int) {
         guard prefixLength >= 0, prefixLength <= address.bitWidth else { return nil }
         self.prefixLength = prefixLength
-        hostMask = ~(UInt128.max << (address.bitWidth - prefixLength))
-        base = IPAddress(value: address.value & ~hostMask, isIPv6: address.isIPv6)
+        let mask: UInt128 = UInt128.max << (address.bitWidth - prefixLength)
+        base = IPAddress(value: address.value & mask, isIPv6: address.isIPv6)
     }
 
     public init?(_ text: String) {

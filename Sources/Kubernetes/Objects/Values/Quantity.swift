@@ -9,11 +9,15 @@ public struct Quantity: Sendable, Hashable {
     }
 
     /// Billionths. Upstream rounds up below that, too.
-    public var nanos: Int128
+    public var nanos: Int128 {
+        get { Int128(truncatingIfNeeded: bits.value) }
+        set { bits = Split128(UInt128(truncatingIfNeeded: newValue)) }
+    }
+    private var bits: Split128
     public var notation: Notation
 
     public init(nanos: Int128, notation: Notation = .decimalSI) {
-        self.nanos = nanos
+        bits = Split128(UInt128(truncatingIfNeeded: nanos))
         self.notation = notation
     }
 
