@@ -45,6 +45,7 @@ private let truths: [String] = [
     "url('/a b').getEscapedPath() == '/a%20b' && url('/?k=a&k=%62').getQuery().k == ['a', 'b']",
     "cidr('10.0.0.1/8').containsIP('10.2.3.4') && !isIP('010.0.0.1') && ip('::1').isLoopback()",
     "quantity('1Ki').sub(24) == quantity('1k') && !quantity('1500m').isInteger()",
+    "quantity('1k').isLessThan(quantity('1Ki')) && quantity('2').compareTo(quantity('1')) == 1",
     "semver('1.0.0-2').isLessThan(semver('1.0.0-a')) && semver('v01.2', true).minor() == 2",
     "semver('1.0.0+x').compareTo(semver('1.0.0-rc.1')) == 1 && !isSemver('1.02.0')",
     "format.dns1123Label().validate('a-').hasValue() && !format.named('x').hasValue()",

@@ -36,32 +36,28 @@ public struct CELAccessDecision: OpaqueValue, Equatable {
 public typealias CELAuthorizer = @Sendable (CELAccessCheck) -> CELAccessDecision
 
 extension CELType {
-    public static let authorizer: CELType = CheckBuilder<Authorizer>.celType
+    public static let authorizer: CELType = .opaque("kubernetes.authorization.Authorizer")
     /// The type of `authorizer.requestResource`.
-    public static let resourceCheck: CELType = CheckBuilder<ResourceCheck>.celType
+    public static let resourceCheck: CELType = .opaque("kubernetes.authorization.ResourceCheck")
 }
 
 extension CELValue {
     public static func authorizer(_ decide: @escaping CELAuthorizer) -> CELValue {
-        .opaque(CheckBuilder<Authorizer>(check: CELAccessCheck(), decide: decide))
+        .opaque(CheckBuilder(dynamicCELType: .authorizer, check: CELAccessCheck(), decide: decide))
     }
 
     public static func resourceCheck(
         _ check: CELAccessCheck, _ decide: @escaping CELAuthorizer
     ) -> CELValue {
-        .opaque(CheckBuilder<ResourceCheck>(check: check, decide: decide))
+        .opaque(CheckBuilder(dynamicCELType: .resourceCheck, check: check, decide: decide))
     }
 }
 
-// The stages of building a check. Their names are the CEL type names.
-private enum Authorizer {}
-private enum PathCheck {}
-private enum GroupCheck {}
-private enum ResourceCheck {}
+private struct CheckBuilder: OpaqueValue {
+    static var celType: CELType { .authorizer }
 
-private struct CheckBuilder<Stage: Sendable>: OpaqueValue {
-    static var celType: CELType { .opaque("kubernetes.authorization.\(Stage.self)") }
-
+    /// The stage that the check has reached.
+    var dynamicCELType: CELType
     var check: CELAccessCheck
     let decide: CELAuthorizer
 
@@ -71,23 +67,25 @@ private struct CheckBuilder<Stage: Sendable>: OpaqueValue {
 extension Library {
     mutating func addAuthorizer() {
         add(".serviceAccount", [.authorizer, .string, .string], .authorizer) {
-            var builder: CheckBuilder<Authorizer> = try $0[0].unwrap(CheckBuilder<Authorizer>.self)
+            var builder: CheckBuilder = try $0[0].unwrap(CheckBuilder.self)
             guard NameRules.dnsLabel($0[1].text).isEmpty, NameRules.dnsSubdomain($0[2].text).isEmpty
             else { throw CELError("invalid service account namespace or name") }
             builder.check.serviceAccountNamespace = $0[1].text
             builder.check.serviceAccountName = $0[2].text
             return .opaque(builder)
         }
-        let resource: ResourceCheck.Type = ResourceCheck.self
-        addStep("path", Authorizer.self, PathCheck.self, isRequired: true) { $0.path = $1 }
-        addStep("group", Authorizer.self, GroupCheck.self) { $0.group = $1 }
-        addStep("resource", GroupCheck.self, resource, isRequired: true) { $0.resource = $1 }
+        let resource: CELType = .resourceCheck
+        let path: CELType = .opaque("kubernetes.authorization.PathCheck")
+        let group: CELType = .opaque("kubernetes.authorization.GroupCheck")
+        addStep("path", .authorizer, path, isRequired: true) { $0.path = $1 }
+        addStep("group", .authorizer, group) { $0.group = $1 }
+        addStep("resource", group, resource, isRequired: true) { $0.resource = $1 }
         addStep("subresource", resource, resource) { $0.subresource = $1 }
         addStep("namespace", resource, resource) { $0.namespace = $1 }
         addStep("name", resource, resource) { $0.name = $1 }
         addStep("fieldSelector", resource, resource, cost: .selector) { $0.fieldSelector = $1 }
         addStep("labelSelector", resource, resource, cost: .selector) { $0.labelSelector = $1 }
-        addCheck(PathCheck.self)
+        addCheck(path)
         addCheck(resource)
         let decision: CELAccessDecision.Type = CELAccessDecision.self
         addGetter(".allowed", of: decision, .bool) { .bool($0.isAllowed) }
@@ -96,26 +94,28 @@ extension Library {
         addGetter(".error", of: decision, .string) { .string($0.error ?? "") }
     }
 
-    private mutating func addStep<From: Sendable, To: Sendable>(
-        _ name: String, _: From.Type, _: To.Type, isRequired: Bool = false, cost: Cost = .fixed(1),
+    private mutating func addStep(
+        _ name: String, _ from: CELType, _ to: CELType, isRequired: Bool = false,
+        cost: Cost = .fixed(1),
         set: @escaping @Sendable (inout CELAccessCheck, String) -> Void
     ) {
-        let parameters: [CELType] = [CheckBuilder<From>.celType, .string]
-        add("." + name, parameters, CheckBuilder<To>.celType, cost: cost) { arguments in
-            var builder: CheckBuilder<From> = try arguments[0].unwrap(CheckBuilder<From>.self)
+        let parameters: [CELType] = [from, .string]
+        add("." + name, parameters, to, cost: cost) { arguments in
+            var builder: CheckBuilder = try arguments[0].unwrap(CheckBuilder.self)
             if isRequired, arguments[1].text.allSatisfy({ $0.isWhitespace }) {
                 throw CELError("\(name) must not be empty")
             }
             set(&builder.check, arguments[1].text)
-            return .opaque(CheckBuilder<To>(check: builder.check, decide: builder.decide))
+            builder.dynamicCELType = to
+            return .opaque(builder)
         }
     }
 
     /// The cost allows two checks in one expression.
-    private mutating func addCheck<Stage: Sendable>(_: Stage.Type) {
-        let parameters: [CELType] = [CheckBuilder<Stage>.celType, .string]
+    private mutating func addCheck(_ stage: CELType) {
+        let parameters: [CELType] = [stage, .string]
         add(".check", parameters, CELAccessDecision.celType, cost: .fixed(350_000)) {
-            var builder: CheckBuilder<Stage> = try $0[0].unwrap(CheckBuilder<Stage>.self)
+            var builder: CheckBuilder = try $0[0].unwrap(CheckBuilder.self)
             builder.check.verb = $0[1].text
             return .opaque(builder.decide(builder.check))
         }

@@ -73,7 +73,11 @@ struct Library: Sendable {
                 body: body, specializer: specializer))
     }
 
+    // Swift 6.3 can give one specialization of a generic function the closure of another, so the
+    // functions below are not optimized.
+
     /// Declares `name(string)` and `test(string)`, which tells whether the former succeeds.
+    @_optimize(none)
     mutating func addParser<Value: OpaqueValue>(
         _ name: String, test: String, size: ResultSize = .unknown,
         parse: @escaping @Sendable (String) throws -> Value
@@ -85,6 +89,7 @@ struct Library: Sendable {
     }
 
     /// Declares a function whose only argument has a library type.
+    @_optimize(none)
     mutating func addGetter<Value: OpaqueValue>(
         _ name: String, of _: Value.Type, _ result: CELType, size: ResultSize = .unknown,
         get: @escaping @Sendable (Value) throws -> CELValue
@@ -92,6 +97,7 @@ struct Library: Sendable {
         add(name, [Value.celType], result, size: size) { try get($0[0].unwrap(Value.self)) }
     }
 
+    @_optimize(none)
     mutating func addOrdering<Value: OpaqueValue & Comparable>(of _: Value.Type) {
         let pair: [CELType] = [Value.celType, Value.celType]
         let compare: @Sendable ([CELValue]) throws -> Int = {

@@ -55,7 +55,7 @@ public enum CELValue: Sendable {
         case .map: .map(.dyn, .dyn)
         case .optional: .optional(.dyn)
         case .type: .type
-        case .opaque(let value): Swift.type(of: value).celType
+        case .opaque(let value): value.dynamicCELType
         }
     }
 
@@ -179,7 +179,12 @@ struct Footprint: Sendable {
 /// A value of a library type.
 public protocol OpaqueValue: Sendable {
     static var celType: CELType { get }
+    var dynamicCELType: CELType { get }
     func isEqual(to other: any OpaqueValue) -> Bool
+}
+
+extension OpaqueValue {
+    public var dynamicCELType: CELType { Self.celType }
 }
 
 extension OpaqueValue where Self: Equatable {

@@ -84,7 +84,7 @@ package struct ServerProcess {
         }
         configuration.campaignsAtOnce = replica.number == 1 && !layout.isBootstrapped
         let (log, link) = (log, link)
-        configuration.notice = { log.line("replica: \($0)") }
+        configuration.notice = { log.warning("replica: \($0)") }
         configuration.onFailure = { failure in
             log.error("the replica has failed: \(failure)")
             link?.send(.failed("\(failure)"))
