@@ -104,6 +104,19 @@ class Access(PodTools, unittest.TestCase):
             served = {route for route in routes if client.ask(*route)[0] != 403}
             self.assertEqual(served, {("GET", path) for path in paths} | others)
 
+    def test_history_and_dashboard_routes_refuse_them_too(self):
+        anonymous, nobody = Client(self.cluster), self.account("stranger")
+        target = "?resource=namespaces&name=default"
+        namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "theirs"}}
+        for route in [("GET", "/martlet/v1/history" + target),
+                      ("POST", "/martlet/v1/undo" + target),
+                      ("POST", "/martlet/v1/apply", namespace),
+                      ("GET", "/dashboard/api/store"), ("GET", "/dashboard/api/store/sizes")]:
+            self.assertEqual((anonymous.ask(*route)[0], nobody.ask(*route)[0]), (401, 403), route)
+        for path in "/martlet/v1/diff?from=1", "/martlet/v1/deleted":
+            self.assertEqual(anonymous.get(path), 401)
+            self.assertEqual(nobody.ask("GET", path)[1].get("items", []), [])
+
     @unittest.skipUnless(os.getuid() == 0, "mounts and Services need root")
     def test_a_pod_gets_exactly_its_role(self):
         self.account("app", rule("list", "configmaps"))
