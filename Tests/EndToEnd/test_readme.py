@@ -114,6 +114,8 @@ ANSWERS = {
 
 # Commands in README's sentences, and where they are tried.
 IN_SENTENCES = {
+    "martlet history": "Tests/EndToEnd/test_history.py",
+    "martlet dashboard": "Tests/EndToEnd/test_dashboard.py",
     "tools/up": "test_0_up",
     "tools/up --help": "test_1_flags",
     "etcdctl snapshot save": "test_5_snapshots_for_etcd",

@@ -264,6 +264,7 @@ import WriteAheadLog
         try await fill(cluster, 0, 60)
         #expect(try await cluster.mustGet(1, "last") == "60")
         cluster.stop(1)
+        notices.withLock { $0 = [] }
         try damage(cluster, 1, at: offset)
         if isRebuilt {
             // A power cut as well: nothing of the keyspace file counts.

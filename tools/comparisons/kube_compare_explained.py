@@ -57,7 +57,7 @@ EXPLAINED = [
     ("an apply may repeat a validation rule",
      r" CustomResourceDefinition/.*: apply", r"^upstream 500, .*(x-kubernetes-validations|rule=)"),
     ("one server adds a follow-up error to the rejection of a definition",
-     r" CustomResourceDefinition/.*/(type|name|storage|x-kubernetes-preserve-unknown-fields)=",
+     r" CustomResourceDefinition/.*/(type|name|storage|versions|x-kubernetes-preserve-[\w-]+)=",
      r"^only \w+ reports \S*(\.default|\.type|spec\.version|storedVersions|-validations): "),
     ("rules are skipped when an embedded resource has an empty kind or version",
      r'/(kind|apiVersion)=""$', r"^only Martlet reports <nil>: .*rules were not checked"),
