@@ -1,4 +1,4 @@
-"""The dashboard in headless Chromium."""
+"""`martlet dashboard` and its pages, in headless Chromium."""
 
 import datetime
 import json

@@ -59,6 +59,8 @@ EXPLAINED = [
     ("one server adds a follow-up error to the rejection of a definition",
      r" CustomResourceDefinition/.*/(type|name|storage|versions|x-kubernetes-preserve-[\w-]+)=",
      r"^only \w+ reports \S*(\.default|\.type|spec\.version|storedVersions|-validations): "),
+    ("when both reject a change of group or plural, Martlet also reports the definition's name",
+     r" CustomResourceDefinition/.* /spec/(group|names)", r"^only Martlet reports metadata\.name:"),
     ("rules are skipped when an embedded resource has an empty kind or version",
      r'/(kind|apiVersion)=""$', r"^only Martlet reports <nil>: .*rules were not checked"),
     ("each server writes this status under its own name and in its own words",
