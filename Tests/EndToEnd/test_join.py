@@ -146,6 +146,7 @@ class JoinTests(unittest.TestCase):
             self.assertEqual(server.process.wait(timeout=60), 71, server.logs())
         self.assertEqual(self.s3.voters(), ["s3"])
         self.assertEqual(self.s3.nodes(), {"s3": True, "worker": True})
+        wait_for("the saved list", lambda: self.s3.known_servers() == ["s3"])
         self.assertIn("only server",
                       self.s3.run("martlet", "node", "remove", "s3", check=False).err)
         self.s3.wait("later", self.s3.pod("later", "worker"), 8080)
