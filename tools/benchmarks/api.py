@@ -21,6 +21,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "comparisons"))
 from cluster import wait_for  # noqa: E402
 from crd import create, family  # noqa: E402
 from kube_compare_servers import Server, missing_peer, start_servers  # noqa: E402
+from ratio_plot import Ratio, plot  # noqa: E402
 
 CORE = "/api/v1/namespaces/bench"
 TURNS = 4
@@ -124,20 +125,24 @@ class System:
 Work = Callable[[System, int], None]
 
 
-def report(subject: str, figures: list[float], unit: str, target: int) -> None:
+def report(subject: str, figures: list[float], unit: str, target: int) -> Ratio:
     theirs, ours = figures
     print(f"{subject}: Martlet {ours:.3f} {unit}, kube-apiserver + etcd {theirs:.3f} {unit}, "
           f"{theirs / ours:.1f}x (target {target}x)", flush=True)
+    return Ratio(subject, theirs / ours, target)
 
 
 def compare(systems: list[System], options: argparse.Namespace) -> None:
+    ratios: list[Ratio] = []
+
     def row(subject: str, work: Work, numbers: range, target: int,
             clients: int = options.clients) -> None:
         used = [0.0, 0.0]
         for turn in range(TURNS):
             for side in (turn % 2, 1 - turn % 2):
                 used[side] += systems[side].turn(work, numbers[turn::TURNS], clients)
-        report(subject, [1000 * seconds / len(numbers) for seconds in used], "ms", target)
+        figures = [1000 * seconds / len(numbers) for seconds in used]
+        ratios.append(report(subject, figures, "ms", target))
 
     pods = options.pods
     # Both sides keep their pod cache current from the start, as in a running cluster.
@@ -151,7 +156,10 @@ def compare(systems: list[System], options: argparse.Namespace) -> None:
         system.open_watches()
     row(f"create a pod with {options.watches} watches on spec.nodeName", System.create,
         range(pods, pods + pods // 5), 10)
-    report("private memory afterwards", [one.private_mib() for one in systems], "MiB", 8)
+    memory = [one.private_mib() for one in systems]
+    ratios.append(report("private memory afterwards", memory, "MiB", 8))
+    if options.plot:
+        plot(options.plot, "Server CPU and memory: kube-apiserver with etcd / Martlet", ratios)
 
 
 def main(arguments: list[str]) -> int:
@@ -159,6 +167,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--pods", type=int, default=10_000)
     parser.add_argument("--watches", type=int, default=500)
     parser.add_argument("--clients", type=int, default=16)
+    parser.add_argument("--plot", type=Path, metavar="FILE", help="draw the ratios as SVG")
     options = parser.parse_args(arguments)
     if options.pods < 40 or min(options.watches, options.clients) < 1:
         parser.error("it takes at least 40 pods, one watch and one client")
