@@ -57,6 +57,13 @@ class Annotations(unittest.TestCase):
             self.assertEqual(self.seen(asked)["path"], sent)
         self.assertEqual([self.ask(path).status for path in ("/x/api", "/api../x")], [404, 400])
 
+    def test_an_invalid_pattern_is_closed(self):
+        self.route("ahead")
+        self.route("ahead", "/admin/(?!open)", backend="new", use_regex="true",
+                   allowlist_source_range="127.0.0.2")
+        wait_for("the route is closed", lambda: self.ask("/admin/keys").status == 503)
+        self.assertEqual(self.ask("/other").status, 200)
+
     def test_redirect(self):
         self.route("tls", force_ssl_redirect="true")
         self.assertEqual(self.ask("/a?b").getheader("location"), "https://tls.test/a?b")

@@ -85,6 +85,29 @@ struct RoutingTests {
         #expect(plan.warnings.map(\.message) == expected)
     }
 
+    @Test(
+        arguments: [
+            ("/admin/(?!open)", "/ADMIN/x", true), ("/admin/(?!open)", "/other", false),
+            ("/admins?(?!x)", "/admin", true), ("/a(?!x)|/b", "/b", true),
+            ("/a(/|$)(?!x)", "/b", false), ("/a[(](?!x)|/b", "/b", true), ("/(", "/b", true),
+        ] as [(String, String, Bool)])
+    func `An invalid pattern closes what it might match`(
+        pattern: String, path: String, isClosed: Bool
+    ) throws {
+        var guarded = ingress("a", ["rules": [rule("h", pattern, "guarded")]])
+        guarded.setAnnotation("nginx.ingress.kubernetes.io/use-regex", "true")
+        let plan = makePlan([guarded, ingress("b", ["rules": [rule("h", "/", "open")]])])
+        let index = try #require(plan.router.route(host: "h", path: Bytes(path.utf8)))
+        #expect(plan.router.backends[index].isClosed == isClosed)
+    }
+
+    @Test(arguments: ["use-regex", "rewrite-target"])
+    func `A pattern stays one beside an invalid annotation`(name: String) {
+        var guarded = ingress("a", ["rules": [rule("h", "/a/(.*)", "guarded")]])
+        guarded.setAnnotation("nginx.ingress.kubernetes.io/" + name, "$bad value")
+        #expect(makePlan([guarded]).target("h", "/a/b") == "guarded")
+    }
+
     @Test func `Only changes to backends need a new plan`() {
         let plan = makePlan([ingress("i", ["defaultBackend": backend("s")])])
         let (used, unused) = (slice(of: "s", port: 2), slice(of: "t", port: 2))

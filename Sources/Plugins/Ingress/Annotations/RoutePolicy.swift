@@ -12,6 +12,10 @@ final class RoutePolicy: Sendable {
         let realm: String
     }
 
+    static var closed: Refusal {
+        Refusal(503, "this route is closed; see the events of its Ingress")
+    }
+
     let rewriteTarget: String?
     let usesPatterns: Bool
     let bodyBytesMax: Int
@@ -28,10 +32,12 @@ final class RoutePolicy: Sendable {
     private let isClosed: Bool
 
     init(_ reader: inout AnnotationReader, namespace: String, hasTLS: Bool) {
+        // Also with an invalid value: read as plain text, a pattern would lose its requests.
+        let asksForPatterns: Bool = reader.has("use-regex") && reader.flag("use-regex") != false
+        usesPatterns = asksForPatterns || reader.has("rewrite-target")
         rewriteTarget = reader.read("rewrite-target", expecting: "a path, with $1 to $9") {
             PathRewrite.isValid($0) ? $0 : nil
         }
-        usesPatterns = reader.flag("use-regex") == true || rewriteTarget != nil
         let isForced: Bool = reader.flag("force-ssl-redirect") == true
         redirectsToTLS = reader.flag("ssl-redirect") == true && hasTLS || isForced
         bodyBytesMax = reader.size("proxy-body-size").flatMap { $0 == 0 ? nil : $0 } ?? .max
@@ -52,7 +58,7 @@ final class RoutePolicy: Sendable {
     func answer(
         to request: RequestHead, _ parsed: HTTPClientRequest, from origin: Origin, tlsPort: Int?
     ) -> Refusal? {
-        if isClosed { return Refusal(503, "this route is closed; see the events of its Ingress") }
+        if isClosed { return Self.closed }
         guard let client = origin.address, !denied.contains(where: { $0.contains(client) }),
             allowed?.contains(where: { $0.contains(client) }) ?? true
         else { return Refusal(403, "this address may not use the route") }

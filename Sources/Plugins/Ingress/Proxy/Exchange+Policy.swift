@@ -12,6 +12,7 @@ extension Exchange {
         let main: Backend = worker.router.backends[index]
         let parsed: HTTPClientRequest = original.http2Request
         addedHeaders = policy?.cors?.headers(origin: parsed.headers["origin"])
+        if main.isClosed { throw RoutePolicy.closed }
         let port: Int? = worker.router.tlsPort
         if let answer = policy?.answer(to: original, parsed, from: origin, tlsPort: port) {
             throw answer

@@ -127,7 +127,14 @@ package struct RoutePlan: Sendable {
                 rule.pattern = try RegularExpression(
                     "(?is)^" + path.path + (rule.isExact ? "$" : ""))
             } catch {
-                return warn(ingress, "Unsupported", "path \(path.path) is not valid RE2: \(error)")
+                // Another rule would serve its requests without this one's restrictions.
+                let prefix: String = literalPrefix(ofPattern: path.path)
+                rule.closedPrefix = Bytes(prefix.utf8)
+                router.backends[index].isClosed = true
+                warn(
+                    ingress, "Unsupported",
+                    "path \(path.path) is not valid RE2: \(error); paths that start with "
+                        + "\"\(prefix.isEmpty ? "/" : prefix)\" are closed")
             }
             if policy.rewriteTarget != path.path {
                 router.backends[index].rewritePattern = rule.pattern

@@ -23,6 +23,8 @@ package struct Backend: Sendable {
     package let name: String
     package var endpoints: [Endpoint] = []
     package var speaksHTTP2 = false
+    /// Its path is a pattern that cannot be evaluated.
+    package var isClosed = false
     var policy: RoutePolicy?
     var rewritePattern: RegularExpression?
     var cookiePath = "/"
@@ -58,6 +60,8 @@ package struct Router: Sendable {
         let isExact: Bool
         let backend: Int
         var pattern: RegularExpression?
+        /// Stands in for an invalid pattern. Lower case.
+        var closedPrefix: Bytes?
 
         init(path: String, isExact: Bool, backend: Int) {
             var path = normalizedPath(Bytes(path.utf8)) ?? Bytes(path.utf8)
@@ -69,6 +73,10 @@ package struct Router: Sendable {
 
         func matches(_ request: Bytes) -> Bool {
             if let pattern { return pattern.matches(String(decoding: request, as: UTF8.self)) }
+            if let closedPrefix {
+                let text: String = String(decoding: request, as: UTF8.self).lowercased()
+                return text.utf8.starts(with: closedPrefix)
+            }
             guard request.starts(with: path) else { return false }
             return request.count == path.count || !isExact && request[path.count] == .slash
         }
