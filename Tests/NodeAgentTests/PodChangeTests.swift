@@ -59,6 +59,37 @@ import Testing
         #expect(driver.lifecycle.phase == "Running")
     }
 
+    @Test(arguments: [true, false]) func aReplacementIsReportedInOneStep(starts: Bool) {
+        var driver = running(pod())
+        let before: JSON = driver.status()
+        _ = driver.lifecycle.podChanged(PodDescription(pod(["image": "j"])), now: driver.now)
+        #expect(driver.status() == before)
+        _ = driver.exited("c", code: 143)
+        _ = driver.pass(1_000)
+        #expect(driver.status() == before)
+        if starts {
+            _ = driver.started("c", attempt: 1)
+        } else {
+            let error = RuntimeError("ErrImagePull", "not found")
+            _ = driver.lifecycle.containerFailed("c", error, now: driver.now, wall: driver.wall)
+            #expect(driver.pass(10_000).starts == ["c1"])
+        }
+        #expect(driver.condition("Ready") == (starts ? "True" : "False"))
+        #expect(driver.status()["containerStatuses"]?.elements.first?["image"] == "j")
+    }
+
+    @Test func aProbedContainerIsUnreadyFromItsExit() {
+        let probe: JSON = ["exec": [:]]
+        var driver = running(pod(["readinessProbe": probe]))
+        _ = driver.lifecycle.probeFinished(
+            "c", id: "c0", kind: .readiness, succeeded: true, output: "", now: driver.now)
+        let changed = PodDescription(pod(["image": "j", "readinessProbe": probe]))
+        _ = driver.lifecycle.podChanged(changed, now: driver.now)
+        #expect(driver.condition("Ready") == "True")
+        _ = driver.exited("c", code: 143)
+        #expect(driver.condition("Ready") == "False")
+    }
+
     @Test(arguments: [nil, "broken"]) func postStartIsAwaited(failure: String?) {
         var driver = running(pod(["lifecycle": ["postStart": ["sleep": ["seconds": 9]]]]))
         #expect(driver.condition("Ready") == "False")

@@ -91,7 +91,7 @@ public struct ContainerRecord: Sendable, Hashable {
         if description.isEphemeral { return false }
         if description.isInit, !description.isSidecar { return termination?.code == 0 }
         // A terminating pod stays ready while it serves, so that Services can drain it.
-        guard runningID != nil, isStarted, !isUnhealthy, !isOutdated, !isAwaitingHook else {
+        guard runningID != nil, isStarted, !isUnhealthy, !isAwaitingHook else {
             return false
         }
         return probes[.readiness].map { $0.verdict == true } ?? true

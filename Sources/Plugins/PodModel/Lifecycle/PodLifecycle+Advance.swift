@@ -50,6 +50,9 @@ extension PodLifecycle {
     /// Does what is due now. Called after every input and at `wake()`.
     public mutating func advance(now: MonotonicTime) -> [PodAction] {
         advancedAt = now
+        replaced = replaced.filter { index, _ in
+            !isEnding && (records[index].state == .starting || records[index].isAwaitingHook)
+        }
         guard !hasFinished else { return [] }
         if let rejection, !isEnding {
             return rejection.due <= now ? fail(rejection.error, now: now) : []

@@ -196,8 +196,14 @@ extension PodLifecycle {
         {
             isRestartingAll = true
         }
+        let old: ContainerRecord = records[index]
         end(index, termination, now)
-        return advance(now: now)
+        let actions: [PodAction] = advance(now: now)
+        // A readiness probe would notice the gap.
+        if old.isOutdated, old.probes[.readiness] == nil, records[index].state == .starting {
+            replaced[index] = old
+        }
+        return actions
     }
 
     private mutating func end(_ index: Int, _ termination: Termination, _ now: MonotonicTime) {

@@ -22,6 +22,12 @@ extension PodLifecycle {
     /// transition times are kept.
     public func status(stored: JSON, hostIP: String, wall: WallTime) -> JSON {
         guard !wasOver else { return stored }
+        var shown: PodLifecycle = self
+        for (index, record) in replaced { shown.records[index] = record }
+        return shown.statusOfRecords(stored: stored, hostIP: hostIP, wall: wall)
+    }
+
+    private func statusOfRecords(stored: JSON, hostIP: String, wall: WallTime) -> JSON {
         var status = stored
         let phase = phase
         status["phase"] = .string(phase)

@@ -41,6 +41,9 @@ public struct PodLifecycle: Sendable {
     var isEvictedForPressure: Bool = false
     /// A `RestartAllContainers` rule has matched, and containers are being stopped.
     var isRestartingAll: Bool = false
+    /// Containers that ended for a new image, by index. As with a kubelet, the status shows
+    /// them until their successors have started or failed to.
+    var replaced: [Int: ContainerRecord] = [:]
     public var allocated: PodSize
     public var actuated: PodSize
     var resizing: Step = .idle
