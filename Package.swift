@@ -386,7 +386,7 @@ let package = Package(
                 "Objects",
                 "Informers", "Host", "NodeResources", "Views", nioCore, nioPosix, nioEmbedded,
             ]),
-        tests("ServiceProxy", objects + ["ServiceProxy"]),
+        tests("ServiceProxy", plugin + ["ServiceProxy"]),
         tests("ClusterDNS", objects + ["ClusterDNS"]),
         tests("Joining", ["Joining"]),
         tests("Ingress", plugin + network + ["Ingress", nioEmbedded]),

@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
+package import Informers
 import Kinds
-import Objects
+package import Objects
 import Views
 
 /// What the NetworkPolicies allow the pods of one host, in one direction.
@@ -39,23 +39,55 @@ struct Isolation {
 }
 
 /// Resolves the selectors and port names of NetworkPolicies to addresses and numbers.
-struct PolicyCompiler {
+package struct PolicyCompiler {
+    package static let kinds: [ResourceKind] = [.networkPolicy, .namespace, .pod]
+
     private(set) var ingress: Isolation = Isolation()
     private(set) var egress: Isolation = Isolation()
-    let localAddresses: Set<IPAddress>
-    private let view: ClusterView
+    private(set) var localAddresses: Set<IPAddress> = []
+    private let nodes: [String]
+    private var groups: PodGroups = PodGroups()
+    /// Those with pods on this host. Nil before the first compilation.
+    private var namespaces: Set<String>?
+    private var namespaceMatchers: [LabelMatcher] = []
 
-    init(_ view: ClusterView, nodes: [String]) {
-        self.view = view
-        let local: [Object] = nodes.flatMap { view.pods(onNode: $0) }.filter(Self.isOnPodNetwork)
-        localAddresses = Self.addresses(local)
-        for namespace in Set(local.map(\.namespace)).sorted() {
-            let pods: [Object] = local.filter { $0.namespace == namespace }
-            for policy in view.all(.networkPolicy, in: namespace) { add(policy, candidates: pods) }
+    package init(nodes: [String]) { self.nodes = nodes }
+
+    /// Takes every change of the view. Returns false if they cannot alter this host's rules.
+    package mutating func update(_ view: ClusterView, _ changes: [Change]) -> Bool {
+        var isOutdated: Bool = namespaces == nil
+        for change in changes {
+            if change.kind == .pod, groups.apply(change) { isOutdated = true }
+            if !isOutdated {
+                isOutdated = [change.old, change.new].contains { $0.map(isInput) == true }
+            }
         }
+        if isOutdated { compile(view) }
+        return isOutdated
     }
 
-    private mutating func add(_ policy: Object, candidates: [Object]) {
+    private func isInput(_ object: Object) -> Bool {
+        if object.kind == .pod { return nodes.contains(CoreV1.Pod(object).spec.nodeName) }
+        if object.kind == .namespace { return namespaceMatchers.contains { $0.matches(object) } }
+        return namespaces?.contains(object.namespace) == true
+    }
+
+    private mutating func compile(_ view: ClusterView) {
+        (ingress, egress, namespaceMatchers) = (Isolation(), Isolation(), [])
+        let local: [Object] = nodes.flatMap { view.pods(onNode: $0) }
+            .filter(PodGroups.isOnPodNetwork)
+        localAddresses = Self.addresses(local)
+        let byNamespace: [String: [Object]] = Dictionary(grouping: local, by: \.namespace)
+        namespaces = Set(byNamespace.keys)
+        for (namespace, pods) in byNamespace.sorted(by: { $0.key < $1.key }) {
+            for policy in view.all(.networkPolicy, in: namespace) {
+                add(policy, candidates: pods, view)
+            }
+        }
+        groups.removeUnused()
+    }
+
+    private mutating func add(_ policy: Object, candidates: [Object], _ view: ClusterView) {
         let spec: NetworkingV1.NetworkPolicySpec = NetworkingV1.NetworkPolicy(policy).spec
         let pods: [Object] = Self.select(candidates, by: spec.podSelector)
         let addresses: Set<IPAddress> = Self.addresses(pods)
@@ -63,8 +95,11 @@ struct PolicyCompiler {
             ingress.isolated.formUnion(addresses)
             if addresses.count < pods.count { ingress.awaitsAddress = true }
             for rule in spec.ingress where !addresses.isEmpty {
-                for peers in resolve(rule.from, in: policy.namespace) {
-                    ingress.rules += Self.resolve(rule.ports, on: pods).map { ports, owners in
+                let targets: [ResolvedPort] = Self.resolve(rule.ports) {
+                    pods.compactMap(PodGroups.membership($0))
+                }
+                for peers in resolve(rule.from, in: policy.namespace, view) {
+                    ingress.rules += targets.map { ports, owners in
                         Isolation.Rule(pods: owners ?? addresses, peers: peers, ports: ports)
                     }
                 }
@@ -74,8 +109,10 @@ struct PolicyCompiler {
         egress.isolated.formUnion(addresses)
         if addresses.count < pods.count { egress.awaitsAddress = true }
         for rule in spec.egress where !addresses.isEmpty {
-            let targets: [ResolvedPort] = Self.resolve(rule.ports, on: view.all(.pod))
-            for peers in resolve(rule.to, in: policy.namespace) {
+            let targets: [ResolvedPort] = Self.resolve(rule.ports) {
+                groups.members($0, in: nil, view)
+            }
+            for peers in resolve(rule.to, in: policy.namespace, view) {
                 egress.rules += targets.map { ports, owners in
                     let narrowed: Isolation.Peers? = owners.map { .pods($0.filter(peers.contains)) }
                     return Isolation.Rule(pods: addresses, peers: narrowed ?? peers, ports: ports)
@@ -84,8 +121,8 @@ struct PolicyCompiler {
         }
     }
 
-    private func resolve(
-        _ peers: [NetworkingV1.NetworkPolicyPeer], in namespace: String
+    private mutating func resolve(
+        _ peers: [NetworkingV1.NetworkPolicyPeer], in namespace: String, _ view: ClusterView
     ) -> [Isolation.Peers] {
         guard !peers.isEmpty else { return [.all] }
         return peers.compactMap { (peer: NetworkingV1.NetworkPolicyPeer) -> Isolation.Peers? in
@@ -98,10 +135,14 @@ struct PolicyCompiler {
             }
             var names: [String] = [namespace]
             if peer.namespaceSelector.exists {
+                namespaceMatchers.append(LabelMatcher(peer.namespaceSelector.json))
                 names = Self.select(view.all(.namespace), by: peer.namespaceSelector).map(\.name)
             }
-            let pods: [Object] = names.flatMap { view.all(.pod, in: $0) }
-            return .pods(Self.addresses(Self.select(pods, by: peer.podSelector)))
+            let selector: JSON = peer.podSelector.exists ? peer.podSelector.json : [:]
+            let members: [PodGroups.Member] = names.flatMap {
+                groups.members(.labels(selector), in: $0, view)
+            }
+            return .pods(Set(members.map(\.address)))
         }
     }
 
@@ -109,19 +150,19 @@ struct PolicyCompiler {
     private typealias ResolvedPort = (ports: Isolation.Ports?, owners: Set<IPAddress>?)
 
     private static func resolve(
-        _ ports: [NetworkingV1.NetworkPolicyPort], on pods: @autoclosure () -> [Object]
+        _ ports: [NetworkingV1.NetworkPolicyPort],
+        members: (PodGroups.Criterion) -> [PodGroups.Member]
     ) -> [ResolvedPort] {
         var resolved: [ResolvedPort] = ports.isEmpty ? [(nil, nil)] : []
         for port in ports {
             guard let transport = TransportProtocol(field: port.protocol ?? "TCP") else { continue }
             if let name = port.port?.stringValue {
-                var owners: [UInt16: [Object]] = [:]
-                for pod in pods() {
-                    guard let number = number(of: name, transport, in: pod) else { continue }
-                    owners[number, default: []].append(pod)
+                var owners: [UInt16: Set<IPAddress>] = [:]
+                for member in members(.port(name: name, transport)) {
+                    owners[member.port, default: []].insert(member.address)
                 }
-                for (number, pods) in owners.sorted(by: { $0.key < $1.key }) {
-                    resolved.append(((transport, number...number), addresses(pods)))
+                for (number, addresses) in owners.sorted(by: { $0.key < $1.key }) {
+                    resolved.append(((transport, number...number), addresses))
                 }
             } else if let first = UInt16(port: port.port?.intValue ?? 1),
                 let last = UInt16(port: port.endPort ?? port.port?.intValue ?? 65_535),
@@ -133,28 +174,12 @@ struct PolicyCompiler {
         return resolved
     }
 
-    private static func number(
-        of name: String, _ transport: TransportProtocol, in pod: Object
-    ) -> UInt16? {
-        let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
-        let ports: [CoreV1.ContainerPort] = (spec.containers + spec.initContainers).flatMap(\.ports)
-        return ports.first { $0.name == name && TransportProtocol(field: $0.protocol) == transport }
-            .flatMap { UInt16(port: $0.containerPort) }
-    }
-
     private static func select(_ objects: [Object], by selector: MetaV1.LabelSelector) -> [Object] {
         let matcher: LabelMatcher = LabelMatcher(selector.json)
         return selector.exists ? objects.filter { matcher.matches($0) } : objects
     }
 
-    /// A finished pod keeps its address in its status, but another pod may have it by now.
-    private static func isOnPodNetwork(_ object: Object) -> Bool {
-        let pod: CoreV1.Pod = CoreV1.Pod(object)
-        return !pod.spec.hostNetwork && !["Succeeded", "Failed"].contains(pod.status.phase)
-    }
-
     private static func addresses(_ pods: [Object]) -> Set<IPAddress> {
-        let texts: [String] = pods.filter(isOnPodNetwork).map { CoreV1.Pod($0).status.podIP }
-        return Set(texts.compactMap(IPAddress.init(routable:)))
+        Set(pods.compactMap(PodGroups.address))
     }
 }

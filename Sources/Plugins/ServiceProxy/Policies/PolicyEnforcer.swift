@@ -54,9 +54,10 @@ public final class PolicyEnforcer: Sendable {
     }
 
     private func follow(_ cache: ObjectCache, _ wake: AsyncStream<Void>.Continuation) async {
-        await ViewFollower(cache: cache, kinds: [.networkPolicy, .namespace, .pod]).run { view, _ in
-            let lines: [String] = script.replacement(
-                PolicyCompiler(view, nodes: script.host.nodes.map(\.name)))
+        var compiler: PolicyCompiler = PolicyCompiler(nodes: script.host.nodes.map(\.name))
+        await ViewFollower(cache: cache, kinds: PolicyCompiler.kinds).run { view, changes in
+            guard compiler.update(view, changes) else { return }
+            let lines: [String] = script.replacement(compiler)
             guard wanted.withLock({ $0 != lines }) else { return }
             wanted.withLock { $0 = lines }
             wake.yield()

@@ -1,13 +1,18 @@
 import Basics
 
 /// Writes the nftables table that enforces NetworkPolicies, as one atomic transaction.
-struct PolicyScript: Sendable {
+package struct PolicyScript: Sendable {
     let table: String
     let host: HostTopology
 
+    package init(table: String, host: HostTopology) {
+        self.table = table
+        self.host = host
+    }
+
     var removal: [String] { ["add table ip \(table)", "delete table ip \(table)"] }
 
-    func replacement(_ policies: PolicyCompiler) -> [String] {
+    package func replacement(_ policies: PolicyCompiler) -> [String] {
         let known: Set<IPAddress> = policies.localAddresses.union(host.nodes.map(\.address))
         let established: String = "ct state established,related accept"
         var lines: [String] = removal + ["table ip \(table) {", "chain to-pods {"]
