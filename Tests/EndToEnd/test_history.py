@@ -98,6 +98,41 @@ class OnAnyStore:
         self.assertEqual(replicas["metadata"]["ownerReferences"][0]["uid"],
                          self.get("-n shop deploy web")["metadata"]["uid"])
 
+    def test_an_earlier_namespace_needs_cluster_wide_permission(self):
+        self.kubectl("create ns flat")
+        for name in ("key", "former"):
+            self.kubectl(f"-n flat create secret generic {name} --from-literal=k=former")
+        old = self.get("-n flat secret former")["metadata"]["resourceVersion"]
+        listing = "get --raw /api/v1/namespaces/flat/secrets?"
+        token = json.loads(self.kubectl(listing + "limit=1").out)["metadata"]["continue"]
+        for line in ["label ns flat tenant=former", "delete ns flat", "create ns flat",
+                     "-n flat create secret generic key --from-literal=k=present",
+                     "-n flat create rolebinding eve --clusterrole=cluster-admin --user=eve"]:
+            self.kubectl(line)
+        wait_for("the binding", lambda: self.kubectl("-n flat get secrets --as eve"))
+        flags = " -n flat --show-secrets -o json"
+        for line in ["history secret/key", "history ns/flat", f"diff --from {old}",
+                     f"diff --from 1 --to {old}"]:
+            self.assertIn("former", self.martlet(line + flags).out)
+            self.assertNotIn("former", self.martlet(line + flags + " --as eve").out)
+        for line in ["history secret/key", "diff --from 1"]:
+            self.assertIn("present", self.martlet(line + flags + " --as eve").out)
+        for line in ["history secret/former", "undo secret/former --dry-run",
+                     f"undo secret/key --dry-run --to-revision {old}"]:
+            self.assertIn("former", self.martlet(line + flags).out)
+            self.refused(line + flags + " --as eve", "cluster-wide")
+        deleted = "get --raw /martlet/v1/deleted?namespace=flat"
+        self.assertIn("former", self.kubectl(deleted).out)
+        self.assertNotIn("former", self.kubectl(deleted + " --as eve").out)
+        new = self.get("-n flat secret key")["metadata"]["resourceVersion"]
+        for query in ["resourceVersion={}&resourceVersionMatch=Exact", "resourceVersion={}&limit=5",
+                      "resourceVersion={}&watch=1&timeoutSeconds=1", "continue=" + token]:
+            line = listing + query.format(old)
+            self.assertIn("Zm9ybWVy", self.kubectl(line).out)
+            self.assertIn("cluster-wide", self.kubectl(line + " --as eve", check=False).err)
+        for query in [f"resourceVersion={new}&limit=5", f"resourceVersion={old}"]:
+            self.assertIn("cHJlc2VudA", self.kubectl(listing + query + " --as eve").out)
+
     def test_zz_compacted_history(self):
         first = self.paint("old", "red")
         second = self.paint("old", "blue")

@@ -13,9 +13,10 @@ extension HistoryRequest {
         min(try number("limit").map { Int(clamping: $0) } ?? count, Self.itemsMax)
     }
 
-    func history(_ past: Past) async throws(APIError) -> JSON {
+    func history(_ all: Past) async throws(APIError) -> JSON {
         let subject: ObjectName = try subject()
         try await authorizer.require(user, subject.access("get"))
+        let past: Past = try await visible(all, for: subject.access("get"))
         let (showsSecrets, hidesStatus) = (try flag("showSecrets"), try flag("hideStatus"))
         let (limit, start) = (try limit(default: 100), try number("continue"))
         var timeline: Timeline = Timeline(past, subject, from: start)
@@ -53,7 +54,7 @@ extension HistoryRequest {
     func diff(_ past: Past) async throws(APIError) -> JSON {
         guard query("from") != nil else { throw .badRequest("from is required") }
         var notes: [JSON] = []
-        let ranges: [KeyRange] = try await readableRanges(&notes)
+        let ranges: [Readable] = try await readableRanges(past, &notes)
         let from: Int64 = try await resolve("from", past, &notes)
         let to: Int64 = try await resolve("to", past, &notes)
         guard from <= to else {
@@ -62,7 +63,8 @@ extension HistoryRequest {
         let (showsSecrets, limit) = (try flag("showSecrets"), try limit(default: Self.itemsMax))
         var items: [JSON] = []
         var bytes: Int = 0
-        search: for range in ranges {
+        search: for (range, oldest) in ranges where oldest <= to {
+            let from: Int64 = max(from, oldest)
             for key in try await changedKeys(range, from: from, to: to, past) {
                 guard let name: ObjectName = ObjectName(key: key) else { continue }
                 var change: ObjectChange = ObjectChange(subject: name)
@@ -86,15 +88,17 @@ extension HistoryRequest {
     /// The objects that were deleted last and have not been created again.
     func deleted(_ past: Past) async throws(APIError) -> JSON {
         var notes: [JSON] = []
-        let ranges: [KeyRange] = try await readableRanges(&notes)
+        let ranges: [Readable] = try await readableRanges(past, &notes)
         let (includesOwned, limit) = (try flag("owned"), try limit(default: 200))
         var latest: [Bytes: Int64] = [:]
         try await past.deletions(in: .prefix(Bytes("/registry/".utf8)), after: 0) { event in
             let key: Bytes = event.keyValue.key
-            guard ranges.contains(where: { $0.contains(key) }), let value = event.previous,
+            let revision: Int64 = event.keyValue.modRevision
+            guard ranges.contains(where: { $0.keys.contains(key) && $0.oldest < revision }),
+                let value = event.previous,
                 includesOwned || (try? Object.decode(value))?.controllerOwner == nil
             else { return }
-            latest[key] = event.keyValue.modRevision
+            latest[key] = revision
             guard latest.count > 4 * Self.itemsMax else { return }
             let median: Int64 = latest.values.sorted()[latest.count / 2]
             latest = latest.filter { $0.value > median }
@@ -133,6 +137,7 @@ extension HistoryRequest {
     func retentionText(_ past: Past) async throws(APIError) -> String {
         let time: String = try await past.oldestTime()?.rfc3339 ?? "unknown"
         return "the oldest time available is \(time) (revision \(past.oldest))"
+            + (past.isNarrowed ? "; the time before this namespace needs cluster-wide access" : "")
     }
 
     private static func isHeartbeat(_ field: FieldChange) -> Bool {
@@ -154,17 +159,23 @@ extension HistoryRequest {
         return (keys + earlier.keys).sorted(by: isOrderedBefore)
     }
 
+    private typealias Readable = (keys: KeyRange, oldest: Int64)
+
     /// The keys of the requested namespace, or of the cluster, that the user may list.
-    private func readableRanges(_ notes: inout [JSON]) async throws(APIError) -> [KeyRange] {
+    private func readableRanges(
+        _ past: Past, _ notes: inout [JSON]
+    ) async throws(APIError) -> [Readable] {
         let namespace: String = try namespace()
-        var ranges: [KeyRange] = []
+        var ranges: [Readable] = []
         var denied: Int = 0
         for kind in Kinds.all where kind != .event {
             let isOwn: Bool = kind == .namespace && !namespace.isEmpty
             guard namespace.isEmpty || kind.isNamespaced || isOwn else { continue }
             let name: ObjectName = ObjectName(kind, namespace: namespace, name: namespace)
-            if try await authorizer.allows(user, name.access(isOwn ? "get" : "list")) {
-                ranges.append(isOwn ? .key(name.key) : kind.prefix(namespace: namespace))
+            let access: AccessRequest = name.access(isOwn ? "get" : "list")
+            if try await authorizer.allows(user, access) {
+                let keys: KeyRange = isOwn ? .key(name.key) : kind.prefix(namespace: namespace)
+                ranges.append((keys, try await visible(past, for: access).oldest))
             } else {
                 denied += 1
             }

@@ -14,7 +14,7 @@ extension HistoryRequest {
         try await authorizer.require(user, subject.access("get"))
         let (isDryRun, showsSecrets) = (try flag("dryRun"), try flag("showSecrets"))
         for _ in 0..<StagedCommit.attemptsMax {
-            let past: Past = try await Past(store)
+            let past: Past = try await visible(try await Past(store), for: subject.access("get"))
             let current: Object? = try await past.object(subject, at: past.newest)
             guard current?.isBeingDeleted != true else {
                 throw Self.refusal("\(subject) is still being deleted; undo it once it is gone")

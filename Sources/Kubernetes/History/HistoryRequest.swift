@@ -56,6 +56,16 @@ public struct HistoryRequest: Sendable {
         }
     }
 
+    /// What an allowed request may see. A permission that is granted in a namespace does not
+    /// reach earlier namespaces of the same name.
+    func visible(_ past: Past, for access: AccessRequest) async throws(APIError) -> Past {
+        guard !access.namespace.isEmpty else { return past }
+        var everywhere: AccessRequest = access
+        everywhere.namespace = ""
+        if try await authorizer.allows(user, everywhere) { return past }
+        return try await past.narrowed(to: access.namespace)
+    }
+
     func flag(_ name: String) throws(APIError) -> Bool {
         switch query(name) ?? "false" {
         case "true", "1", "All": return true

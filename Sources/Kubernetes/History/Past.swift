@@ -11,6 +11,8 @@ struct Past: Sendable {
     let store: any Store
     private(set) var oldest: Int64 = 1
     private(set) var newest: Int64 = 0
+    /// Whether revisions before `oldest` are retained but hidden.
+    private(set) var isNarrowed: Bool = false
 
     init(_ store: any Store) async throws(APIError) {
         self.store = store
@@ -29,6 +31,19 @@ struct Past: Sendable {
                 oldest = probe.revision + 1
             }
         }
+    }
+
+    /// Leaves out the time before the namespace that now has this name.
+    func narrowed(to namespace: String) async throws(APIError) -> Past {
+        let name: ObjectName = ObjectName(.namespace, namespace: "", name: namespace)
+        var start: Int64 = newest
+        if let found: KeyValue = try await value(name.key, at: newest) {
+            var creation: ObjectChange = ObjectChange(subject: name, revision: found.createRevision)
+            start = try await attribute(&creation) - 1
+        }
+        var result: Past = self
+        if start > oldest { (result.oldest, result.isNarrowed) = (start, true) }
+        return result
     }
 
     private var isLocal: Bool { store.newestRevision != nil }

@@ -179,6 +179,9 @@ public final class APIServer: Sendable {
         if let api: AggregatedAPI = try aggregatedAPI(for: info) {
             return try await api.forward(request, info, as: identity.info, writer)
         }
+        if !info.namespace.isEmpty, info.verb == "list" || info.verb == "watch" {
+            try await checkPastVersion(info, query, kind, identity.info)
+        }
         guard info.target == .resource else {
             if let response = try await history(request, info, query, identity) { return response }
             return try await path(request, info, query)
