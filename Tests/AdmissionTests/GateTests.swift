@@ -183,6 +183,26 @@ struct GateTests {
         }
     }
 
+    @Test func unchangedSummariesAreNotSent() async throws {
+        try await withGate { agent, f in
+            let start: Int64 = f.store.revision + 1
+            for status in ["message: a", "phase: Running"] {
+                let change = try patched(try await f.get(.pod, "p1"), "status: {\(status)}")
+                #expect(await failure(agent, change) == nil)
+            }
+            let range = KeyRange.key(try await f.get(.pod, "p1").key)
+            for host in ["a", "b"] {
+                let gate = GatedStore(f.pipeline, for: .network(host: host))
+                let watch = gate.watch(WatchRequest(range, startRevision: start))
+                defer { watch.cancel() }
+                var events: [Event] = []
+                while events.isEmpty { events = try await watch.next().events }
+                let read = try await gate.range(RangeRequest(range)).keyValues
+                #expect(events.map(\.keyValue) == read && events[0].previous == nil)
+            }
+        }
+    }
+
     @Test func theNetworkProcessReadsASecretWhileAnIngressNamesIt() async throws {
         try await withGate { _, f in
             let gate = GatedStore(f.pipeline, for: .network(host: "n1"))

@@ -84,7 +84,7 @@ public final class GatedStore: Store {
         case .everything: store.watch(request)
         case .boundPods: cache.storeWatch(request, boundPods)
         case .ifReferenced(let reference): ReferencedWatch(request, client, reference, cache)
-        case .podSummaries: PodSummaries(store.watch(request))
+        case .podSummaries: PodSummaries(request, store)
         case .ownEvent, .nothing: RefusedWatch()
         }
     }

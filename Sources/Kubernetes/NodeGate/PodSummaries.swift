@@ -9,12 +9,27 @@ import Views
 /// A watch on all pods that shows only what NetworkPolicies need, so that one host cannot read the
 /// environment or command of another host's pods.
 final class PodSummaries: WatchStream {
-    private let watch: any WatchStream
+    private struct Recent {
+        var byRevision: [Int64: (stored: KeyValue, summary: KeyValue)] = [:]
+        var bytes: Int = 0
+    }
 
-    init(_ watch: any WatchStream) { self.watch = watch }
+    /// Every host gets the same events at about the same time, so each is decoded once.
+    private static let recent: Locked<Recent> = Locked(Recent())
+    private static let recentBytesMax: Int = 4 << 20
+
+    private let watch: any WatchStream
+    private let wantsPrevious: Bool
+
+    init(_ request: WatchRequest, _ store: any Store) {
+        var whole: WatchRequest = request
+        whole.wantsPrevious = true
+        watch = store.watch(whole)
+        wantsPrevious = request.wantsPrevious
+    }
 
     func next(bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void) {
-        watch.next(bytesMax: bytesMax) { done($0.map(Self.summary)) }
+        watch.next(bytesMax: bytesMax) { done($0.map(self.summaries)) }
     }
 
     func requestProgress() { watch.requestProgress() }
@@ -42,11 +57,29 @@ final class PodSummaries: WatchStream {
         return result
     }
 
-    private static func summary(_ whole: WatchBatch) -> WatchBatch {
+    private static func sharedSummary(_ stored: KeyValue) -> KeyValue {
+        guard !stored.value.isEmpty else { return stored }
+        let known = recent.withLock { $0.byRevision[stored.modRevision] }
+        if let known, known.stored == stored { return known.summary }
+        let made: KeyValue = summary(stored)
+        recent.withLock { recent in
+            if recent.bytes > recentBytesMax { recent = Recent() }
+            recent.byRevision[stored.modRevision] = (stored, made)
+            recent.bytes += stored.value.count + made.value.count
+        }
+        return made
+    }
+
+    /// Leaves out updates that do not change the summary.
+    private func summaries(_ whole: WatchBatch) -> WatchBatch {
         var batch: WatchBatch = whole
-        for (index, event) in whole.events.enumerated() {
-            batch.events[index].keyValue = summary(event.keyValue)
-            batch.events[index].previous = event.previous.map(summary)
+        batch.events = []
+        for var event in whole.events {
+            let previous: KeyValue? = event.previous.map(Self.sharedSummary)
+            event.keyValue = Self.sharedSummary(event.keyValue)
+            if event.kind == .put, previous?.value == event.keyValue.value { continue }
+            event.previous = wantsPrevious ? previous : nil
+            batch.events.append(event)
         }
         return batch
     }

@@ -83,8 +83,8 @@ struct LocalStorage: Sendable {
     /// Runs until the task is cancelled.
     func reclaim(log: @escaping @Sendable (String) -> Void) async {
         let follower = ViewFollower(store: access.store, kinds: [.persistentVolume], log: log)
-        await follower.run { view, _ in
-            for volume in view.all(.persistentVolume) where isReclaimable(volume) {
+        await follower.run { _, changes in
+            for volume in changes.compactMap(\.new) where isReclaimable(volume) {
                 while !Task.isCancelled, let problem = await delete(volume.key) {
                     log("cannot delete the volume \(volume.name): \(problem)")
                     try? await Task.sleep(for: .seconds(5))
