@@ -1,5 +1,6 @@
 """A Martlet cluster under test: started by the real binary, in a directory and on ports of its own."""
 
+import collections
 import json
 import os
 import pathlib
@@ -18,9 +19,22 @@ KUBECTL = os.environ.get("MARTLET_TEST_KUBECTL", "kubectl")
 ETCDCTL = os.environ.get("MARTLET_TEST_ETCDCTL", "/usr/bin/etcdctl")
 
 
+# Below the node ports and the ephemeral ports, which other processes may take at any time.
+PORT_BLOCKS = collections.deque(range(21000, 30000, 100))
+if not os.environ.get("MARTLET_ISOLATED"):
+    PORT_BLOCKS.rotate(os.getpid())
+
+
 def free_ports(count):
-    """A first port P such that P .. P+count-1 are free on loopback."""
-    for start in range(21000 + os.getpid() % 4000, 60000, 97):
+    """A first port P such that P .. P+count-1 are free on loopback.
+
+    Each call takes the next block, because an earlier caller may not be listening yet. In a
+    network namespace of its own, a test gets the same ports in every run.
+    """
+    assert count <= 100, count
+    for _ in range(len(PORT_BLOCKS)):
+        start = PORT_BLOCKS.popleft()
+        PORT_BLOCKS.append(start)
         sockets = []
         try:
             for port in range(start, start + count):
@@ -48,6 +62,9 @@ def wait_for(what, condition, seconds=60, every=0.1):
                 return value
         except (subprocess.CalledProcessError, AssertionError, json.JSONDecodeError) as error:
             last = error
+        except (LookupError, StopIteration) as error:
+            # A field or an item that is not there yet.
+            last = repr(error)
         time.sleep(every)
     raise AssertionError(f"not within {seconds} s: {what} (last: {last})")
 

@@ -21,8 +21,7 @@ class Etcd:
         self.scratch = tempfile.mkdtemp(prefix="martlet-etcd-")
         self.program = str(folder / "etcd")
         self.flags = ["--max-txn-ops", "10000", "--log-level", "error", *flags]
-        # Behind those that a cluster takes that is made before etcd is started.
-        self.port = free_ports(20 + 2 * members) + 20
+        self.port = free_ports(2 * members)
         self.scheme = "https" if tls else "http"
         self.endpoints = [
             f"{self.scheme}://{host}:{self.port + 2 * index}" for index in range(members)]

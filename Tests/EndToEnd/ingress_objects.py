@@ -17,7 +17,7 @@ class IngressCluster(Cluster):
         require_isolated_root()
         run(["ip", "address", "replace", BACKEND_ADDRESS + "/32", "dev", "lo"])
         super().__init__(nodes=1, replicas=1)
-        self.http_port: int = free_ports(42) + 40
+        self.http_port: int = free_ports(2)
         self.tls_port: int = self.http_port + 1
         self.flags += ["--ingress-port", str(self.http_port),
                        "--ingress-tls-port", str(self.tls_port)]

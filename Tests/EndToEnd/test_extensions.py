@@ -171,6 +171,7 @@ class Extensions(PodTools, unittest.TestCase):
         wait_for("both calls", lambda: len(self.server.seen) == 2)
         self.deploy("free")
         self.available("free")
+        wait_for("the third call", lambda: len(self.server.seen) >= 3)
         self.assertEqual(sorted(name for name, _ in self.server.seen), ["bind", "create", "event"])
         self.gate.set()
         self.available("held", 2)

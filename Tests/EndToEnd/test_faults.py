@@ -156,6 +156,9 @@ class Faults(unittest.TestCase):
                 self.cluster.process.stdout.read()
 
     def check_convergence(self):
+        self.assertEqual([one["status"] for node in self.api.items("/api/v1/nodes").values()
+                          for one in node["status"]["conditions"] if one["type"] == "Ready"],
+                         ["True", "True"])
         pods = self.api.items(CORE + "/pods")
         active = {name: one["status"] for name, one in pods.items()
                   if one["status"]["phase"] not in ("Succeeded", "Failed")}
@@ -191,11 +194,14 @@ class Faults(unittest.TestCase):
                 ["ctr", "-a", str(socket), "-n", "k8s.io", "containers", "list", "-q"]).out.split()}
             found |= {("address", one.name) for one in socket.parent.glob("addresses/*/[0-9]*")}
             found |= {("folder", one.name) for one in node.glob("pods/*")}
+        found |= {("mount", line.split()[1])
+                  for line in pathlib.Path("/proc/mounts").read_text().splitlines()}
         own = os.readlink("/proc/self/ns/pid")
         for process in pathlib.Path("/proc").glob("[0-9]*"):
             with contextlib.suppress(OSError):
-                if os.readlink(process / "ns/pid") != own:
-                    found.add(("process", process.name + " " + (process / "comm").read_text()))
+                name = (process / "comm").read_text().strip()
+                if os.readlink(process / "ns/pid") != own or name == "containerd-shim":
+                    found.add(("process", f"{process.name} {name}"))
         return found
 
     def test_the_cluster_converges_and_leaves_nothing(self):
@@ -207,7 +213,7 @@ class Faults(unittest.TestCase):
             "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]}})["spec"]["clusterIP"]
         wait_for("the first rollout", self.check_convergence, 120, every=1)
         self.assertEqual({kind for kind, _ in self.host_state() - empty},
-                         {"rule", "link", "container", "address", "folder", "process"})
+                         {"rule", "link", "container", "address", "folder", "mount", "process"})
         try:
             with ThreadPoolExecutor(4) as pool:
                 try:
@@ -221,7 +227,9 @@ class Faults(unittest.TestCase):
             print(f"seed {SEED}: {self.kills.total()} kills, {self.version} rollouts, "
                   f"{len(self.jobs)} Jobs, {len(self.written)} writes, "
                   f"{self.answers[True]} of {self.answers.total()} Service requests answered")
-            self.assertTrue(self.version and self.written and self.answers[True])
+            self.assertEqual(set(self.kills), set(PID_FILES))
+            self.assertTrue(self.version and self.jobs and self.written)
+            self.assertGreater(self.answers[True], 0.9 * self.answers.total())
             wait_for("convergence", self.check_convergence, SETTLE_SECONDS, every=1)
             self.api.ask("DELETE", CORE)
             wait_for("the namespace is deleted", lambda: "faults" not in self.api.items(

@@ -82,9 +82,12 @@ class FiveHostTests(unittest.TestCase):
             "podSelector": WEB,
             "ingress": [{"from": [{"podSelector": {"matchLabels": {"app": "friend"}}}]}]},
             "networking.k8s.io/v1")
-        wait_for("the policy", lambda: self.fetch("stranger", target) == [])
+        for host in self.lan.machines:
+            wait_for(f"the policy on {host.name}", lambda host=host: "drop" in host.run(
+                "nft", "list", "table", "ip", "martlet-10.244.0.0-policy").out)
+        self.assertEqual(self.fetch("stranger", target), [])
         self.assertEqual(self.fetch("stranger"), [])
-        self.assertEqual(self.fetch("friend", target), ["s3"])
+        wait_for("an answer", lambda: self.fetch("friend", target) == ["s3"])
 
     def test_3_the_application_survives_a_partition(self):
         def has_moved():

@@ -2,6 +2,7 @@
 
 import http.client
 import pathlib
+import re
 import select
 import socket
 import ssl
@@ -97,7 +98,7 @@ class AbuseTests(unittest.TestCase):
     def lines(self, connection_port):
         """What the log says of the client with this port."""
         return [line for line in self.log()[self.logged:].splitlines()
-                if f":{connection_port}" in line]
+                if re.search(rf":{connection_port}\b", line)]
 
     def connect(self, greets=True):
         raw = socket.create_connection(("127.0.0.1", self.cluster.store_port), timeout=30)

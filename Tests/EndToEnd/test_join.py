@@ -131,7 +131,7 @@ class JoinTests(unittest.TestCase):
         self.spare.join("agent", self.s2, *PROCESS).ready().stop()
         pair = ["--cert", f"{self.spare.data}/pki/node.crt",
                 "--key", f"{self.spare.data}/pki/node.key"]
-        self.assertEqual(self.request("/api", *pair), "200")
+        wait_for("s1 knows the host", lambda: self.request("/api", *pair) == "200")
         self.assertEqual(self.request("/dashboard/api/links", "-d", "{}", *pair), "403")
         self.s2.run("martlet", "node", "remove", "spare")
         wait_for("the revocation", lambda: self.request("/api", *pair) == "403")
@@ -145,12 +145,12 @@ class JoinTests(unittest.TestCase):
             server.run("martlet", "node", "remove", server.name)
             self.assertEqual(server.process.wait(timeout=60), 71, server.logs())
         self.assertEqual(self.s3.voters(), ["s3"])
-        self.assertEqual(self.s3.nodes(), {"s3": True, "worker": True})
+        wait_for("two nodes", lambda: self.s3.nodes() == {"s3": True, "worker": True})
         wait_for("the saved list", lambda: self.s3.known_servers() == ["s3"])
         self.assertIn("only server",
                       self.s3.run("martlet", "node", "remove", "s3", check=False).err)
         self.s3.wait("later", self.s3.pod("later", "worker"), 8080)
-        self.s3.kubectl("logs", "later")
+        wait_for("the tunnel", lambda: self.s3.kubectl("logs", "later"))
         self.agent.stop()
         self.agent.start().ready()
 
@@ -228,7 +228,7 @@ class VariantTests(unittest.TestCase):
         self.assertIn(service, s2.run("iptables-save").out)
         wait_for("both addresses", lambda: published() == [self.s1.address, s2.address])
         self.s1.run("martlet", "node", "remove", "s2")
-        self.assertEqual(published(), [self.s1.address])
+        wait_for("one address", lambda: published() == [self.s1.address])
 
     @long
     def test_a_server_that_lost_its_replica_is_rebuilt(self):
@@ -241,4 +241,5 @@ class VariantTests(unittest.TestCase):
         self.s1.start()
         wait_for("the advice", lambda: "martlet store member replace s1" in self.s1.output)
         s2.run("martlet", "store", "member", "replace", "s1", "--data-dir", "/var/lib/martlet")
-        self.assertEqual(self.s1.ready().voters(), ["s1", "s2", "s3"])
+        self.s1.ready()
+        wait_for("three voters", lambda: self.s1.voters() == ["s1", "s2", "s3"])

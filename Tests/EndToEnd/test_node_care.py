@@ -54,8 +54,9 @@ class NodeCare(PodTools, unittest.TestCase):
         self.until(name, lambda: text in self.cluster.kubectl("logs", name, *flags).out)
 
     def kill_agent(self):
-        os.kill(self.cluster.pid("node-1"), signal.SIGKILL)
-        name = f"after-{self.cluster.pid('node-1')}"
+        pid = self.cluster.pid("node-1")
+        os.kill(pid, signal.SIGKILL)
+        name = f"after-{pid}"
         self.create(pod(name, container("true")))
         self.finished(name)
 
@@ -234,9 +235,8 @@ class NodeCare(PodTools, unittest.TestCase):
         self.assertEqual(conditions(status)["DisruptionTarget"], "TerminationByKubelet")
         wait_for("relief", lambda: "DiskPressure" not in conditions(self.node_status()))
         self.assertNotIn("message", self.status("quiet"))
-        images = str(self.node_status()["images"])
-        self.assertNotIn("unused", images)
-        self.assertIn(BUSYBOX, images)
+        wait_for("the list of images", lambda: "unused" not in str(self.node_status()["images"]))
+        self.assertIn(BUSYBOX, str(self.node_status()["images"]))
 
     def test_a_static_pod_follows_its_file(self):
         def write(word):

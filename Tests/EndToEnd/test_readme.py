@@ -252,7 +252,7 @@ class ReadmeTests(unittest.TestCase):
         return answered
 
     def type(self, line, pattern):
-        line = line.replace("https://127.0.0.1:2379", self.cluster().endpoint(1))
+        line = re.sub(r"https://127\.0\.0\.1:2379\b", self.cluster().endpoint(1), line)
         # tools/test runs all of them.
         line = line.replace("--seeds 200", "--seeds 10")
         if re.match("(tools/up|martlet up)( |$)", line):

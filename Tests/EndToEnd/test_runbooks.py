@@ -63,9 +63,10 @@ class RunbookTests(unittest.TestCase):
         """Runs the commands of a block one after the other; what all of them wrote."""
         out = ""
         for line in blocks(runbook)[number]:
+            # First, because a revision or a time that is put in may look like a port.
+            line = self.with_own_ports(line)
             for old, new in replacing.items():
                 line = re.sub(old, new, line)
-            line = self.with_own_ports(line)
             if line.startswith(("martlet up", "martlet server")):
                 self.start(line)
                 continue

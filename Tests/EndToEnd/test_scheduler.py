@@ -113,7 +113,7 @@ class Scheduling(PodTools, unittest.TestCase):
         self.ready("medium")
         self.create(sleeper("high", "seat", priorityClassName="high"))
         self.ready("high")
-        self.assertIn("Preempted", self.events("low"))
+        self.event("low", "Preempted")
         self.assertEqual([self.exists("pod", name) for name in ("low", "medium")], [False, True])
 
     def test_a_profile_packs(self):

@@ -180,6 +180,8 @@ class Services(PolicyCases, unittest.TestCase):
     def test_pods_reach_the_api_and_nothing_else_on_loopback(self):
         self.cluster.kubectl("delete", "service,endpointslice", "kubernetes", "--wait=false")
         wait_for("the slice is back", lambda: self.cluster.get_json("endpointslice", "kubernetes"))
+        # The proxy has seen the deletion once it serves a later Service.
+        HOST.wait("a", self.cluster.service("later", {"pod": "a"})["clusterIP"])
         wait_for("its rule", lambda: f" 10.244.0.1:{self.cluster.api_port}"
                  in self.rules())
         context = ssl.create_default_context(cafile=self.cluster.directory + "/pki/api-ca.crt")

@@ -158,7 +158,7 @@ class StreamTests(PodTools):
         doomed.append(begin("websocket", "yes 7003"))
         with open("/dev/zero") as endless:
             doomed.append(begin("websocket", "sleep 7004", stdin=endless))
-        self.assertIn("sleep 7002", self.shell("busybox ps"))
+        wait_for("the commands start", lambda: "sleep 7002" in self.shell("busybox ps"))
         for process in doomed:
             process.kill()
         wait_for("the commands end", every=1, condition=lambda: self.assertNotRegex(
@@ -234,7 +234,8 @@ class Processes(StreamTests, unittest.TestCase):
     def test_every_server_reaches_the_node(self):
         for offset in range(3):
             server = f"--server=https://127.0.0.1:{self.cluster.api_port + offset}"
-            done = self.cluster.kubectl(server, "exec", "web", "--", "hostname")
+            done = wait_for("the tunnel", lambda server=server: self.cluster.kubectl(
+                server, "exec", "web", "--", "hostname"))
             self.assertEqual(done.out, "web\n")
 
     def test_proxies(self):

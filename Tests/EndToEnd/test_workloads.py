@@ -97,7 +97,7 @@ class Workloads(PodTools, unittest.TestCase):
     def test_a_cron_job_fires(self):
         schedule = "* * * * *" if os.environ.get("MARTLET_TEST_LONG") else "@every 2s"
         name = self.start(resource("CronJob", "tick", apiVersion="batch/v1", spec={
-            "schedule": schedule, "timeZone": "Asia/Tokyo",
+            "schedule": schedule, "timeZone": "Asia/Tokyo", "successfulJobsHistoryLimit": 100,
             "jobTemplate": {"spec": job("tick", "echo tock")["spec"]}}))
         wait_for("a run", lambda: "lastSuccessfulTime" in self.cluster.get_json(name)["status"],
                  seconds=120, every=0.5)
@@ -113,7 +113,7 @@ class Workloads(PodTools, unittest.TestCase):
         name = self.start(item)
         self.expect(name, ".status.conditions[*].type", "FailureTarget Failed")
         self.expect(name, ".status['completedIndexes','failedIndexes','failed']", "0,2 1 1")
-        self.assertIn("exceeded quota", self.events("parts"))
+        self.event("parts", "exceeded quota")
         self.patch(name, ttlSecondsAfterFinished=0)
         self.kubectl("wait", "--for=delete", name)
         self.assertEqual(self.pods("parts"), [])
