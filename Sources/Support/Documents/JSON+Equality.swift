@@ -1,3 +1,5 @@
+import Glibc
+
 extension JSON {
     /// Strings compare by their bytes. Swift's `==` treats composed and decomposed characters as
     /// equal, which would drop an update from one form to the other.
@@ -17,9 +19,26 @@ extension JSON {
 }
 
 extension String {
+    @inlinable @inline(__always)
     public func hasSameBytes(as other: String) -> Bool {
-        guard utf8.count == other.utf8.count, self == other else { return false }
-        return utf8Span.isKnownASCII || utf8.elementsEqual(other.utf8)
+        // Short strings are stored inline, so this settles most matching keys without a call.
+        let left: (UInt64, UInt64) = unsafe unsafeBitCast(self, to: (UInt64, UInt64).self)
+        let right: (UInt64, UInt64) = unsafe unsafeBitCast(other, to: (UInt64, UInt64).self)
+        return left == right || (utf8.count == other.utf8.count && compareBytes(other))
+    }
+
+    /// The lengths must be equal.
+    @usableFromInline @inline(never) @_effects(readonly)
+    func compareBytes(_ other: String) -> Bool {
+        var (left, right): (String, String) = (self, other)
+        return left.withUTF8 { first in
+            right.withUTF8 { second in
+                guard let one = first.baseAddress, let two = second.baseAddress else { return true }
+                let last: Int = first.count - 1
+                if last >= 0, unsafe one[last] != two[last] { return false }
+                return unsafe memcmp(one, two, first.count) == 0
+            }
+        }
     }
 }
 

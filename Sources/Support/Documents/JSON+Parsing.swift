@@ -14,6 +14,20 @@ extension JSON {
     public static func parse(
         _ bytes: Bytes, hasUnsigned: Bool = false
     ) throws(JSONError) -> JSON {
+        if let value: JSON = QuickJSONParser.parse(bytes[...]) { return value }
+        return try parseInFull(bytes, hasUnsigned: hasUnsigned)
+    }
+
+    @_disfavoredOverload
+    public static func parse(_ bytes: ArraySlice<UInt8>) throws(JSONError) -> JSON {
+        if let value: JSON = QuickJSONParser.parse(bytes) { return value }
+        return try parseInFull(Bytes(bytes))
+    }
+
+    /// `parse` without its fast path.
+    public static func parseInFull(
+        _ bytes: Bytes, hasUnsigned: Bool = false
+    ) throws(JSONError) -> JSON {
         var parser = JSONParser(bytes, hasUnsigned: hasUnsigned)
         return try parser.parseDocument()
     }
@@ -22,6 +36,10 @@ extension JSON {
     public static func parse(
         _ bytes: Bytes, duplicates: inout [String]
     ) throws(JSONError) -> JSON {
+        if let value: JSON = QuickJSONParser.parse(bytes[...]) {
+            duplicates = []
+            return value
+        }
         var parser = JSONParser(bytes)
         let value = try parser.parseDocument()
         duplicates = parser.duplicates

@@ -4,46 +4,12 @@ extension JSON {
     /// Compact text, escaped as Go's encoding/json does.
     public func bytes() -> Bytes {
         var out = Bytes()
-        out.reserveCapacity(1024)
         write(to: &out)
         return out
     }
 
     public func write(to out: inout Bytes) {
-        switch self {
-        case .null: out.append(contentsOf: "null".utf8)
-        case .bool(let value): out.append(contentsOf: (value ? "true" : "false").utf8)
-        case .integer(let value): Self.write(value, to: &out)
-        case .unsigned(let value): out.append(contentsOf: String(value).utf8)
-        case .double(let value): Self.write(value, to: &out)
-        case .string(let value): Self.write(value, to: &out)
-        case .array(let elements):
-            out.append(UInt8(ascii: "["))
-            for index in elements.indices {
-                if index > 0 { out.append(UInt8(ascii: ",")) }
-                elements[index].write(to: &out)
-            }
-            out.append(UInt8(ascii: "]"))
-        case .object(let object):
-            out.append(UInt8(ascii: "{"))
-            var isFirst = true
-            for member in object {
-                if !isFirst { out.append(UInt8(ascii: ",")) }
-                isFirst = false
-                Self.write(member.key, to: &out)
-                out.append(UInt8(ascii: ":"))
-                member.value.write(to: &out)
-            }
-            out.append(UInt8(ascii: "}"))
-        }
-    }
-
-    static func write(_ value: Int64, to out: inout Bytes) {
-        if value >= 0, value < 10 {
-            out.append(0x30 + UInt8(value))
-            return
-        }
-        out.append(contentsOf: String(value).utf8)
+        JSONWriter.write(self, to: &out)
     }
 
     /// Shortest digits that read back the same; exponents only below 1e-6 and from 1e21 on.
@@ -99,6 +65,11 @@ extension JSON {
     }
 
     public static func write(_ text: String, to out: inout Bytes) {
+        JSONWriter.write(.string(text), to: &out)
+    }
+
+    /// `write` without its fast path.
+    public static func writeEscaped(_ text: String, to out: inout Bytes) {
         out.append(UInt8(ascii: "\""))
         var text = text
         text.makeContiguousUTF8()

@@ -67,6 +67,19 @@ public enum JSON: Sendable, Hashable {
             object[key] = newValue
             self = .object(object)
         }
+        _modify {
+            var value: JSON? = lend(key)
+            defer { self[key] = value }
+            yield &value
+        }
+    }
+
+    /// Returns a member and leaves null in its place, so that changing it copies nothing.
+    private mutating func lend(_ key: String) -> JSON? {
+        guard case .object(var object) = self else { return nil }
+        self = .null
+        defer { self = .object(object) }
+        return object.lend(key)
     }
 
     /// An element of an array; nil outside of it.
@@ -93,6 +106,13 @@ public enum JSON: Sendable, Hashable {
         return value
     }
 
+    // These spare the common calls an array of keys.
+    public func path(_ first: String, _ second: String) -> JSON? { self[first]?[second] }
+
+    public func path(_ first: String, _ second: String, _ third: String) -> JSON? {
+        self[first]?[second]?[third]
+    }
+
     /// Sets the value behind a chain of keys, making objects on the way; nil removes it.
     public mutating func set(_ value: JSON?, at keys: String...) {
         set(value, keys[...])
@@ -105,7 +125,7 @@ public enum JSON: Sendable, Hashable {
             return
         }
         if value == nil, self[key] == nil { return }
-        var member = self[key] ?? .object(JSONObject())
+        var member = lend(key) ?? .object(JSONObject())
         member.set(value, keys.dropFirst())
         self[key] = member
     }
@@ -113,19 +133,15 @@ public enum JSON: Sendable, Hashable {
     /// Changes a member in place; the body sees `.null` where there is none, and leaving `.null`
     /// removes it.
     public mutating func update(_ key: String, _ body: (inout JSON) -> Void) {
-        var member = self[key] ?? .null
-        if case .object(var object) = self {
-            self = .null
-            object.replace(key, with: .null)
-            self = .object(object)
-        }
+        var member = lend(key) ?? .null
         body(&member)
-        self[key] = member == .null ? nil : member
+        self[key] = member.isNull ? nil : member
     }
 
     /// Changes every element of an array member in place.
     public mutating func updateEach(_ key: String, _ body: (inout JSON) -> Void) {
         guard case .array(var array)? = self[key] else { return }
+        self[key] = .null
         for index in array.indices { body(&array[index]) }
         self[key] = .array(array)
     }
@@ -142,7 +158,9 @@ extension JSON: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral,
     // No nil literal: in `json[key] = condition ? value : nil` it would store a null.
     public init(arrayLiteral elements: JSON...) { self = .array(elements) }
     public init(dictionaryLiteral elements: (String, JSON)...) {
-        var object = JSONObject()
+        var members: [JSONObject.Member] = []
+        if !elements.isEmpty { members.reserveCapacity(elements.count) }
+        var object = JSONObject(uniqueMembers: consume members)
         for (key, value) in elements { object[key] = value }
         self = .object(object)
     }

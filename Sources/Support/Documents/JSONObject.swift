@@ -52,10 +52,8 @@ public struct JSONObject: Sendable {
     public subscript(key: String) -> JSON? {
         get {
             switch storage {
-            case .small(let members):
-                for member in members where member.key.hasSameBytes(as: key) { return member.value }
-                return nil
-            case .large(let large): return large[key]
+            case .small(let members): Self.index(of: key, in: members).map { members[$0].value }
+            case .large(let large): large[key]
             }
         }
         set {
@@ -65,9 +63,32 @@ public struct JSONObject: Sendable {
                 remove(key)
             }
         }
+        _modify {
+            var value: JSON? = lend(key)
+            defer { self[key] = value }
+            yield &value
+        }
     }
 
     public func contains(_ key: String) -> Bool { self[key] != nil }
+
+    @inline(__always)
+    private static func index(of key: String, in members: [Member]) -> Int? {
+        let span: Span<Member> = members.span
+        for index in span.indices where span[index].key.hasSameBytes(as: key) { return index }
+        return nil
+    }
+
+    /// Returns a member and leaves null in its place, so that changing it copies nothing.
+    mutating func lend(_ key: String) -> JSON? {
+        guard case .small(var members) = storage else { return self[key] }
+        guard let index: Int = Self.index(of: key, in: members) else { return nil }
+        storage = .small([])
+        var value: JSON = .null
+        swap(&value, &members[index].value)
+        storage = .small(members)
+        return value
+    }
 
     /// Sets a member, at its old place if it has one.
     public mutating func replace(_ key: String, with value: JSON) {
@@ -77,9 +98,10 @@ public struct JSONObject: Sendable {
         }
         // The array is ours alone while it changes.
         storage = .small([])
-        if let index = members.firstIndex(where: { $0.key.hasSameBytes(as: key) }) {
+        if let index = Self.index(of: key, in: members) {
             members[index].value = value
         } else {
+            if members.capacity == 0 { members.reserveCapacity(4) }
             members.append(Member(key: key, value: value))
         }
         self = JSONObject(uniqueMembers: members)
@@ -95,9 +117,7 @@ public struct JSONObject: Sendable {
             changeLarge { $0.remove(key) }
             return
         }
-        guard let index = members.firstIndex(where: { $0.key.hasSameBytes(as: key) }) else {
-            return
-        }
+        guard let index = Self.index(of: key, in: members) else { return }
         storage = .small([])
         members.remove(at: index)
         storage = .small(members)
@@ -130,9 +150,15 @@ extension JSONObject: Hashable {
     public static func == (left: JSONObject, right: JSONObject) -> Bool {
         guard left.count == right.count else { return false }
         let (leftMembers, rightMembers) = (left.members, right.members)
-        for (member, other) in zip(leftMembers, rightMembers) {
-            let partner = member.key.hasSameBytes(as: other.key) ? other.value : right[member.key]
-            guard member.value == partner else { return false }
+        let (one, two): (Span<Member>, Span<Member>) = (leftMembers.span, rightMembers.span)
+        // An edited copy shares its unchanged parts with the original.
+        if one.isIdentical(to: two) { return true }
+        for index in one.indices {
+            if one[index].key.hasSameBytes(as: two[index].key) {
+                guard one[index].value == two[index].value else { return false }
+            } else {
+                guard one[index].value == right[one[index].key] else { return false }
+            }
         }
         return true
     }

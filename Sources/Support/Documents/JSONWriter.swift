@@ -1,0 +1,104 @@
+import Basics
+
+/// Writes compact JSON through a small buffer, because appending single bytes to an array is slow.
+@safe struct JSONWriter {
+    private static var capacity: Int { 4096 }
+
+    private let buffer: UnsafeMutablePointer<UInt8> = .allocate(capacity: capacity)
+    private var count: Int = 0
+    private var out: Bytes = []
+
+    static func write(_ json: JSON, to out: inout Bytes) {
+        var writer: JSONWriter = JSONWriter()
+        swap(&writer.out, &out)
+        writer.write(json)
+        writer.flush()
+        swap(&writer.out, &out)
+        unsafe writer.buffer.deallocate()
+    }
+
+    private mutating func flush() {
+        unsafe out.append(contentsOf: UnsafeBufferPointer(start: buffer, count: count))
+        count = 0
+    }
+
+    @inline(__always) private mutating func put(_ byte: UInt8) {
+        if count == Self.capacity { flush() }
+        unsafe buffer[count] = byte
+        count &+= 1
+    }
+
+    private mutating func put(word: String) {
+        for byte in word.utf8 { put(byte) }
+    }
+
+    private mutating func write(_ json: borrowing JSON) {
+        switch json {
+        case .null: put(word: "null")
+        case .bool(let value): put(word: value ? "true" : "false")
+        case .integer(let value): put(word: String(value))
+        case .unsigned(let value): put(word: String(value))
+        case .double(let value):
+            flush()
+            JSON.write(value, to: &out)
+        case .string(let text): write(text: text)
+        case .array(let elements): write(elements: elements)
+        case .object(let object): write(members: object.members)
+        }
+    }
+
+    private mutating func write(elements: [JSON]) {
+        let span: Span<JSON> = elements.span
+        put(UInt8(ascii: "["))
+        for index in span.indices {
+            if index > 0 { put(UInt8(ascii: ",")) }
+            write(span[index])
+        }
+        put(UInt8(ascii: "]"))
+    }
+
+    private mutating func write(members: [JSONObject.Member]) {
+        let span: Span<JSONObject.Member> = members.span
+        put(UInt8(ascii: "{"))
+        for index in span.indices {
+            if index > 0 { put(UInt8(ascii: ",")) }
+            write(text: span[index].key)
+            put(UInt8(ascii: ":"))
+            write(span[index].value)
+        }
+        put(UInt8(ascii: "}"))
+    }
+
+    private mutating func write(text: String) {
+        if unsafe text.utf8.withContiguousStorageIfAvailable({ unsafe putQuoted($0) }) == true {
+            return
+        }
+        flush()
+        JSON.writeEscaped(text, to: &out)
+    }
+
+    /// Writes nothing and returns false if the text is long, or needs more than a backslash.
+    @inline(__always) private mutating func putQuoted(_ text: UnsafeBufferPointer<UInt8>) -> Bool {
+        let longest: Int = 2 * text.count + 2
+        guard longest <= Self.capacity else { return false }
+        if count + longest > Self.capacity { flush() }
+        // Control characters, `&`, `<` and `>`.
+        let special: UInt64 = 0x5000_0040_ffff_ffff
+        let buffer: UnsafeMutablePointer<UInt8> = unsafe buffer
+        var end: Int = count + 1
+        for index in 0..<text.count {
+            let byte: UInt8 = unsafe text[index]
+            if byte < 64 ? special &>> UInt64(byte) & 1 == 1 : byte == 0xe2 { return false }
+            if byte == 0x22 || byte == 0x5c {
+                unsafe buffer[end] = 0x5c
+                end &+= 1
+            }
+            unsafe buffer[end] = byte
+            end &+= 1
+        }
+        unsafe buffer[count] = 0x22
+        unsafe buffer[end] = 0x22
+        count = end + 1
+        return true
+    }
+}
