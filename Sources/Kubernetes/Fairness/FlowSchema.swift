@@ -1,4 +1,5 @@
 import Admission
+import Documents
 import Objects
 import Views
 
@@ -6,14 +7,16 @@ import Views
 final class FlowSchema: Sendable {
     private struct Names: Sendable {
         let isAll: Bool
-        let names: Set<String>
+        let names: [String]
 
         init(_ list: [String]) {
-            names = Set(list)
+            names = list
             isAll = names.contains("*")
         }
 
-        func has(_ name: String) -> Bool { isAll || names.contains(name) }
+        func has(_ name: String) -> Bool {
+            isAll || names.contains { $0.hasSameBytes(as: name) }
+        }
     }
 
     private struct Resources: Sendable {
@@ -31,7 +34,7 @@ final class FlowSchema: Sendable {
         }
     }
 
-    private struct Rule: Sendable {
+    private final class Rule: Sendable {
         let users: Names
         let groups: Names
         let userPrefixes: [String]

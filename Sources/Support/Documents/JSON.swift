@@ -97,6 +97,7 @@ public enum JSON: Sendable, Hashable {
     }
 
     /// The value behind a chain of keys.
+    @_disfavoredOverload
     public func path(_ keys: String...) -> JSON? {
         var value = self
         for key in keys {

@@ -10,6 +10,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     typealias OutboundIn = Never
     typealias OutboundOut = HTTPServerResponsePart
 
+    let mailbox: LoopMailbox
     private let limits: HTTPLimits
     private let service: HTTP2Connection.Service
     private let log: @Sendable (String) -> Void
@@ -27,9 +28,10 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     private var heldBytes = 0
 
     init(
-        limits: HTTPLimits, service: HTTP2Connection.Service,
+        mailbox: LoopMailbox, limits: HTTPLimits, service: HTTP2Connection.Service,
         log: @escaping @Sendable (String) -> Void
     ) {
+        self.mailbox = mailbox
         self.limits = limits
         self.service = service
         self.log = log
@@ -78,6 +80,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
             context.writeAndFlush(wrapOutboundOut(.head(interim)), promise: nil)
         }
         var headers = HTTPHeaders()
+        headers.reserveCapacity(head.headers.count)
         for (name, value) in head.headers { headers.add(name, value) }
         let (path, query) = HTTPRequestHead.split(target: head.uri)
         var request = HTTPRequestHead(
@@ -108,6 +111,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         guard !isClosed, current === stream, !stream.loopHasHead else { return }
         stream.loopHasHead = true
         var head = HTTPResponseHead(version: .http1_1, status: .init(statusCode: status))
+        head.headers.reserveCapacity(headers.fields.count + 1)
         for field in headers { head.headers.add(name: field.name, value: field.value) }
         if closesAfter(stream) { head.headers.add(name: "connection", value: "close") }
         context?.write(wrapOutboundOut(.head(head)), promise: nil)
@@ -148,8 +152,8 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         // The end lets the pipelining handler hand in the next request at once, so this one must
         // be over before. Some requests are answered at their head, and end later.
         if stream.loopRequestEnded { finish(stream) }
-        let written = context?.eventLoop.makePromise(of: Void.self)
-        if closes { written?.futureResult.whenComplete { _ in self.close() } }
+        let written = closes ? context?.eventLoop.makePromise(of: Void.self) : nil
+        written?.futureResult.whenComplete { _ in self.close() }
         context?.write(wrapOutboundOut(.end(nil)), promise: written)
         scheduleFlush()
     }

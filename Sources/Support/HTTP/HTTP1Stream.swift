@@ -32,6 +32,7 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
         loopDropsBody = head.method == .HEAD
     }
 
+    var workQueue: (any WorkQueue)? { handler.mailbox }
     var bufferedBytes: Int { buffered.load(ordering: .relaxed) }
 
     func addBuffered(_ count: Int) {

@@ -35,6 +35,7 @@ public struct HTTPHeaders: Sendable, Hashable {
     }
 
     public mutating func add(_ name: String, _ value: String) {
+        if fields.isEmpty { fields.reserveCapacity(6) }
         fields.append(Field(name: loweredName(name), value: value))
     }
 
@@ -77,6 +78,11 @@ extension HTTPHeaders: Sequence {
 }
 
 private func loweredName(_ name: String) -> String {
-    for byte in name.utf8 where byte >= 0x41 && byte <= 0x5a { return name.lowercased() }
-    return name
+    guard name.utf8.contains(where: { $0 &- 0x41 < 26 }) else { return name }
+    return unsafe String(unsafeUninitializedCapacity: name.utf8.count) { out in
+        for (index, byte) in name.utf8.enumerated() {
+            unsafe out[index] = byte &- 0x41 < 26 ? byte | 0x20 : byte
+        }
+        return name.utf8.count
+    }
 }

@@ -105,7 +105,8 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
             case .http1:
                 try pipeline.configureHTTPServerPipeline(withErrorHandling: false)
                 let handler = HTTP1Handler(
-                    limits: server.limits, service: service, log: log)
+                    mailbox: server.mailbox(of: context.eventLoop), limits: server.limits,
+                    service: service, log: log)
                 try pipeline.addHandler(handler)
                 server.add(.http1(handler), context.channel)
             case .tunnel:

@@ -27,9 +27,18 @@ public final class TokenService: Sendable {
         }
     }
 
+    private struct Token: Hashable {
+        let text: String
+
+        /// The end of the signature tells tokens apart as well as the whole kilobyte.
+        func hash(into hasher: inout Hasher) {
+            hasher.combine(text.utf8.suffix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) })
+        }
+    }
+
     let key: TokenKey
     let cache: ObjectCache
-    private let verified = Locked<[String: Verified]>([:])
+    private let verified = Locked<[Token: Verified]>([:])
 
     public init(key: TokenKey, cache: ObjectCache) {
         self.key = key
@@ -65,12 +74,12 @@ public final class TokenService: Sendable {
 
     private func verify(_ token: String) -> Verified? {
         guard token.utf8.count <= Self.tokenBytesMax else { return nil }
-        if let known = verified.withLock({ $0[token] }) { return known }
+        if let known = verified.withLock({ $0[Token(text: token)] }) { return known }
         guard let claims = key.verify(token) else { return nil }
         let entry = Verified(claims)
         verified.withLock { entries in
             if entries.count >= Self.cachedTokensMax { entries.removeAll() }
-            entries[token] = entry
+            entries[Token(text: token)] = entry
         }
         return entry
     }

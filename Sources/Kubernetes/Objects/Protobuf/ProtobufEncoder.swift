@@ -17,9 +17,26 @@ public struct ProtobufEncoder {
         content.fields(json, found)
     }
 
-    /// Adds an item to a list, so that a long list is never held as one JSON value.
-    public mutating func append(item: JSON) {
-        if let field = message.property("items") { content.value(field.number, item, field.type) }
+    /// One item of this list, to send inside `frame`.
+    public func encode(item: JSON) -> Bytes {
+        var writer: ProtobufWriter = ProtobufWriter()
+        if let field = message.property("items") { writer.value(field.number, item, field.type) }
+        return writer.bytes
+    }
+
+    /// What precedes and follows the encoded items of this list.
+    public func frame(itemBytes: Int) -> (start: Bytes, end: Bytes) {
+        var start: ProtobufWriter = ProtobufWriter(bytes: ProtobufEnvelope.magic)
+        start.message(1) {
+            $0.string(1, apiVersion)
+            $0.string(2, kind)
+        }
+        start.varint(2 << 3 | 2)
+        start.varint(UInt64(content.bytes.count + itemBytes))
+        var end: ProtobufWriter = ProtobufWriter()
+        end.string(3, "")
+        end.string(4, "")
+        return (start.bytes + content.bytes, end.bytes)
     }
 
     /// The object in its envelope.

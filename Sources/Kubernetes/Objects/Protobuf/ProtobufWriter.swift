@@ -40,7 +40,7 @@ struct ProtobufWriter {
         }
     }
 
-    private mutating func varint(_ value: UInt64) {
+    mutating func varint(_ value: UInt64) {
         var rest: UInt64 = value
         while rest >= 0x80 {
             bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)

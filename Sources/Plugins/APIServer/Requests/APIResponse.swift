@@ -11,7 +11,7 @@ struct APIResponse: Sendable {
     var headers = HTTPHeaders()
     var body: Bytes
     /// What follows `body` in a long list.
-    var remainder: ListRemainder?
+    var remainder: ListRemainder.Indirect?
     /// Each goes out as a `Warning` header, which kubectl prints.
     var warnings: [String] = []
     /// What the body was made from, if it may have to be encoded again.
@@ -80,6 +80,7 @@ struct APIResponse: Sendable {
 
     /// Without repeats. If they are too long together, each is shortened and the last are dropped.
     private var limitedWarnings: [String] {
+        guard !warnings.isEmpty else { return [] }
         var seen: Set<String> = []
         let distinct: [String] = warnings.filter { seen.insert($0).inserted }
         if distinct.reduce(0, { $0 + $1.utf8.count }) <= Self.warningBytesMax, distinct.count <= 64
@@ -99,7 +100,22 @@ struct APIResponse: Sendable {
 
     /// Also sends the remainder, as fast as the client reads it.
     func stream(to writer: HTTPResponseWriter) async throws(APIError) {
-        guard var rest: ListRemainder = remainder else { return send(to: writer) }
+        guard let remainder else { return send(to: writer) }
+        try await withTaskExecutorPreference(offLoop()) { () async throws(APIError) in
+            try await stream(remainder.value, to: writer)
+        }
+    }
+
+    /// Moves the remainder into the body.
+    mutating func gather() async throws(APIError) {
+        var rest: ListRemainder? = remainder.take()?.value
+        while let part: Bytes = try await rest?.next() { body += part }
+    }
+
+    private func stream(_ unsent: ListRemainder, to writer: HTTPResponseWriter)
+        async throws(APIError)
+    {
+        var rest: ListRemainder = unsent
         writer.start(status: status, headers: allHeaders)
         var part: Bytes? = body
         while let bytes: Bytes = part {

@@ -10,7 +10,9 @@ extension HTTPHeaders {
     private static let extraPrefix: String = "impersonate-extra-"
 
     var bearerToken: String? {
-        if let value = first("authorization"), value.prefix(7).lowercased() == "bearer " {
+        if let value = first("authorization"),
+            value.hasPrefix("Bearer ") || value.prefix(7).lowercased() == "bearer "
+        {
             return String(value.dropFirst(7))
         }
         guard let offer = subprotocols.first(where: { $0.hasPrefix(Self.tokenProtocol) }) else {

@@ -3,11 +3,11 @@ struct QueryParameters: Sendable {
     private let items: [(name: String, value: String)]
 
     init(_ query: String) {
-        items = query.split(separator: "&").map { item in
-            let parts = item.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+        items = query.fields(separator: "&").map { item in
+            let parts = item.cut(at: "=")
             return (
-                percentDecoded(parts[0], plusIsSpace: true),
-                parts.count > 1 ? percentDecoded(parts[1], plusIsSpace: true) : ""
+                percentDecoded(parts.before, plusIsSpace: true),
+                percentDecoded(parts.after ?? "", plusIsSpace: true)
             )
         }
     }
@@ -37,11 +37,13 @@ struct QueryParameters: Sendable {
     }
 }
 
+func percentDecoded(_ text: Substring) -> String { percentDecoded(String(text)) }
+
 /// Decodes `%XX`; what is not such an escape stays as it is.
-func percentDecoded(_ text: Substring, plusIsSpace: Bool = false) -> String {
+func percentDecoded(_ text: String, plusIsSpace: Bool = false) -> String {
     let bytes = text.utf8
     guard bytes.contains(where: { $0 == 0x25 || (plusIsSpace && $0 == 0x2b) }) else {
-        return String(text)
+        return text
     }
     var out: [UInt8] = []
     out.reserveCapacity(bytes.count)

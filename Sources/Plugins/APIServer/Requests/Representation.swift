@@ -32,8 +32,8 @@ struct Representation: Sendable, Hashable {
             includedObject = included
         }
         guard let accept, !accept.isEmpty else { return }
-        for choice in accept.split(separator: ",") {
-            let parts = choice.split(separator: ";").map(trimmed)
+        for choice in accept.fields(separator: ",") {
+            let parts = choice.fields(separator: ";").map { trimmed($0[...]) }
             guard let type = parts.first, let served = Self.media(type) else { continue }
             media = served
             var parameters: [String: String] = [:]

@@ -4,13 +4,25 @@ import HTTP
 import Objects
 
 /// One request for a resource, with everything that was read from its head.
-struct RequestContext: Sendable {
+final class RequestContext: Sendable {
     let info: RequestInfo
     let query: QueryParameters
     let request: HTTPRequest
     let identity: Identity
     let representation: Representation
     let kind: ResourceKind
+
+    init(
+        info: RequestInfo, query: QueryParameters, request: HTTPRequest, identity: Identity,
+        representation: Representation, kind: ResourceKind
+    ) {
+        self.info = info
+        self.query = query
+        self.request = request
+        self.identity = identity
+        self.representation = representation
+        self.kind = kind
+    }
 
     var body: Bytes { request.body }
     var contentType: String { request.head.headers.first("content-type") ?? "" }

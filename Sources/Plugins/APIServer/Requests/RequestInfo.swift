@@ -22,11 +22,11 @@ struct RequestInfo: Sendable {
 
     init(method: String, path: String, query: QueryParameters) {
         var trimmed = path
-        while trimmed.count > 1, trimmed.hasSuffix("/") { trimmed.removeLast() }
+        while trimmed.utf8.count > 1, trimmed.hasSuffix("/") { trimmed.removeLast() }
         self.path = trimmed
         target = .path
         verb = method.lowercased()
-        var parts = trimmed.split(separator: "/").map { percentDecoded($0) }[...]
+        var parts = trimmed.fields(separator: "/").map { percentDecoded($0) }[...]
         switch parts.first {
         case "api"? where parts.count >= 3:
             version = parts[1]

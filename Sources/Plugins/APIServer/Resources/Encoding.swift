@@ -4,8 +4,6 @@ import Kinds
 import Objects
 
 extension Representation {
-    static let listEnd: Bytes = Bytes("]}\n".utf8)
-
     /// A watch has no YAML form; its JSON lines are also YAML.
     var watchContentType: String {
         media == .protobuf ? media.rawValue + ";stream=watch" : Media.json.rawValue
@@ -28,47 +26,40 @@ extension Representation {
         return out
     }
 
-    /// A whole list, its metadata given.
-    func list(_ kind: ResourceKind, _ items: [StoredItem], metadata: JSON) throws(APIError) -> Bytes
-    {
+    /// A list without its `items`, or a table without its `rows`.
+    func emptyList(_ kind: ResourceKind, metadata: JSON) -> JSON {
         if form == .table {
-            var objects: [JSON] = []
-            for item in items { objects.append(try item.object().wireJSON) }
-            return try encode(table(kind, objects, metadata: metadata))
+            var empty: JSON = table(kind, [], metadata: metadata)
+            empty["rows"] = nil
+            return empty
         }
-        var list: JSON = [
+        return [
             "kind": .string(form == .full ? kind.listKind : "PartialObjectMetadataList"),
             "apiVersion": .string(form == .full ? kind.apiVersion : "meta.k8s.io/" + metaVersion),
             "metadata": metadata,
         ]
-        switch media {
-        case .json:
-            var out = Bytes(list.bytes().dropLast())
-            if form == .full {
-                out.reserveCapacity(items.reduce(256) { $0 + $1.stored.value.count + 48 })
-            }
-            out += ",\"items\":[".utf8
-            for (index, item) in items.enumerated() {
-                if index > 0 { out.append(0x2c) }
-                try appendJSON(item, to: &out)
-            }
-            out += Self.listEnd
-            return out
-        case .yaml:
-            list["items"] = .array(try items.map { item throws(APIError) in try document(item) })
-            return YAML.bytes(list)
-        case .protobuf:
-            var encoder = try Self.protobuf(list)
-            for item in items { encoder.append(item: try document(item)) }
-            return encoder.bytes
-        }
+    }
+
+    func listElement(_ item: StoredItem) throws(APIError) -> JSON {
+        form == .table ? row(item.kind, try item.object().wireJSON) : try document(item)
+    }
+
+    /// A whole list, its metadata given. `ListRemainder` writes the same in parts.
+    func list(_ kind: ResourceKind, _ items: [StoredItem], metadata: JSON) throws(APIError) -> Bytes
+    {
+        var list: JSON = emptyList(kind, metadata: metadata)
+        list[form == .table ? "rows" : "items"] = .array(try items.map(listElement))
+        return try encode(list)
     }
 
     func appendEvent(_ type: String, _ item: StoredItem, to out: inout Bytes, withHeaders: Bool)
         throws(APIError)
     {
         if media == .protobuf { return try appendEvent(type, json: try document(item), to: &out) }
-        out += "{\"type\":\"\(type)\",\"object\":".utf8
+        if out.isEmpty { out.reserveCapacity(item.stored.value.count + 96) }
+        out += "{\"type\":\"".utf8
+        out += type.utf8
+        out += "\",\"object\":".utf8
         try appendJSON(item, to: &out, withHeaders: withHeaders)
         out += "}\n".utf8
     }
@@ -80,7 +71,7 @@ extension Representation {
         out.append(0x0a)
     }
 
-    private static func protobuf(_ json: JSON) throws(APIError) -> ProtobufEncoder {
+    static func protobuf(_ json: JSON) throws(APIError) -> ProtobufEncoder {
         guard let encoder = ProtobufEncoder(json) else {
             throw .notAcceptable([Media.json.rawValue, Media.yaml.rawValue])
         }
@@ -95,7 +86,7 @@ extension Representation {
         try document(item, withHeaders: withHeaders).write(to: &out)
     }
 
-    private func document(_ item: StoredItem, withHeaders: Bool = true) throws(APIError) -> JSON {
+    func document(_ item: StoredItem, withHeaders: Bool = true) throws(APIError) -> JSON {
         let stored: JSON = try item.object().wireJSON
         switch form {
         case .full: return item.kind.fromStorage(stored)
@@ -113,20 +104,21 @@ extension Representation {
         ]
     }
 
+    private func row(_ kind: ResourceKind, _ object: JSON) -> JSON {
+        var row: JSON = ["cells": .array(kind.rules.table.cells(object, now: .now()))]
+        switch includedObject {
+        case .none: row["object"] = .null
+        case .metadata: row["object"] = metadataJSON(object)
+        case .object: row["object"] = kind.fromStorage(object)
+        }
+        return row
+    }
+
     func table(
         _ kind: ResourceKind, _ objects: [JSON], metadata: JSON, withHeaders: Bool = true
     ) -> JSON {
         let printer = kind.rules.table
-        let now = WallTime.now()
-        let rows = objects.map { object in
-            var row: JSON = ["cells": .array(printer.cells(object, now: now))]
-            switch includedObject {
-            case .none: row["object"] = .null
-            case .metadata: row["object"] = metadataJSON(object)
-            case .object: row["object"] = kind.fromStorage(object)
-            }
-            return row
-        }
+        let rows: [JSON] = objects.map { row(kind, $0) }
         var table: JSON = [
             "kind": "Table", "apiVersion": .string("meta.k8s.io/" + metaVersion),
             "metadata": metadata,

@@ -1,29 +1,98 @@
 import Basics
+import Documents
 import Objects
 
-/// The unsent part of a long JSON list. It reads the store page by page, at the list's revision.
+/// The unsent part of a long list, which is encoded as the client reads it.
 struct ListRemainder: Sendable {
-    static let pageItems: Int64 = 500
+    /// Protobuf states a list's length first. Items beyond this size are encoded twice, not held.
+    private static let heldBytesMax: Int = 8 << 20
 
-    let service: ResourceService
-    let selection: Selection
-    let options: ResourceVersionOptions
-    let representation: Representation
-    var position: ContinueToken?
+    private let representation: Representation
+    private var cursor: ListCursor
+    /// The list without items.
+    private let shell: JSON
+    private var held: [Bytes] = []
+    private var hasItems: Bool = false
+    private var end: Bytes?
+
+    /// The start of a list in JSON or protobuf. A short list is complete.
+    static func response(
+        _ cursor: ListCursor, as representation: Representation, metadata: JSON
+    ) async throws(APIError) -> APIResponse {
+        var rest: ListRemainder = ListRemainder(cursor, representation, metadata)
+        var start: Bytes = []
+        if representation.media == .protobuf {
+            start = try await rest.measure()
+        } else {
+            start = rest.shell.bytes()
+            start.removeLast()
+            start += (representation.form == .table ? ",\"rows\":[" : ",\"items\":[").utf8
+            rest.end = Bytes("]}\n".utf8)
+        }
+        start += try await rest.next() ?? []
+        var response: APIResponse = APIResponse(body: start)
+        if rest.end != nil { response.remainder = Indirect(rest) }
+        return response
+    }
+
+    /// Keeps `APIResponse` small.
+    final class Indirect: Sendable {
+        let value: ListRemainder
+
+        init(_ value: ListRemainder) { self.value = value }
+    }
+
+    private init(_ cursor: ListCursor, _ representation: Representation, _ metadata: JSON) {
+        self.cursor = cursor
+        self.representation = representation
+        shell = representation.emptyList(cursor.selection.kind, metadata: metadata)
+    }
 
     /// The next bytes of the response, or nil at its end.
     mutating func next() async throws(APIError) -> Bytes? {
-        guard let token: ContinueToken = position else { return nil }
-        let page: ResourceService.Page = try await service.collect(
-            selection, options, limit: Self.pageItems, token: token)
-        position = page.next
-        var out: Bytes = []
-        out.reserveCapacity(page.items.reduce(8) { $0 + $1.stored.value.count + 48 })
-        for item in page.items {
-            out.append(0x2c)
-            try representation.appendJSON(item, to: &out)
+        guard let last: Bytes = end else { return nil }
+        var out: Bytes = held.isEmpty ? try encode(await cursor.next()) : held.removeFirst()
+        if held.isEmpty, cursor.isAtEnd {
+            out += last
+            end = nil
         }
-        if page.next == nil { out += Representation.listEnd }
+        return out
+    }
+
+    /// Returns what precedes the items of a protobuf list.
+    private mutating func measure() async throws(APIError) -> Bytes {
+        var ahead: ListCursor = cursor
+        var size: Int = 0
+        while !ahead.isAtEnd {
+            let part: Bytes = try encode(await ahead.next())
+            size += part.count
+            guard size <= Self.heldBytesMax else { continue }
+            held.append(part)
+            cursor = ahead
+        }
+        let frame: (start: Bytes, end: Bytes) = try Representation.protobuf(shell)
+            .frame(itemBytes: size)
+        end = frame.end
+        return frame.start
+    }
+
+    private mutating func encode(_ items: [StoredItem]) throws(APIError) -> Bytes {
+        var out: Bytes = []
+        out.reserveCapacity(items.reduce(8) { $0 + $1.stored.value.count + 48 })
+        if representation.media == .protobuf {
+            let list: ProtobufEncoder = try Representation.protobuf(shell)
+            for item in items { out += list.encode(item: try representation.document(item)) }
+            return out
+        }
+        for item in items {
+            if hasItems { out.append(UInt8(ascii: ",")) }
+            hasItems = true
+            if representation.form == .table {
+                try representation.listElement(item).write(to: &out)
+            } else {
+                try representation.appendJSON(item, to: &out)
+            }
+        }
         return out
     }
 }

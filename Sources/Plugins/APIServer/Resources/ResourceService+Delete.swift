@@ -43,9 +43,9 @@ extension ResourceService {
     func deleteCollection(_ context: RequestContext) async throws(APIError) -> APIResponse {
         let options = try deleteOptions(context)
         let write = try context.writeOptions()
-        let page = try await listPage(context)
+        var (page, cursor): (Page, ListCursor) = try await open(context)
         var deleted: [StoredItem] = []
-        for item in page.items {
+        for item in try await cursor.all() {
             let object = try item.object()
             do {
                 let result = try await pipeline.delete(
@@ -55,9 +55,9 @@ extension ResourceService {
                 if error.code != 404 { throw error }
             }
         }
-        return APIResponse(
-            body: try context.representation.list(
-                context.kind, deleted,
-                metadata: ["resourceVersion": .string(String(page.revision))]))
+        cursor.read = deleted[...]
+        return try await respond(
+            cursor, as: context.representation,
+            metadata: ["resourceVersion": .string(String(page.revision))])
     }
 }

@@ -19,38 +19,28 @@ extension ResourceService {
     }
 
     func list(_ context: RequestContext) async throws(APIError) -> APIResponse {
-        if let response: APIResponse = try await streamedList(context) { return response }
-        let page = try await listPage(context)
+        let (page, cursor): (Page, ListCursor) = try await open(context)
         var metadata: JSON = ["resourceVersion": .string(String(page.revision))]
         if let next = page.next { metadata["continue"] = .string(next.text) }
         if let remaining = page.remaining { metadata["remainingItemCount"] = .integer(remaining) }
-        return APIResponse(
-            body: try context.representation.list(context.kind, page.items, metadata: metadata))
+        return try await respond(cursor, as: context.representation, metadata: metadata)
     }
 
-    /// The start of a whole collection in JSON. Nil for any other list.
-    private func streamedList(_ context: RequestContext) async throws(APIError) -> APIResponse? {
-        let wanted: Representation = context.representation
-        guard wanted.media == .json, wanted.form != .table, context.kind.custom == nil,
-            context.query["continue"] == nil, context.request.head.method == "GET"
-        else { return nil }
-        let selection: Selection = try Selection(context)
-        let options = try ResourceVersionOptions(context.query, isWatch: false)
-        let size: Int64 = ListRemainder.pageItems
-        guard selection.isEverything, let limit: Int64 = Int64(context.query["limit"] ?? "0"),
-            limit == 0 || options.version == 0,
-            options.exactVersion(limit: size) == options.exactVersion(limit: 0)
-        else { return nil }
-        let page: Page = try await collect(selection, options, limit: size, token: nil)
-        let metadata: JSON = ["resourceVersion": .string(String(page.revision))]
-        var response: APIResponse = APIResponse(
-            body: try wanted.list(context.kind, page.items, metadata: metadata))
-        guard let next: ContinueToken = page.next else { return response }
-        response.body.removeLast(Representation.listEnd.count)
-        response.remainder = ListRemainder(
-            service: self, selection: selection, options: options, representation: wanted,
-            position: next)
-        return response
+    func respond(
+        _ cursor: ListCursor, as wanted: Representation, metadata: JSON
+    ) async throws(APIError) -> APIResponse {
+        let isLong: Bool =
+            cursor.storePosition != nil || cursor.read.count + cursor.cached.count > 16
+        return try await withTaskExecutorPreference(offLoop(if: isLong)) {
+            () async throws(APIError) in
+            guard wanted.media == .yaml else {
+                return try await ListRemainder.response(cursor, as: wanted, metadata: metadata)
+            }
+            var rest: ListCursor = cursor
+            let items: [StoredItem] = try await rest.all()
+            return APIResponse(
+                body: try wanted.list(cursor.selection.kind, items, metadata: metadata))
+        }
     }
 
     struct Page {
@@ -60,17 +50,26 @@ extension ResourceService {
         var remaining: Int64?
     }
 
-    func listPage(_ context: RequestContext) async throws(APIError) -> Page {
-        let selection: Selection = try Selection(context)
-        var page: Page = try await storedPage(selection, context.query)
-        page.items = try await selection.presented(page.items)
-        return page
+    /// The page that a request asks for. Its items are in the cursor.
+    func open(_ context: RequestContext) async throws(APIError) -> (Page, ListCursor) {
+        var cursor: ListCursor = ListCursor(
+            service: self, selection: try Selection(context),
+            options: try ResourceVersionOptions(context.query, isWatch: false))
+        var page: Page = try await storedPage(&cursor, context.query)
+        (cursor.read, page.items) = (page.items[...], [])
+        if context.kind.custom != nil {
+            // A failed conversion must become an error status, not a broken response.
+            let stored: [StoredItem] = try await cursor.all()
+            cursor.read = try await cursor.selection.presented(stored)[...]
+        }
+        return (page, cursor)
     }
 
     private func storedPage(
-        _ selection: Selection, _ query: QueryParameters
+        _ cursor: inout ListCursor, _ query: QueryParameters
     ) async throws(APIError) -> Page {
-        let options = try ResourceVersionOptions(query, isWatch: false)
+        let selection: Selection = cursor.selection
+        let options: ResourceVersionOptions = cursor.options
         var limit: Int64 = 0
         if let text = query["limit"] {
             guard let number = Int64(text) else {
@@ -92,10 +91,24 @@ extension ResourceService {
         } else if selection.isSelective, options.exactVersion(limit: limit) == nil,
             let list: CachedList = try await cachedList(selection, options)
         {
-            return try firstPage(of: list, selection, limit: Int(limit))
+            var page: Page = Page(revision: list.revision, items: [])
+            cursor.cached = list.objects.prefix(limit > 0 ? Int(limit) : .max)
+            if cursor.cached.count < list.objects.count, let last = cursor.cached.last {
+                page.next = selection.token(after: last.keyValue, at: list.revision)
+            }
+            return page
         }
         do throws(APIError) {
-            return try await collect(selection, options, limit: limit, token: token)
+            if limit > 0 {
+                return try await collect(selection, options, limit: limit, token: token)
+            }
+            // Reading in batches must not imply an exact version, as a client's limit does.
+            var batched: ResourceVersionOptions = options
+            batched.match = options.match ?? .notOlderThan
+            let first: Page = try await collect(
+                selection, batched, limit: Int64(ListCursor.batchItems), token: token)
+            cursor.storePosition = first.next
+            return Page(revision: first.revision, items: first.items)
         } catch {
             throw error.code == 410 ? token?.expiry ?? error : error
         }
@@ -108,26 +121,16 @@ extension ResourceService {
         // Version 0 must be served without a quorum, which loading a kind may need.
         if options.version == 0, cache.version(of: [selection.selector.kind]) == nil { return nil }
         do throws(StoreError) {
-            let list: CachedList = try await cache.list(
-                selection.selector, options.version == nil ? .current : .local)
+            let list: CachedList = try await withTaskExecutorPreference(
+                offLoop(if: !selection.isIndexed)
+            ) { () async throws(StoreError) in
+                try await cache.list(selection.selector, options.version == nil ? .current : .local)
+            }
             return list.revision >= options.version ?? 0 ? list : nil
         } catch {
             guard options.version == nil else { return nil }
             throw APIError(error)
         }
-    }
-
-    private func firstPage(
-        of list: CachedList, _ selection: Selection, limit: Int
-    ) throws(APIError) -> Page {
-        var page: Page = Page(revision: list.revision, items: [])
-        for object in list.objects.prefix(limit > 0 ? limit : .max) {
-            page.items.append(try StoredItem(kind: selection.kind, keyValue: object.keyValue))
-        }
-        if page.items.count < list.objects.count {
-            page.next = selection.token(after: list.objects[limit - 1].keyValue, at: list.revision)
-        }
-        return page
     }
 
     /// Reads ranges until `limit` objects are selected; all ranges are of one revision.

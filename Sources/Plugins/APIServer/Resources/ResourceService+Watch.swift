@@ -17,7 +17,7 @@ extension ResourceService {
         let sendsBookmarks: Bool = query.flag("allowWatchBookmarks")
         let isStreamingList: Bool = query.flag("sendInitialEvents")
         var start: Int64 = options.version ?? 0
-        var initial: [KeyValue] = []
+        var initial: [CachedObject] = []
         if isStreamingList || (start == 0 && !query.has("sendInitialEvents")) {
             (initial, start) = try await initialState(selection, options)
         } else if start == 0 {
@@ -29,7 +29,11 @@ extension ResourceService {
             selection: selection, representation: context.representation, writer: writer)
         session.start()
         do {
-            try await session.sendInitial(initial)
+            try await withTaskExecutorPreference(offLoop(if: initial.count > 16)) {
+                for first in stride(from: 0, to: initial.count, by: 500) {
+                    try await session.sendInitial(initial[first...].prefix(500).map(\.keyValue))
+                }
+            }
             initial = []
             if isStreamingList { try await session.sendBookmark(start, endsInitial: true) }
             try await session.flush()
@@ -57,16 +61,18 @@ extension ResourceService {
     /// From the cache, the bytes are shared among all clients that are starting a watch.
     private func initialState(
         _ selection: Selection, _ options: ResourceVersionOptions
-    ) async throws(APIError) -> ([KeyValue], Int64) {
+    ) async throws(APIError) -> ([CachedObject], Int64) {
         var request: RangeRequest = RangeRequest(selection.selector.range)
         if request.range.end != .single,
             let list: CachedList = try await cachedList(selection, options)
         {
-            return (list.objects.map(\.keyValue), list.revision)
+            return (list.objects, list.revision)
         }
         request.isSerializable = options.version != nil
         let response: RangeResponse = try await firstRange(request, options, isPinned: false)
-        return (response.keyValues.filter(selection.matches), response.revision)
+        let kind: ResourceKind = selection.selector.kind
+        let objects: [CachedObject] = response.keyValues.map { CachedObject($0, kind: kind) }
+        return (objects.filter(selection.selector.matches), response.revision)
     }
 
     private func follow(
@@ -113,7 +119,9 @@ extension ResourceService {
                     error.code == .compacted
                         ? .tooOld(asked: start, oldest: error.compactRevision) : APIError(error))
             }
-            for event in batch.events { try await session.send(event) }
+            try await withTaskExecutorPreference(offLoop(if: batch.events.count > 64)) {
+                for event in batch.events { try await session.send(event) }
+            }
             if batch.events.isEmpty, sendsBookmarks {
                 try await session.sendBookmark(max(start, batch.revision), endsInitial: false)
             }

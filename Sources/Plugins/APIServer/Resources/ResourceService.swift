@@ -11,7 +11,7 @@ import Objects
 import Store
 
 /// REST over the store, one way for all kinds: the verbs stand in the extensions.
-struct ResourceService: Sendable {
+final class ResourceService: Sendable {
     let store: any Store
     let cache: ObjectCache
     let allocator: ServiceAllocator
@@ -20,6 +20,21 @@ struct ResourceService: Sendable {
     let dynamicAdmission: DynamicAdmission
     let metrics: Metrics
     let tunnels: AgentTunnels
+
+    init(
+        store: any Store, cache: ObjectCache, allocator: ServiceAllocator, pipeline: WritePipeline,
+        access: AccessControl, dynamicAdmission: DynamicAdmission, metrics: Metrics,
+        tunnels: AgentTunnels
+    ) {
+        self.store = store
+        self.cache = cache
+        self.allocator = allocator
+        self.pipeline = pipeline
+        self.access = access
+        self.dynamicAdmission = dynamicAdmission
+        self.metrics = metrics
+        self.tunnels = tunnels
+    }
 
     /// Tries of a write that loses against other writers before the client is told.
     static let attemptsMax = 64

@@ -47,6 +47,13 @@ struct Selection: Sendable {
     /// Whether the store would return objects that the cache's indexes can leave out.
     var isSelective: Bool { !isEverything && selector.range.end != .single }
 
+    /// Whether the cache finds the objects without going through a namespace or decoding many.
+    var isIndexed: Bool {
+        selector.node?.isEmpty == false
+            || selector.filter == nil
+                && selector.labels.requirements.contains { $0.operator == .equals }
+    }
+
     func matches(_ keyValue: KeyValue) -> Bool {
         isEverything || selector.matches(CachedObject(keyValue, kind: selector.kind))
     }

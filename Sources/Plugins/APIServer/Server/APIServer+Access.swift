@@ -68,9 +68,7 @@ extension RequestInfo {
         var action = AccessRequest(
             verb: verb, group: group, resource: resource, subresource: subresource,
             namespace: namespace, name: name)
-        if let first = subresource.split(separator: "/").first {
-            action.subresource = String(first)
-        }
+        if let first = subresource.fields(separator: "/").first { action.subresource = first }
         // A RoleBinding grants nothing on cluster-scoped objects, whatever the path says.
         if let kind, !kind.isNamespaced, kind != .namespace { action.namespace = "" }
         if verb == "list" || verb == "watch", name.isEmpty, let text = query["fieldSelector"] {

@@ -6,7 +6,8 @@ import DynamicAdmission
 import Fairness
 public import HTTP
 import Kinds
-import NIOCore
+public import NIOCore
+import NIOPosix
 public import ObjectCache
 public import Objects
 public import Store
@@ -41,6 +42,11 @@ public final class APIServer: Sendable {
             ServiceAllocator(cidr: serviceRange) != nil
         }
     }
+
+    private static let briefBodyBytesMax: Int = 16 << 10
+    /// For the API port. Requests run on these threads, so the store's ports must not share them.
+    public static let eventLoops: any EventLoopGroup = MultiThreadedEventLoopGroup(
+        numberOfThreads: min(16, max(2, System.coreCount)))
 
     /// Tunnels of node agents: `HTTPServer.start(onTunnel: server.tunnels.accept)`.
     public let tunnels = AgentTunnels()
@@ -102,7 +108,7 @@ public final class APIServer: Sendable {
         APIHandler(
             api: AsyncHTTPHandler(bodyBytesMax: Limits.apiBodyBytesMax) { request, writer in
                 await self.respond(request, writer)
-            }, agentHandler: options.agentHandler)
+            }.onEventLoop(), agentHandler: options.agentHandler)
     }
 
     /// Serves one request. A given `user` takes the place of the request's credentials.
@@ -138,11 +144,17 @@ public final class APIServer: Sendable {
             {
                 flowControl.release(claim)
             }
-            response = try await route(request, info, query, kind, Identity(info: user), writer)
-            if audit?.record?.level == AuditPolicy.Level.requestResponse {
-                while let part: Bytes = try await response?.remainder?.next() {
-                    response?.body.append(contentsOf: part)
+            let identity: Identity = Identity(info: user)
+            if info.isBrief(kind), request.body.count <= Self.briefBodyBytesMax {
+                response = try await route(request, info, query, kind, identity, writer)
+            } else {
+                response = try await withTaskExecutorPreference(offLoop()) {
+                    () async throws(APIError) in
+                    try await self.route(request, info, query, kind, identity, writer)
                 }
+            }
+            if audit?.record?.level == AuditPolicy.Level.requestResponse {
+                try await response?.gather()
             }
         } catch {
             failure = error

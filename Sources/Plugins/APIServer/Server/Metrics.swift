@@ -13,6 +13,11 @@ final class Metrics: MetricSource {
         var code: Int
         var isStream: Bool
 
+        func hash(into hasher: inout Hasher) {
+            hasher.combine(resource)
+            hasher.combine(code &* 16 &+ verb.utf8.count)
+        }
+
         /// Labels in the order of the exposition.
         var labels: String {
             let target: String = "group=\"\(group)\",resource=\"\(resource)\",scope=\"\(scope)\""

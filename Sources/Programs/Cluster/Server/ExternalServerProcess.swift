@@ -1,3 +1,4 @@
+import APIServer
 import Basics
 import HTTP
 import Keyspace
@@ -38,7 +39,7 @@ package struct ExternalServerProcess {
                 directory: directory, replica: replica, store: store, log: log,
                 kubernetes: kubernetes
             ).withEncryption()
-            port = try await plane.serve(group, until: stop)
+            port = try await plane.serve(APIServer.eventLoops, until: stop)
             link?.send(.ready)
             let compaction = CompactionService(
                 store: store, intervalSeconds: compactionSeconds, log: { log.warning($0) })

@@ -1,3 +1,4 @@
+import APIServer
 import Basics
 import EtcdAPI
 import Glibc
@@ -47,7 +48,7 @@ package struct ServerProcess {
                     kubernetes: options.kubernetes, limits: limits,
                     snapshotFolder: snapshots.folder, admin: admin
                 ).withEncryption()
-            apiPort = try await plane?.serve(group, until: stop)
+            apiPort = try await plane?.serve(APIServer.eventLoops, until: stop)
             try noteBootstrap()
             link?.send(.ready)
             await runPlugins(plane, store, running, group, until: stop)

@@ -1,4 +1,5 @@
 public import Basics
+import HTTP
 public import Keyspace
 public import Replica
 import ReplicaCore
@@ -26,7 +27,11 @@ public struct LocalStore: Store {
     }
 
     public func range(_ request: RangeRequest, _ done: @escaping Completion<RangeResponse>) {
-        read(request) { result in done(result.flatMap { $0.range(request) }) }
+        let range: KeyRange = request.range
+        let isOneKey: Bool = range.end == .single || range.end == .before(range.start + [0])
+        read(request, on: isOneKey ? LoopExecutor.currentQueue : nil) { result in
+            done(result.flatMap { $0.range(request) })
+        }
     }
 
     public func range(

@@ -1,0 +1,35 @@
+public import Basics
+import Glibc
+
+/// Runs tasks on a connection's event loop. For a small request, waking another thread and being
+/// woken by it cost more than the work.
+public final class LoopExecutor: TaskExecutor {
+    /// Holds the executor whose job the thread is running.
+    private static let key: pthread_key_t = {
+        var key: pthread_key_t = pthread_key_t()
+        let result: Int32 = unsafe pthread_key_create(&key, nil)
+        precondition(result == 0, "pthread_key_create: \(result)")
+        return key
+    }()
+
+    private let queue: any WorkQueue
+
+    init(_ queue: any WorkQueue) {
+        self.queue = queue
+    }
+
+    /// The event loop of the calling task, if it runs on one.
+    public static var currentQueue: (any WorkQueue)? {
+        guard let raw = unsafe pthread_getspecific(key) else { return nil }
+        return unsafe Unmanaged<LoopExecutor>.fromOpaque(raw).takeUnretainedValue().queue
+    }
+
+    public func enqueue(_ job: consuming ExecutorJob) {
+        let unowned: UnownedJob = UnownedJob(job)
+        queue.run { [self] in
+            unsafe pthread_setspecific(Self.key, Unmanaged.passUnretained(self).toOpaque())
+            unsafe unowned.runSynchronously(on: asUnownedTaskExecutor())
+            pthread_setspecific(Self.key, nil)
+        }
+    }
+}
