@@ -18,6 +18,30 @@ import Testing
         #expect(listener.text == "+a1@3 |3 +a2@4 -a1@5 |5")
     }
 
+    @Test func watchersOfSharedAndOverlappingRangesComeAndGo() throws {
+        let fixture = try Fixture()
+        var random = SeededRandom(seed: 1)
+        let names: [String] = ["a", "ab", "abc", "b", "bc", "c"]
+        var waiting: [(prefix: String, listener: Listener)] = []
+        for revision in 2..<200 {
+            for name in names.shuffled(using: &random).prefix(3) {
+                let range: KeyRange = .prefix(Bytes(name.utf8))
+                let listener = Listener(fixture.keyspace.watch(WatchRequest(range)))
+                listener.pull()
+                waiting.append((name, listener))
+            }
+            waiting.shuffle(using: &random)
+            waiting.removeLast().listener.watch.cancel()
+            let key: String = try #require(names.randomElement(using: &random))
+            try fixture.put(key, "1")
+            for (prefix, listener) in waiting {
+                let heard: String = key.hasPrefix(prefix) ? "+\(key)@\(revision) |\(revision)" : ""
+                #expect(listener.text == heard)
+            }
+            waiting.removeAll { key.hasPrefix($0.prefix) }
+        }
+    }
+
     @Test(arguments: [1 << 20, 1])
     func historyIsReadFromMemoryOrFromTheFile(recentEventBytesMax: Int) throws {
         let fixture = try Fixture { $0.recentEventBytesMax = recentEventBytesMax }

@@ -1,5 +1,5 @@
 public import Admission
-import Basics
+public import Basics
 public import Keyspace
 import Kinds
 import ObjectCache
@@ -33,6 +33,17 @@ public final class GatedStore: Store {
                 done(.failure(error))
             }
         }
+    }
+
+    /// A read that needs no filter, such as a heartbeat's, stays on the connection's thread.
+    public func range(
+        _ request: RangeRequest, as encoding: any RangeEncoding, on queue: (any WorkQueue)?,
+        _ done: @escaping Completion<RangeAnswer>
+    ) {
+        if case .everything = client.visibility(of: request.range) {
+            return store.range(request, as: encoding, on: queue, done)
+        }
+        wholeRange(request, as: encoding, done)
     }
 
     private func read(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {

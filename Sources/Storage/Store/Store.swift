@@ -67,6 +67,14 @@ extension Store {
         _ request: RangeRequest, as encoding: any RangeEncoding,
         on queue: (any WorkQueue)?, _ done: @escaping Completion<RangeAnswer>
     ) {
+        wholeRange(request, as: encoding, done)
+    }
+
+    /// Reads the range into memory and then encodes it.
+    package func wholeRange(
+        _ request: RangeRequest, as encoding: any RangeEncoding,
+        _ done: @escaping Completion<RangeAnswer>
+    ) {
         range(request) { result in
             done(
                 result.map { response in

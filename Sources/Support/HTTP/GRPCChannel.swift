@@ -94,6 +94,11 @@ public final class GRPCChannel: @unchecked Sendable {
         return GRPCClientStream(call)
     }
 
+    /// The connection in use, if any, for plain HTTP requests to the same server.
+    public func currentConnection() async -> HTTPClientConnection? {
+        try? await eventLoop.submit { self.connection }.get()
+    }
+
     /// Fails what is open and takes no more calls.
     public func close() {
         onLoop {

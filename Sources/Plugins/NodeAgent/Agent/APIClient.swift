@@ -1,33 +1,35 @@
 import Basics
 import Documents
 public import HTTP
-public import NIOCore
+import NIOCore
 
-/// Posts to the Kubernetes API with the node's certificate, trying each server in turn.
+/// Posts to the Kubernetes API with the node's certificate. It shares the store channel's
+/// connection, and if that fails tries each server in turn.
 public final class APIClient: Sendable {
     private let endpoints: @Sendable () -> [GRPCChannel.Endpoint]
     private let tls: TLSClientOptions
-    private let group: any EventLoopGroup
-    /// A connection that no request is using.
-    private let idle: Locked<HTTPClientConnection?> = Locked(nil)
+    private let channel: GRPCChannel
 
     public init(
         endpoints: @escaping @Sendable () -> [GRPCChannel.Endpoint], tls: TLSClientOptions,
-        group: any EventLoopGroup
+        channel: GRPCChannel
     ) {
         self.endpoints = endpoints
         self.tls = tls
-        self.group = group
+        self.channel = channel
     }
 
     func post(_ path: String, _ body: JSON) async throws -> JSON {
         let request = HTTPClientRequest(
             method: "POST", target: path, headers: ["content-type": "application/json"])
         var response: HTTPClientResponse?
-        if let connection = swapIdle(nil) { response = await send(request, body, on: connection) }
+        if let connection = await channel.currentConnection() {
+            response = await send(request, body, on: connection)
+        }
         for endpoint in endpoints() where (response?.status ?? 500) >= 500 {
             let connection: HTTPClientConnection? = try? await HTTPClientConnection.connect(
-                host: endpoint.host, port: endpoint.port, tls: tls, group: group)
+                host: endpoint.host, port: endpoint.port, tls: tls, group: channel.eventLoop)
+            defer { connection?.close() }
             if let connection { response = await send(request, body, on: connection) }
         }
         guard let response else { throw RuntimeError("Unavailable", "no API server responded") }
@@ -41,21 +43,11 @@ public final class APIClient: Sendable {
     private func send(
         _ request: HTTPClientRequest, _ body: JSON, on connection: HTTPClientConnection
     ) async -> HTTPClientResponse? {
-        let timer: Scheduled<Void> = connection.eventLoop.scheduleTask(in: .seconds(10)) {
-            connection.close()
+        let response: HTTPClientResponse?? = await interruptible {
+            try? await connection.request(request, body: body.bytes())
+        } by: {
+            try? await Task.sleep(for: .seconds(10))
         }
-        defer { timer.cancel() }
-        let response: HTTPClientResponse? = try? await connection.request(
-            request, body: body.bytes())
-        (response == nil ? connection : swapIdle(connection))?.close()
-        return response
-    }
-
-    private func swapIdle(_ connection: HTTPClientConnection?) -> HTTPClientConnection? {
-        idle.withLock { idle in
-            let previous: HTTPClientConnection? = idle
-            idle = connection
-            return previous
-        }
+        return response ?? nil
     }
 }

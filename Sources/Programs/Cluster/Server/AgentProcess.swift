@@ -48,7 +48,7 @@ package struct AgentProcess {
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
         configuration.clusterDNS = network.nameserver(kubernetes)
-        configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, group: group)
+        configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, channel: channel)
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
         configuration.log = { [log] in log.warning($0) }

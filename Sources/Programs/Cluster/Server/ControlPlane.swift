@@ -58,6 +58,8 @@ struct ControlPlane {
         api.withLock { $0 = server }
         let join: JoinService? = try await joinService(WritePipeline(cache: cache))
         let handler: any HTTPHandler = withDashboard(server, group)
+        var limits: HTTPLimits = self.limits
+        limits.connectionsMax = DescriptorLimit.apiConnectionsMax
         let port = try await HTTPServer.start(
             host: join == nil ? replica.host : "0.0.0.0", port: replica.apiPort,
             tls: try CertificateFiles.server(

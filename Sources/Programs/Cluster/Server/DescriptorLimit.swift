@@ -15,13 +15,16 @@ enum DescriptorLimit {
         _ = unsafe setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
     }
 
-    /// Connections that each of so many ports may have.
-    static func connectionsMax(ports: Int) -> Int {
+    /// The API port gets the larger share, because every host holds three connections to it.
+    static var apiConnectionsMax: Int { connectionsMax / 4 * 3 }
+
+    /// Connections that all ports together may have.
+    static var connectionsMax: Int {
         var limit = rlimit()
         guard unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else {
             return .max
         }
         let all = Int(clamping: limit.rlim_cur)
-        return max(all / 4, all - reserved) / ports
+        return max(all / 4, all - reserved)
     }
 }

@@ -23,6 +23,7 @@ package struct ExternalServerProcess {
 
     /// Runs until `stop` ends.
     package func run(until stop: StopLatch) async throws {
+        DescriptorLimit.raise()
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
         let tls = try external.tls()
         let endpoints = try external.addresses()

@@ -107,7 +107,7 @@ package struct ServerProcess {
 
     private var limits: HTTPLimits {
         var limits = HTTPLimits()
-        limits.connectionsMax = DescriptorLimit.connectionsMax(ports: layout.isStoreOnly ? 1 : 2)
+        limits.connectionsMax = DescriptorLimit.connectionsMax / (layout.isStoreOnly ? 1 : 4)
         limits.budget = budget
         return limits
     }

@@ -111,7 +111,7 @@ extension WatchHub.Inner {
             waitingForKey[range.start]?.remove(progress)
             if waitingForKey[range.start]?.isEmpty == true { waitingForKey[range.start] = nil }
         } else {
-            waitingForRange.remove(progress)
+            waitingForRange.remove(progress, of: range)
         }
     }
 
@@ -156,7 +156,10 @@ extension WatchHub.Inner {
         let first = groups.first?.first ?? 0
         // Many watch the same, one behind the other.
         var last: (watch: KeyspaceWatch, isInterested: Bool)?
-        return waitingForRange.take { watch in
+        func isAffected(_ range: KeyRange) -> Bool {
+            groups.contains { $0.events.contains { range.contains($0.keyValue.key) } }
+        }
+        return waitingForRange.take(in: isAffected) { watch in
             let isComplete = watch.progress.value.position <= first
             if isComplete, let last, last.watch.request.isAlike(watch.request) {
                 return last.isInterested
@@ -179,7 +182,7 @@ extension WatchHub.Inner {
             all += waitingForKey[key]?.take { _ in true } ?? []
         }
         waitingForKey = [:]
-        all += waitingForRange.take { _ in true }
+        all += waitingForRange.take(in: { _ in true }, { _ in true })
         for watch in behind { watch.progress.value.isBehind = false }
         all += behind
         behind = []

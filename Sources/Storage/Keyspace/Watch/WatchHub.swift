@@ -13,7 +13,7 @@ final class WatchHub: Sendable {
         /// Waiting watchers of one key, by key.
         var waitingForKey: [Bytes: WaitingList] = [:]
         /// Waiting watchers of ranges.
-        var waitingForRange = WaitingList()
+        var waitingForRange = RangeWaiters()
         /// What the last watcher was answered from the ring: watchers that are alike share it.
         var collected: Collected?
         /// Watchers that have to read history.
