@@ -86,6 +86,7 @@ let package = Package(
         .executable(name: "store-load", targets: ["store-load"]),
         .executable(name: "crash-images", targets: ["crash-images"]),
         .executable(name: "store-bench", targets: ["store-bench"]),
+        .executable(name: "node-load", targets: ["node-load"]),
         .executable(name: "keyspace-bench", targets: ["keyspace-bench"]),
     ],
     dependencies: [
@@ -280,6 +281,10 @@ let package = Package(
             dependencies: [
                 "Basics", "Keyspace", "HTTP", "EtcdMessages", arguments, nioCore, nioPosix,
             ], path: "tools/store-bench", swiftSettings: house),
+        .executableTarget(
+            name: "node-load",
+            dependencies: objects + network + ["Host", "PKI", "CJemalloc", arguments],
+            path: "tools/node-load", swiftSettings: house, linkerSettings: standalone),
         .executableTarget(
             name: "keyspace-bench", dependencies: ["Basics", "Keyspace", arguments],
             path: "tools/keyspace-bench", swiftSettings: house),

@@ -1,15 +1,19 @@
 """Pods created and bound per second, beside kube-apiserver, etcd, kube-scheduler and
-kube-controller-manager. Every measurement gets a new cluster with one server."""
+kube-controller-manager; and Martlet's time, memory and API latency with simulated nodes and
+running pods. Every measurement gets a new cluster with one server."""
 
 import argparse
+import resource
 from pathlib import Path
 
 from ratio_plot import Ratio, plot
+from scale_capacity import NODE_LOAD, Load, measure_capacity
 from scale_rate import measure_rate
-from scale_systems import missing_peer, start_martlet, start_upstream
+from scale_systems import REPLICAS, missing_peer, start_martlet, start_upstream
 
 RATE_ROWS = ["small", "plain", "spread", "anti-affinity"]
-ROWS = RATE_ROWS
+CAPACITY_ROWS = {"tenth": 10, "full": 1}
+ROWS = [*RATE_ROWS, *CAPACITY_ROWS]
 
 
 def compare_rates(options: argparse.Namespace) -> bool:
@@ -38,25 +42,58 @@ def compare_rates(options: argparse.Namespace) -> bool:
     return all(rate.bound == rate.wanted for rate in ours.values())
 
 
+def compare_sizes(options: argparse.Namespace) -> bool:
+    """Returns whether every run completed without a restart or a lost leadership."""
+    sizes = [options.nodes // part for row, part in CAPACITY_ROWS.items() if row in options.rows]
+    runs = [measure_capacity(Load(
+        nodes, nodes * options.pods_per_node, options.in_flight, options.pod_traffic,
+        options.capacity_seconds, options.rest)) for nodes in sizes]
+    is_complete = all(run.is_complete for run in runs)
+    if len(runs) == 2 and is_complete:
+        print(f"growth at ten times the size: time {runs[1].seconds / runs[0].seconds:.1f}x, "
+              f"peak memory {runs[1].peak_mib / runs[0].peak_mib:.1f}x (target at most 10x)")
+    return is_complete
+
+
 def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="tools/bench scale", description=__doc__)
     parser.add_argument("--rows", type=lambda text: text.split(","), default=ROWS,
-                        help=f"default: {','.join(ROWS)}; small has a tenth of the nodes")
+                        help=f"default: {','.join(ROWS)}; see docs/performance/kubernetes.md")
     parser.add_argument("--martlet-only", action="store_true")
     parser.add_argument("--nodes", type=int, default=5000, help="default: %(default)s")
     parser.add_argument("--pods", type=int, default=5000,
                         help="pods in a rate row (default: %(default)s)")
     parser.add_argument("--seconds", type=float, default=120,
                         help="time limit of a rate row (default: %(default)s)")
+    capacity = parser.add_argument_group("the rows tenth and full")
+    capacity.add_argument("--pods-per-node", type=int, default=30, help="default: %(default)s")
+    capacity.add_argument("--in-flight", type=int, default=500,
+                          help="pods asked for and not yet running (default: %(default)s)")
+    capacity.add_argument("--pod-traffic", action="store_true",
+                          help="also each pod's Pending status, token, reads and Events")
+    capacity.add_argument("--capacity-seconds", type=float, default=300,
+                          help="time limit of a row (default: %(default)s)")
+    capacity.add_argument("--rest", type=float, default=20,
+                          help="seconds to go on after the last pod (default: %(default)s)")
     parser.add_argument("--plot", type=Path, metavar="FILE", help="draw the ratios as SVG")
     options = parser.parse_args(arguments)
     if unknown := set(options.rows) - set(ROWS):
         parser.error(f"unknown row {min(unknown)!r}; choose from {', '.join(ROWS)}")
-    if options.nodes < 10 or options.pods < 1:
-        parser.error("it takes at least ten nodes and one pod")
+    if not (10 <= options.nodes <= 32768 and 1 <= options.pods_per_node <= 110):
+        parser.error("it takes 10 to 32,768 nodes with 1 to 110 pods each")
+    if min(options.pods, options.seconds, options.capacity_seconds, options.rest) <= 0:
+        parser.error("--pods and all times must be positive")
+    if options.in_flight < REPLICAS:
+        parser.error(f"--in-flight must be at least {REPLICAS}, the size of a Deployment")
+    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    if set(options.rows) & set(CAPACITY_ROWS) and not NODE_LOAD.exists():
+        parser.error("first: swift build -c release --product node-load")
+    if "full" in options.rows and most < (needed := 3 * options.nodes + 200):
+        parser.error(f"{options.nodes} nodes need {needed} open files; the hard limit is {most}")
     compares = not options.martlet_only and set(options.rows) & set(RATE_ROWS)
     if options.plot and not compares:
         parser.error("--plot needs a row that runs both systems")
     if compares and (reason := missing_peer()):
         parser.error(reason)
-    return 0 if compare_rates(options) else 1
+    return 0 if all([compare_rates(options), compare_sizes(options)]) else 1
