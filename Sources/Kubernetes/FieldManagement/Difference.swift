@@ -10,7 +10,11 @@ struct Difference {
     private typealias Part = (step: String, difference: Difference)
 
     init(from old: JSON?, to new: JSON?, _ shape: Shape) {
-        let old: JSON? = old == .null ? nil : old
+        let old: JSON? = old?.isNull == true ? nil : old
+        if let new, let fields: FieldSet = AddedFields.set(from: old, to: new, shape) {
+            changed = fields
+            return
+        }
         if old == new || (old == nil && new == .null) { return }
         let parts: [Part]
         // An applied null replaces an empty value, so it concerns that value's owners.
@@ -28,11 +32,13 @@ struct Difference {
         case .list(let field): parts = Self.items(old?.elements ?? [], new?.elements ?? [], field)
         }
         changed = FieldSet(isMember: old == nil, children: parts.map { ($0, $1.changed) })
+        guard new == nil || parts.contains(where: { !$1.removed.isEmpty }) else { return }
         removed = FieldSet(isMember: new == nil, children: parts.map { ($0, $1.removed) })
     }
 
     private static func members(_ old: JSONObject?, _ new: JSONObject?, _ shape: Shape) -> [Part] {
         var parts: [Part] = []
+        parts.reserveCapacity(8)
         for member in new ?? JSONObject() {
             let before: JSON? = old.flatMap { $0[member.key] ?? shape.implied(member.key) }
             if before == member.value { continue }

@@ -10,7 +10,7 @@ public struct FieldManager: Sendable {
     let now: WallTime
 
     /// Metadata that identifies the object or that the server sets. Nobody owns it.
-    private static let systemMetadata: Set<String> = [
+    private static let systemMetadata: [String] = [
         "f:name", "f:namespace", "f:uid", "f:selfLink", "f:generation", "f:resourceVersion",
         "f:creationTimestamp", "f:deletionTimestamp", "f:deletionGracePeriodSeconds",
         "f:managedFields",
@@ -46,6 +46,7 @@ public struct FieldManager: Sendable {
 
     /// Turns a write that changes nothing but the times of its entries into no change.
     public static func keepTimes(_ json: inout JSON, old: JSON) {
+        guard json["status"] == old["status"], json["spec"] == old["spec"] else { return }
         let stored: JSON? = ManagedFields.list(in: old)
         var restored: JSON = json
         restored.set(stored, at: "metadata", "managedFields")
@@ -59,16 +60,23 @@ public struct FieldManager: Sendable {
     }
 
     func record(_ difference: Difference, by manager: String, in managed: inout ManagedFields) {
-        managed.release(difference.changed.union(difference.removed))
+        managed.release(difference.removed)
         if difference.changed.isEmpty { return }
         let owner: ManagedFields.Owner = ManagedFields.Owner(
             manager: manager, isApply: false, subresource: subresource.rawValue)
+        managed.release(difference.changed, except: owner)
         managed[owner] = ManagedFields.Entry(
             owner: owner, apiVersion: kind.apiVersion, time: now.rfc3339,
             fields: difference.changed.union(managed[owner]?.fields ?? .empty))
     }
 
     func difference(from old: JSON?, to new: JSON) -> Difference {
+        var new: JSON = new
+        if old == nil {
+            // Nobody owns these, and the schema does not list them.
+            new["apiVersion"] = nil
+            new["kind"] = nil
+        }
         var result: Difference = Difference(from: old ?? [:], to: new, shape)
         result.changed = writable(result.changed)
         result.removed = writable(result.removed)
@@ -79,13 +87,20 @@ public struct FieldManager: Sendable {
     func writable(_ fields: FieldSet) -> FieldSet {
         fields.mapChildren(isMember: false) { section, set in
             if section == "f:kind" || section == "f:apiVersion" { return .empty }
+            if section != "f:metadata", subresource == .none || subresource.writesStatus {
+                return canWrite(section, "") ? set : .empty
+            }
             let isMember: Bool = set.isMember && section != "f:metadata" && canWrite(section, "")
             return set.mapChildren(isMember: isMember) { canWrite(section, $0) ? $1 : .empty }
         }
     }
 
     private func canWrite(_ section: String, _ field: String) -> Bool {
-        if section == "f:metadata", Self.systemMetadata.contains(field) { return false }
+        if section == "f:metadata",
+            Self.systemMetadata.contains(where: { $0.hasSameBytes(as: field) })
+        {
+            return false
+        }
         switch subresource {
         case .status where kind.custom != nil: return section == "f:status"
         case .status, .approval: return section == "f:status" || section == "f:metadata"

@@ -20,6 +20,7 @@ struct FieldSet: Equatable {
     /// The steps must be distinct. Empty children are dropped.
     init(isMember: Bool, children: [Child]) {
         var members: [JSONObject.Member] = []
+        if !children.isEmpty { members.reserveCapacity(children.count + 1) }
         for (step, set) in children {
             if let json = set.json { members.append(JSONObject.Member(key: step, value: json)) }
         }
@@ -27,7 +28,7 @@ struct FieldSet: Equatable {
             node = isMember ? JSONObject() : nil
             return
         }
-        members.sort { $0.key < $1.key }
+        if members.count > 1 { members.sort { $0.key < $1.key } }
         if isMember { members.insert(JSONObject.Member(key: ".", value: [:]), at: 0) }
         node = JSONObject(uniqueMembers: members)
     }
@@ -57,16 +58,43 @@ struct FieldSet: Equatable {
         return node.compactMap { $0.key == "." ? nil : ($0.key, FieldSet(stored: $0.value)) }
     }
 
+    /// The children stay in their order, so nothing needs sorting.
     func mapChildren(isMember: Bool, _ transform: (String, FieldSet) -> FieldSet) -> FieldSet {
-        FieldSet(isMember: isMember, children: children.map { ($0, transform($0, $1)) })
+        guard let node, !node.isEmpty else { return isMember ? .leaf : .empty }
+        var members: [JSONObject.Member] = []
+        members.reserveCapacity(node.count + 1)
+        if isMember { members.append(JSONObject.Member(key: ".", value: .object(JSONObject()))) }
+        for child in node where !child.key.hasSameBytes(as: ".") {
+            guard let json = transform(child.key, FieldSet(stored: child.value)).json else {
+                continue
+            }
+            members.append(JSONObject.Member(key: child.key, value: json))
+        }
+        if members.count == (isMember ? 1 : 0) { return isMember ? .leaf : .empty }
+        return FieldSet(stored: .object(JSONObject(uniqueMembers: members)))
     }
 
     func union(_ other: FieldSet) -> FieldSet {
         if other.isEmpty { return self }
         if isEmpty { return other }
+        if isSubset(of: other) { return other }
         var all: [Child] = children.map { ($0, $1.union(other[$0])) }
         all += other.children.filter { self[$0.step].isEmpty }
         return FieldSet(isMember: isMember || other.isMember, children: all)
+    }
+
+    private func isSubset(of other: FieldSet) -> Bool {
+        guard let node else { return true }
+        if other.isEmpty || (isMember && !other.isMember) { return false }
+        return node.allSatisfy {
+            $0.key.hasSameBytes(as: ".") || FieldSet(stored: $0.value).isSubset(of: other[$0.key])
+        }
+    }
+
+    private func overlaps(_ other: FieldSet) -> Bool {
+        guard let node, !other.isEmpty else { return false }
+        if isMember, other.isMember { return true }
+        return node.contains { FieldSet(stored: $0.value).overlaps(other[$0.key]) }
     }
 
     /// Halving keeps the work near linear when an object has very many owners.
@@ -76,7 +104,7 @@ struct FieldSet: Equatable {
     }
 
     func subtracting(_ other: FieldSet) -> FieldSet {
-        if isEmpty || other.isEmpty { return self }
+        guard overlaps(other) else { return self }
         return mapChildren(isMember: isMember && !other.isMember) { $1.subtracting(other[$0]) }
     }
 

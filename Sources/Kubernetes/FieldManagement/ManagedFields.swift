@@ -53,15 +53,15 @@ struct ManagedFields {
     }
 
     /// Takes the fields from all of their owners.
-    mutating func release(_ fields: FieldSet) {
-        for index in entries.indices {
+    mutating func release(_ fields: FieldSet, except keeper: Owner? = nil) {
+        for index in entries.indices where entries[index].owner != keeper {
             entries[index].fields = entries[index].fields.subtracting(fields)
         }
     }
 
     mutating func write(to object: inout JSON) {
         entries.removeAll { $0.fields.isEmpty }
-        entries.sort(by: Self.isOrdered)
+        if entries.count > 1 { entries.sort(by: Self.isOrdered) }
         foldOldUpdates()
         let list: JSON? = entries.isEmpty ? nil : .array(entries.map(Self.json))
         object.set(list, at: "metadata", "managedFields")

@@ -29,8 +29,14 @@ enum PathStep {
         case .field(let name): return "f:" + name
         case .value(let value): return "v:" + value.description
         case .keys(let keys):
-            let sorted: JSONObject = JSONObject(uniqueMembers: keys.sorted { $0.key < $1.key })
-            return "k:" + JSON.object(sorted).description
+            let isSorted: Bool = keys.count < 2 || (keys.count == 2 && keys[0].key < keys[1].key)
+            let sorted: [JSONObject.Member] = isSorted ? keys : keys.sorted { $0.key < $1.key }
+            var text: [UInt8] = []
+            text.reserveCapacity(96)
+            text.append(UInt8(ascii: "k"))
+            text.append(UInt8(ascii: ":"))
+            JSON.object(JSONObject(uniqueMembers: sorted)).write(to: &text)
+            return String(decoding: text, as: UTF8.self)
         }
     }
 

@@ -21,22 +21,19 @@ enum Shape {
     }
 
     init(_ field: SchemaField?) {
-        guard let field else {
+        guard let field, field.isGranular else {
             self = .atomic
             return
         }
         switch field.cardinality {
         case .single: self.init(elementOf: field)
-        case .map: self = field.mapType == "atomic" ? .atomic : .map(field)
-        case .repeated:
-            self =
-                field.listType == "map" || field.listType == "set" ? .list(.field(field)) : .atomic
+        case .map: self = .map(field)
+        case .repeated: self = .list(.field(field))
         }
     }
 
     init(elementOf field: SchemaField) {
-        let isAtomic: Bool = field.isAtomicStruct && field.mapType != "granular"
-        if !isAtomic, let message = field.message, !message.isStringList {
+        if field.hasGranularElements, let message = field.message, !message.isStringList {
             self = .record(message)
         } else {
             self = .atomic
@@ -81,8 +78,13 @@ enum Shape {
         guard case .record(let message) = self, let field = message.property(key) else {
             return nil
         }
-        if field.isAlwaysWritten, field.cardinality == .repeated { return .array([]) }
-        return field.impliedValue
+        return field.valueWhenAbsent
+    }
+}
+
+extension SchemaField {
+    var valueWhenAbsent: JSON? {
+        isAlwaysWritten && cardinality == .repeated ? JSON.array([]) : impliedValue
     }
 }
 
@@ -116,6 +118,7 @@ enum KeyedList {
     func step(of item: JSON) -> PathStep {
         if listKeys.isEmpty { return .value(item) }
         var keys: [JSONObject.Member] = []
+        keys.reserveCapacity(listKeys.count)
         for key in listKeys {
             var value: JSON? = item[key]
             if value?.isNull ?? true { value = defaultValue(key) ?? value }

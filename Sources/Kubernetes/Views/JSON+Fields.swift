@@ -27,7 +27,7 @@ extension JSON {
         member(key).elements.map(Value.init(field:))
     }
 
-    @inline(never) mutating func setList(_ key: String, _ values: [any FieldValue]) {
+    @inline(never) mutating func setList(_ key: String, _ values: [some FieldValue]) {
         self[key] = values.isEmpty ? nil : .array(values.map { $0.fieldJSON })
     }
 

@@ -8,8 +8,15 @@ public protocol AdmissionPlugin: Sendable {
 
 /// Changes an object after defaults and before validation.
 public protocol MutatingAdmission: AdmissionPlugin {
+    /// Whether what it adds never lacks defaults, so that they need not be applied again.
+    var addsCompleteValues: Bool { get }
+
     func mutate(
         _ request: inout AdmissionRequest, _ session: AdmissionSession) async throws(APIError)
+}
+
+extension MutatingAdmission {
+    public var addsCompleteValues: Bool { false }
 }
 
 /// Gives a valid object cluster-wide resources, such as a Service address, and adds their guards.

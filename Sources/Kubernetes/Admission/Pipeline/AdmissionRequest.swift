@@ -24,6 +24,18 @@ public struct AdmissionRequest: Sendable {
     public var namespace: String { metadata.namespace }
     var metadata: MetaV1.ObjectMeta { MetaV1.ObjectMeta(object["metadata"] ?? .null) }
 
+    var podSpec: CoreV1.PodSpec { CoreV1.Pod(object).spec }
+
+    /// Changes a pod's spec without copying it.
+    mutating func updatePodSpec(_ change: (inout CoreV1.PodSpec) -> Void) {
+        object.update("spec") { json in
+            var spec: CoreV1.PodSpec = .absent
+            swap(&spec.json, &json)
+            change(&spec)
+            swap(&spec.json, &json)
+        }
+    }
+
     public func creates(_ kind: ResourceKind) -> Bool { operation == .create && self.kind == kind }
 
     /// Whether this creates or updates the object itself, not a subresource.

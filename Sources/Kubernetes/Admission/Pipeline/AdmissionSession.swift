@@ -24,6 +24,9 @@ public final class AdmissionSession {
     var ledgers: [String: QuotaLedger] = [:]
     /// What this commit will write, by key. Reads see it in place of what is stored.
     private var staged: [ResourceKind: [Bytes: Object]] = [:]
+    /// The latest result of `settings` for each kind.
+    private var recent: [(kind: ResourceKind, namespace: String?, name: String?, found: [Object])] =
+        []
 
     public init(cache: ObjectCache, freshness: ObjectCache.Freshness) {
         self.cache = cache
@@ -53,11 +56,35 @@ public final class AdmissionSession {
         return stored.filter { own[$0.key] == nil } + added.sorted { $0.name < $1.name }
     }
 
+    /// The objects that configure a plugin: all of them, or the one with a name. The writes of a
+    /// batch mostly ask for the same ones, so the result is kept.
+    func settings(
+        _ kind: ResourceKind, namespace: String? = nil, name: String? = nil
+    ) async throws(APIError) -> [Object] {
+        if let index: Int = recent.firstIndex(where: { $0.kind === kind }) {
+            if recent[index].namespace == namespace, recent[index].name == name {
+                return recent[index].found
+            }
+            recent.remove(at: index)
+        }
+        let found: [Object]
+        if let name {
+            found =
+                try await object(kind, namespace: namespace ?? "", name: name).map { [$0] } ?? []
+        } else {
+            found = try await list(kind, namespace: namespace)
+        }
+        recent.reserveCapacity(4)
+        recent.append((kind, namespace, name, found))
+        return found
+    }
+
     public func stagedObjects(_ kind: ResourceKind) -> [Object] {
         staged[kind].map { Array($0.values) } ?? []
     }
 
     func stage(_ object: Object) async throws(APIError) {
+        recent = []
         staged[object.kind, default: [:]][object.key] = object
         if object.kind == .resourceQuota { try await QuotaLedger.adopt(object, self) }
     }
@@ -79,11 +106,29 @@ public final class AdmissionSession {
     /// The commit of writes that were admitted in this session. Quota charges come first, so that
     /// a store that commits in parts never holds an object that was not charged.
     public func commit(_ writes: [AdmittedWrite]) -> CommitRequest {
-        var request = CommitRequest(guards: writes.flatMap(\.guards), mutations: [])
-        for namespace in ledgers.keys.sorted() { ledgers[namespace]?.write(to: &request) }
-        request.mutations += writes.compactMap(\.mutation)
-        var seen: Set<CommitRequest.Guard> = []
-        request.guards = request.guards.filter { seen.insert($0).inserted }
+        var request = CommitRequest(mutations: [])
+        request.guards.reserveCapacity(2 * writes.count + ledgers.count)
+        request.mutations.reserveCapacity(writes.count)
+        var shared: CommitRequest.Guard?
+        for write in writes {
+            // Neighbours usually end with the same guard, that of their namespace.
+            for one in write.guards where one != shared { request.guards.append(one) }
+            shared = write.guards.last
+        }
+        if ledgers.count == 1 {
+            ledgers.first?.value.write(to: &request)
+        } else {
+            for namespace in ledgers.keys.sorted() { ledgers[namespace]?.write(to: &request) }
+        }
+        for write in writes {
+            if let mutation = write.mutation { request.mutations.append(mutation) }
+        }
+        let guards: [CommitRequest.Guard] = request.guards
+        if guards.count <= 4, guards.indices.allSatisfy({ !guards[..<$0].contains(guards[$0]) }) {
+            return request
+        }
+        var seen: Set<CommitRequest.Guard> = Set(minimumCapacity: guards.count)
+        request.guards = guards.filter { seen.insert($0).inserted }
         return request
     }
 }

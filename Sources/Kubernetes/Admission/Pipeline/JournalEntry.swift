@@ -35,7 +35,13 @@ public struct JournalEntry: Sendable, Equatable {
     public let time: WallTime
     /// The number of mutations that follow the entry in its commit.
     public private(set) var count: Int64 = 0
-    private var keyHashes: [Author: [Int64]] = [:]
+    private struct Share: Equatable {
+        let author: Author
+        var keyHashes: [Int64]
+    }
+
+    /// In the order of user names. A commit has few authors.
+    private var shares: [Share] = []
 
     public init(time: WallTime) { self.time = time }
 
@@ -47,7 +53,8 @@ public struct JournalEntry: Sendable, Equatable {
         time = WallTime(microseconds: microseconds)
         count = json["count"]?.intValue ?? 0
         for author in json["authors"]?.elements ?? [] {
-            keyHashes[Author(author)] = author["keys"]?.elements.compactMap(\.intValue)
+            guard let keys: [JSON] = author["keys"]?.elements else { continue }
+            shares.append(Share(author: Author(author), keyHashes: keys.compactMap(\.intValue)))
         }
     }
 
@@ -57,33 +64,44 @@ public struct JournalEntry: Sendable, Equatable {
             switch mutation {
             case .put(let key, _, _), .delete(let key):
                 if Self.omittedPrefixes.contains(where: { key.hasPrefix($0) }) { continue }
-                keyHashes[author, default: []].append(Int64(CRC32C.checksum(key)))
+                let hash: Int64 = Int64(CRC32C.checksum(key))
+                if let index: Int = shares.firstIndex(where: { $0.author == author }) {
+                    shares[index].keyHashes.append(hash)
+                } else {
+                    let place: Int? = shares.firstIndex { $0.author.user > author.user }
+                    shares.insert(
+                        Share(author: author, keyHashes: [hash]), at: place ?? shares.count)
+                }
             }
         }
     }
 
     public func author(of key: Bytes) -> Author? {
         let hash: Int64 = Int64(CRC32C.checksum(key))
-        return keyHashes.first { $0.value.contains(hash) }?.key
+        return shares.first { $0.keyHashes.contains(hash) }?.author
     }
 
     /// The commit with this entry in front, if there is anything to record.
     public func leading(_ request: CommitRequest) -> CommitRequest {
-        guard !keyHashes.isEmpty else { return request }
-        var authors: [JSON] = []
-        for (author, hashes) in keyHashes.sorted(by: { $0.key.user < $1.key.user }) {
-            let keys: JSON = .array(hashes.map(JSON.integer))
-            authors.append([
-                "user": .string(author.user), "manager": .string(author.manager),
-                "controller": .bool(author.isController), "keys": keys,
-            ])
+        guard !shares.isEmpty else { return request }
+        var text: Bytes = []
+        text.reserveCapacity(224)
+        func write(_ prefix: String, _ value: JSON) {
+            text += prefix.utf8
+            value.write(to: &text)
         }
-        let json: JSON = [
-            "format": 1, "time": .integer(time.microseconds), "count": .integer(count),
-            "authors": .array(authors),
-        ]
+        write(#"{"format":1,"time":"#, .integer(time.microseconds))
+        write(#","count":"#, .integer(count))
+        for (index, share) in shares.enumerated() {
+            write(
+                index == 0 ? #","authors":[{"user":"# : #"},{"user":"#, .string(share.author.user))
+            write(#","manager":"#, .string(share.author.manager))
+            write(#","controller":"#, .bool(share.author.isController))
+            write(#","keys":"#, .array(share.keyHashes.map(JSON.integer)))
+        }
+        text += "}]}".utf8
         var result: CommitRequest = request
-        result.mutations.insert(.put(key: Self.key, value: json.bytes(), lease: 0), at: 0)
+        result.mutations.insert(.put(key: Self.key, value: text, lease: 0), at: 0)
         return result
     }
 }

@@ -50,7 +50,7 @@ extension WritePipeline {
         _ object: Object, _ options: WriteOptions, _ session: AdmissionSession, now: WallTime
     ) async throws(APIError) -> AdmittedWrite {
         let kind: ResourceKind = object.kind
-        var random = SystemRandomNumberGenerator()
+        var random = BufferedRandom()
         let begun = try Strategy.beginCreate(
             kind, object.json, namespace: object.namespace, now: object.creationTimestamp ?? now,
             uid: object.uid.isEmpty ? Names.uid(using: &random) : object.uid, nameSuffix: "")

@@ -21,11 +21,11 @@ extension WritePipeline {
         let isNamed: Bool = !MetaV1.ObjectMeta(json["metadata"] ?? .null).name.isEmpty
         return try await run(options, mustBeNew: isNamed) { session async throws(APIError) in
             let kind: ResourceKind = try await latest(kind, session)
-            var random = SystemRandomNumberGenerator()
+            var random = BufferedRandom()
             let now = WallTime.now()
             let begun = try Strategy.beginCreate(
                 kind, json, namespace: namespace, now: now, uid: Names.uid(using: &random),
-                nameSuffix: Names.suffix(using: &random))
+                nameSuffix: isNamed ? "" : Names.suffix(using: &random))
             let request = try await reviewCreate(kind, begun, options, session, now: now)
             if options.isDryRun, try await read(kind, namespace, request.name) != nil {
                 throw APIError.alreadyExists(kind, request.name)
@@ -104,7 +104,9 @@ extension WritePipeline {
             var request = session.commit([write])
             let ownGuards: Int = request.guards.count
             request.guards += options.guards
-            request.mutations = options.mutations + request.mutations
+            if !options.mutations.isEmpty {
+                request.mutations = options.mutations + request.mutations
+            }
             switch try await commit(request.journaled(options)) {
             case .committed(_, let last):
                 result.revision = last

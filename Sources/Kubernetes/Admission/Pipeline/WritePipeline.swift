@@ -31,15 +31,16 @@ public struct WritePipeline: Sendable {
 
     /// Runs the stages between `Strategy.beginCreate` and quota.
     func reviewCreate(
-        _ kind: ResourceKind, _ json: JSON, _ options: WriteOptions, _ session: AdmissionSession,
+        _ kind: ResourceKind, _ json: consuming JSON, _ options: WriteOptions,
+        _ session: AdmissionSession,
         now: WallTime
     ) async throws(APIError) -> AdmissionRequest {
         var request = AdmissionRequest(
             operation: .create, kind: kind, subresource: .none, options: options, old: nil,
             object: json)
         trackFields(&request, now: now)
-        try await mutate(&request, session)
-        request.object = try Strategy.finishCreate(kind, request.object, now: now)
+        if try await mutate(&request, session) { Strategy.applyDefaults(kind, &request.object) }
+        try Strategy.finishCreate(kind, defaulted: &request.object, now: now)
         try await validate(&request, session)
         return request
     }
@@ -58,9 +59,10 @@ public struct WritePipeline: Sendable {
             request.object = try Strategy.beginUpdate(
                 old.kind, old: old, new: json, subresource: part, now: now)
             trackFields(&request, now: now)
-            try await mutate(&request, session)
+            let needsDefaults: Bool = try await mutate(&request, session)
             request.object = try Strategy.finishUpdate(
-                old.kind, old: old, new: request.object, subresource: part, now: now)
+                old.kind, old: old, new: request.object, subresource: part, now: now,
+                isDefaulted: !needsDefaults)
         } else {
             try await mutate(&request, session)
         }
@@ -99,12 +101,17 @@ public struct WritePipeline: Sendable {
         manager.track(&request.object, old: old)
     }
 
-    private func mutate(
+    /// Returns whether the object may lack defaults afterwards.
+    @discardableResult private func mutate(
         _ request: inout AdmissionRequest, _ session: AdmissionSession
-    ) async throws(APIError) {
+    ) async throws(APIError) -> Bool {
+        var needsDefaults: Bool = request.kind.custom != nil
         for plugin in plugins.mutators where plugin.handles(request) {
+            let before: JSON? = plugin.addsCompleteValues ? nil : request.object
             try await plugin.mutate(&request, session)
+            if let before, before != request.object { needsDefaults = true }
         }
+        return needsDefaults
     }
 
     private func validate(

@@ -1,25 +1,23 @@
+import Documents
 import Kinds
 import Objects
 import Views
 
 /// Lets a pod stay for five minutes on a node that is not ready or unreachable.
 struct DefaultTolerations: MutatingAdmission {
+    var addsCompleteValues: Bool { true }
+
     func handles(_ request: AdmissionRequest) -> Bool { request.writes(.pod) }
 
     func mutate(_ request: inout AdmissionRequest, _ session: AdmissionSession) {
-        var pod = CoreV1.Pod(request.object)
-        var tolerations: [CoreV1.Toleration] = pod.spec.tolerations
-        for key in ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"] {
-            if tolerations.contains(where: { covers($0, key) }) { continue }
-            var toleration = CoreV1.Toleration()
-            toleration.key = key
-            toleration.operator = "Exists"
-            toleration.effect = "NoExecute"
-            toleration.tolerationSeconds = 300
-            tolerations.append(toleration)
+        let given: [CoreV1.Toleration] = request.podSpec.tolerations
+        var all: [JSON] = PodAdditions.tolerations
+        if !given.isEmpty {
+            all.removeAll { added in given.contains { covers($0, CoreV1.Toleration(added).key) } }
+            if all.isEmpty { return }
+            all = given.map(\.json) + all
         }
-        pod.spec.tolerations = tolerations
-        request.object = pod.json
+        request.updatePodSpec { $0.json["tolerations"] = .array(all) }
     }
 
     private func covers(_ toleration: CoreV1.Toleration, _ key: String) -> Bool {

@@ -59,7 +59,7 @@ struct LimitRanger: MutatingAdmission, ValidatingAdmission {
     private func items(
         _ request: AdmissionRequest, _ session: AdmissionSession
     ) async throws(APIError) -> [CoreV1.LimitRangeItem] {
-        try await session.list(.limitRange, namespace: request.namespace)
+        try await session.settings(.limitRange, namespace: request.namespace)
             .flatMap { CoreV1.LimitRange($0).spec.limits }
     }
 

@@ -6,6 +6,8 @@ import Objects
 struct NamespaceLifecycle: MutatingAdmission {
     private static let permanent = ["default", "kube-system", "kube-public"]
 
+    var addsCompleteValues: Bool { true }
+
     func handles(_ request: AdmissionRequest) -> Bool {
         request.kind == .namespace
             ? request.operation == .delete
@@ -20,7 +22,7 @@ struct NamespaceLifecycle: MutatingAdmission {
             throw request.forbidden("this namespace may not be deleted")
         }
         let name: String = request.namespace
-        guard let namespace = try await session.object(.namespace, name: name) else {
+        guard let namespace = try await session.settings(.namespace, name: name).first else {
             throw .notFound(.namespace, name)
         }
         if namespace.isBeingDeleted {

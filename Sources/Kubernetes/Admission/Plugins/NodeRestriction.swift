@@ -22,11 +22,13 @@ struct NodeRestriction: ValidatingAdmission {
         }
         let new = CoreV1.Node(request.object)
         let old = CoreV1.Node(request.old?.json ?? .null)
-        let after: [String: String] = new.metadata.labels
-        let before: [String: String] = old.metadata.labels
-        for key in Set(after.keys).union(before.keys).sorted()
-        where after[key] != before[key] && isReserved(key) {
-            throw request.forbidden("a node may not change its label \(key)")
+        if new.metadata.json["labels"] != old.metadata.json["labels"] {
+            let after: [String: String] = new.metadata.labels
+            let before: [String: String] = old.metadata.labels
+            for key in Set(after.keys).union(before.keys).sorted()
+            where after[key] != before[key] && isReserved(key) {
+                throw request.forbidden("a node may not change its label \(key)")
+            }
         }
         // With an owner that is gone, a Node would be collected and could register afresh.
         if new.metadata.ownerReferences.map(\.json) != old.metadata.ownerReferences.map(\.json) {

@@ -9,26 +9,27 @@ struct PodPriority: MutatingAdmission {
         "system-node-critical": 2_000_001_000, "system-cluster-critical": 2_000_000_000,
     ]
 
+    var addsCompleteValues: Bool { true }
+
     func handles(_ request: AdmissionRequest) -> Bool { request.writes(.pod) }
 
     func mutate(
         _ request: inout AdmissionRequest, _ session: AdmissionSession
     ) async throws(APIError) {
-        var pod = CoreV1.Pod(request.object)
         if let old = request.old {
+            var pod = CoreV1.Pod(request.object)
             let before: CoreV1.PodSpec = CoreV1.Pod(old).spec
             pod.spec.priority = pod.spec.priority ?? before.priority
             pod.spec.preemptionPolicy = pod.spec.preemptionPolicy ?? before.preemptionPolicy
             request.object = pod.json
             return
         }
-        let name: String = pod.spec.priorityClassName
+        let name: String = request.podSpec.priorityClassName
         var chosen = SchedulingV1.PriorityClass()
         if name.isEmpty {
-            let classes = try await session.list(.priorityClass)
+            let classes = try await session.settings(.priorityClass)
                 .map { SchedulingV1.PriorityClass($0) }
             chosen = classes.filter(\.globalDefault).min { $0.value < $1.value } ?? chosen
-            pod.spec.priorityClassName = chosen.metadata.name
         } else if let value = Self.systemClasses[name] {
             chosen.value = value
         } else if let found = try await session.object(.priorityClass, name: name) {
@@ -36,18 +37,20 @@ struct PodPriority: MutatingAdmission {
         } else {
             throw request.forbidden("no PriorityClass with name \(name) was found")
         }
-        if let given = pod.spec.priority, given != chosen.value {
+        if let given = request.podSpec.priority, given != chosen.value {
             throw request.forbidden(
                 "spec.priority is \(given), but the pod's PriorityClass gives \(chosen.value)")
         }
         let policy: String = chosen.preemptionPolicy ?? "PreemptLowerPriority"
-        if let given = pod.spec.preemptionPolicy, given != policy {
+        if let given = request.podSpec.preemptionPolicy, given != policy {
             throw request.forbidden(
                 "spec.preemptionPolicy is \(given), but the pod's PriorityClass gives \(policy)")
         }
-        pod.spec.priority = chosen.value
-        pod.spec.preemptionPolicy = policy
-        request.object = pod.json
+        request.updatePodSpec { spec in
+            if name.isEmpty { spec.priorityClassName = chosen.metadata.name }
+            spec.priority = chosen.value
+            spec.preemptionPolicy = policy
+        }
     }
 }
 

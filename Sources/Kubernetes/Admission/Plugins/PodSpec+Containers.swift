@@ -13,9 +13,10 @@ extension CoreV1.PodSpec {
     mutating func updateContainers(_ change: (inout CoreV1.Container) -> Void) {
         for list in ["containers", "initContainers"] {
             json.updateEach(list) { element in
-                var container = CoreV1.Container(element)
+                var container = CoreV1.Container.absent
+                swap(&container.json, &element)
                 change(&container)
-                element = container.json
+                swap(&container.json, &element)
             }
         }
     }

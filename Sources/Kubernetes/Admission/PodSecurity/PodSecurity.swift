@@ -27,7 +27,10 @@ struct PodSecurity: ValidatingAdmission {
         if request.kind == .pod, let old = request.old, images(CoreV1.Pod(old)) == images(pod) {
             return
         }
-        guard let namespace = try await session.object(.namespace, name: request.namespace) else {
+        guard let namespace = try await session.settings(.namespace, name: request.namespace).first,
+            let given: JSONObject = namespace.metadata["labels"]?.objectValue,
+            given.contains(where: { $0.key.utf8.starts(with: SecurityStandard.labelPrefix.utf8) })
+        else {
             return
         }
         let labels: [String: String] = namespace.labels

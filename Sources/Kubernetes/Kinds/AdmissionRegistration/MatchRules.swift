@@ -54,7 +54,7 @@ extension ValidatedField {
         }
         for version in self["apiVersions"].items { version.require() }
         self["scope"].oneOf(["*", "Cluster", "Namespaced"])
-        var names: Set<JSON> = []
+        var names: SeenValues = SeenValues()
         for name in self["resourceNames"].items {
             name.check(NameRules.pathSegment)
             name.unique(in: &names)

@@ -75,7 +75,7 @@ private func validateSpec(_ spec: Field) {
     }
     spec["expirationSeconds"].atLeast(600)
     spec["usages"].require()
-    var seen: Set<JSON> = []
+    var seen: SeenValues = SeenValues()
     for usage in spec["usages"].items {
         usage.oneOf(keyUsages)
         usage.unique(in: &seen)
@@ -86,13 +86,13 @@ private func validateStatus(_ request: Field, _ update: KindRules.Update) {
     let conditions: Field = request["status"]["conditions"]
     let old: [JSON] = update.old.items(at: "status", "conditions")
     let final: [String] = ["Approved", "Denied", "Failed"]
-    var types: Set<JSON> = []
+    var types: SeenValues = SeenValues()
     for condition in conditions.items {
         condition["type"].requireUnique({ _ in [] }, in: &types)
         condition["status"].requireOneOf(
             final.contains(condition["type"].text) ? ["True"] : ["False", "True", "Unknown"])
     }
-    if types.isSuperset(of: ["Approved", "Denied"]) {
+    if types.contains("Approved"), types.contains("Denied") {
         conditions.invalid("a request cannot be both approved and denied")
     }
     for type in old.map({ $0.text(at: "type") })

@@ -8,7 +8,7 @@ extension ResourceKind {
         rules.createsOnUpdate = true
         rules.defaults = { $0.update("spec") { $0.updateEach("limits", applyDefaults) } }
         rules.validate = { range in
-            var types: Set<JSON> = []
+            var types: SeenValues = SeenValues()
             for limit in range["spec"]["limits"].items {
                 limit["type"].unique(in: &types)
                 validate(limit)

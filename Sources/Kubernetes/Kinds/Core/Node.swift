@@ -17,7 +17,7 @@ extension ResourceKind {
         }
         rules.validateStatus = { node, _ in
             validateResources(node)
-            var addresses: Set<JSON> = []
+            var addresses: SeenValues = SeenValues()
             for address in node["status"]["addresses"].items { address.unique(in: &addresses) }
         }
         rules.selectableFields = [SelectableField("spec.unschedulable", absent: "false")]

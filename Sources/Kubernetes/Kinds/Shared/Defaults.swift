@@ -5,12 +5,22 @@ import Objects
 enum Defaults {
     /// Sets a member that is absent or an empty string.
     static func set(_ json: inout JSON, _ key: String, _ value: @autoclosure () -> JSON) {
-        if (json[key] ?? .null) == .null || json[key] == "" { json[key] = value() }
+        switch json[key] {
+        case .none, .null?: json[key] = value()
+        case .string(let text)? where text.isEmpty: json[key] = value()
+        default: return
+        }
+    }
+
+    static func isRounded(_ list: JSON?) -> Bool {
+        guard let list else { return true }
+        guard let amounts: JSONObject = list.objectValue else { return false }
+        return amounts.allSatisfy { (Quantity($0.value)?.nanos ?? 0) % 1_000_000 == 0 }
     }
 
     /// Rounds the quantities of the named resource lists up to thousandths.
     static func roundResources(_ json: inout JSON, _ lists: String...) {
-        for list in lists {
+        for list in lists where !isRounded(json[list]) {
             json.updatePresent(list) { amounts in
                 for entry in amounts.objectValue ?? JSONObject() {
                     guard var amount = Quantity(entry.value), amount.nanos % 1_000_000 != 0 else {
@@ -52,6 +62,9 @@ extension JSON {
         for key in keys { result[key] = nil }
         return result
     }
+
+    func text(at key: String) -> String { self[key]?.stringValue ?? "" }
+    func items(at key: String) -> [JSON] { self[key]?.elements ?? [] }
 
     func text(at keys: String...) -> String {
         keys.reduce(Optional(self)) { $0?[$1] }?.stringValue ?? ""

@@ -6,12 +6,16 @@ typealias Field = ValidatedField
 /// General checks. Unless its name says `require`, a check accepts an absent field.
 extension ValidatedField {
     var present: Field? { exists ? self : nil }
-    var entries: [(key: String, value: Field)] { keys.map { ($0, self[key: $0]) } }
+    var entries: [(key: String, value: Field)] {
+        json.objectValue?.members.map { ($0.key, self[key: $0.key]) } ?? []
+    }
     var texts: [String] { json.elements.compactMap(\.stringValue) }
     var quantity: Quantity? { Quantity(json) }
 
     /// Those of the named fields that are set.
-    func members(_ names: [String]) -> [Field] { names.compactMap { self[$0].present } }
+    func members(_ names: [String]) -> [Field] {
+        exists ? names.compactMap { self[$0].present } : []
+    }
 
     /// Checks a text that may be absent or empty.
     func optional(_ rule: (String) -> [String]) { if !isEmpty { check(rule) } }
@@ -28,8 +32,8 @@ extension ValidatedField {
 
     func unsupported(_ supported: [String]) { fail { .notSupported($0, text, supported) } }
 
-    func oneOf(_ supported: [String]) {
-        if exists, !supported.contains(text) { unsupported(supported) }
+    func oneOf(_ supported: @autoclosure () -> [String]) {
+        if exists, !supported().contains(text) { unsupported(supported()) }
     }
 
     func requireOneOf(_ supported: [String]) {
@@ -72,10 +76,10 @@ extension ValidatedField {
 
     func atMost(bytes limit: Int) { if count > limit { tooLong(limit) } }
 
-    func unique(in seen: inout Set<JSON>) { if !seen.insert(json).inserted { duplicate() } }
+    func unique(in seen: inout SeenValues) { if !seen.insert(json) { duplicate() } }
 
     /// A required name that no earlier item of the list has.
-    func requireUnique(_ rule: (String) -> [String], in seen: inout Set<JSON>) {
+    func requireUnique(_ rule: (String) -> [String], in seen: inout SeenValues) {
         require(rule)
         if !isEmpty { unique(in: &seen) }
     }
@@ -125,7 +129,7 @@ extension ValidatedField {
 
     /// A list of `meta/v1` conditions.
     func checkConditions() {
-        var types: Set<JSON> = []
+        var types: SeenValues = SeenValues()
         for condition in items {
             condition["type"].unique(in: &types)
             condition["type"].check(NameRules.qualifiedName)

@@ -3,7 +3,7 @@ import Objects
 
 /// Classes of resource names.
 enum ResourceName {
-    private static let compute: Set<String> = ["cpu", "memory", "ephemeral-storage"]
+    static let compute: [String] = ["cpu", "memory", "ephemeral-storage"]
     private static let counted: Set<String> = [
         "pods", "resourcequotas", "services", "replicationcontrollers", "secrets", "configmaps",
         "persistentvolumeclaims", "services.nodeports", "services.loadbalancers",
@@ -11,12 +11,13 @@ enum ResourceName {
 
     static func isHugePages(_ name: String) -> Bool { name.hasPrefix("hugepages-") }
     static func isExtended(_ name: String) -> Bool {
-        name.contains("/") && !name.contains("kubernetes.io/")
+        name.hasByte("/") && name.contains("/") && !name.contains("kubernetes.io/")
     }
     /// Whether a request may be lower than its limit.
     static func allowsOvercommit(_ name: String) -> Bool { !isExtended(name) && !isHugePages(name) }
     static func isInteger(_ name: String) -> Bool {
-        counted.contains(name) || (isExtended(name) && !name.hasPrefix("requests."))
+        if compute.contains(name) { return false }
+        return counted.contains(name) || (isExtended(name) && !name.hasPrefix("requests."))
     }
 
     static func isStandardQuota(_ name: String) -> Bool {
@@ -57,10 +58,27 @@ extension ValidatedField {
         }
     }
 
+    /// Whether the lists name only compute resources, with 0 <= request <= limit.
+    private static func areOrdinary(_ requests: JSON, _ limits: JSON) -> Bool {
+        var count: Int = 0
+        for name in ResourceName.compute {
+            let request: Quantity? = Quantity(requests[name])
+            let limit: Quantity? = Quantity(limits[name])
+            let least: Quantity = request ?? .zero
+            if least < .zero || limit ?? least < least { return false }
+            if request != nil { count += 1 }
+            if limit != nil { count += 1 }
+        }
+        let requestCount: Int = requests.objectValue?.count ?? 0
+        return count == requestCount + (limits.objectValue?.count ?? 0)
+    }
+
     /// The requests and limits of a container or pod.
     func checkRequirements() {
+        if isEmpty { return }
         let limits: Field = self["limits"]
         let requests: Field = self["requests"]
+        if Self.areOrdinary(requests.json, limits.json) { return }
         for list in [limits, requests] {
             list.checkResourceList(ResourceName.container)
             for (name, amount) in list.entries where ResourceName.isHugePages(name) {

@@ -57,6 +57,7 @@ enum TextRules {
     }
 
     static func noParentSteps(_ text: String) -> [String] {
+        guard text.hasByte(".") else { return [] }
         let steps = text.utf8.split(separator: UInt8(ascii: "/"))
         return steps.contains { $0.elementsEqual("..".utf8) } ? ["must not contain '..'"] : []
     }
@@ -77,7 +78,11 @@ enum TextRules {
     }
 
     static func trimmed(_ text: String) -> [String] {
-        text.first?.isWhitespace == true || text.last?.isWhitespace == true
+        let printable: ClosedRange<UInt8> = 0x21...0x7e
+        if printable.contains(text.utf8.first ?? 0), printable.contains(text.utf8.last ?? 0) {
+            return []
+        }
+        return text.first?.isWhitespace == true || text.last?.isWhitespace == true
             ? ["must not have leading or trailing whitespace"] : []
     }
 
@@ -93,7 +98,12 @@ enum TextRules {
 
     /// False for empty text.
     static func consists(_ text: String, ofAlphanumericsOr others: String) -> Bool {
-        !text.isEmpty
-            && text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || others.contains($0)) }
+        let bytes: Span<UInt8> = text.utf8.span
+        for index in bytes.indices {
+            let byte: UInt8 = bytes[index]
+            if (byte | 0x20) &- 0x61 < 26 || byte &- 0x30 < 10 { continue }
+            guard others.hasByte(Unicode.Scalar(byte)) else { return false }
+        }
+        return !bytes.isEmpty
     }
 }

@@ -32,13 +32,13 @@ extension ResourceKind {
 }
 
 private func validate(_ node: Field) {
-    var names: Set<JSON> = []
+    var names: SeenValues = SeenValues()
     for driver in node["spec"]["drivers"].items {
         driver["name"].checkDriverName()
         driver["name"].unique(in: &names)
         driver["nodeID"].require { $0.utf8.count > 256 ? ["may have at most 256 bytes"] : [] }
         driver["allocatable"].notNegative("count")
-        var keys: Set<JSON> = []
+        var keys: SeenValues = SeenValues()
         for key in driver["topologyKeys"].texts {
             driver.holding(text: key).require(NameRules.qualifiedName)
             driver.holding(text: key).unique(in: &keys)

@@ -61,7 +61,10 @@ extension Object {
     }
 
     /// The one owner that manages the object.
-    public var controllerOwner: OwnerReference? { ownerReferences.first(where: \.isController) }
+    public var controllerOwner: OwnerReference? {
+        let owners: [JSON] = json["metadata"]?["ownerReferences"]?.elements ?? []
+        return owners.first { $0["controller"]?.boolValue == true }.map { OwnerReference($0) }
+    }
 
     public var creationTimestamp: WallTime? { time("creationTimestamp") }
     public var deletionTimestamp: WallTime? { time("deletionTimestamp") }

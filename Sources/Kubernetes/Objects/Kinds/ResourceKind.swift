@@ -38,6 +38,9 @@ public final class ResourceKind: Sendable, Hashable {
     /// Nil for built-in kinds.
     public let custom: (any CustomVersion)?
     private let isCustom: Bool
+    /// A small number that is unique in this process, for array lookups. Nil for custom kinds.
+    public let builtInIndex: Int?
+    private static let builtInCount: Locked<Int> = Locked(0)
     /// `v1` or `apps/v1`.
     public let apiVersion: String
 
@@ -65,6 +68,7 @@ public final class ResourceKind: Sendable, Hashable {
         self.storage = storage
         self.custom = custom
         isCustom = custom != nil
+        builtInIndex = custom == nil ? Self.nextIndex() : nil
         apiVersion = group.isEmpty ? version : "\(group)/\(version)"
         var rules = KindRules()
         if case .converted(let target, _, _) = storage {
@@ -80,6 +84,13 @@ public final class ResourceKind: Sendable, Hashable {
     }
 
     let prefixBytes: Bytes
+
+    private static func nextIndex() -> Int {
+        builtInCount.withLock { count in
+            count += 1
+            return count - 1
+        }
+    }
 
     public var listKind: String { custom?.listKind ?? kind + "List" }
     /// `pods` or `deployments.apps`, as errors name resources.
@@ -99,7 +110,9 @@ public final class ResourceKind: Sendable, Hashable {
 
     /// The store's key of an object; `namespace` is ignored where the kind has none.
     public func key(namespace: String, name: String) -> Bytes {
-        var key = prefixBytes
+        var key: Bytes = []
+        key.reserveCapacity(prefixBytes.count + namespace.utf8.count + 1 + name.utf8.count)
+        key += prefixBytes
         if isNamespaced {
             key.append(contentsOf: namespace.utf8)
             key.append(UInt8(ascii: "/"))

@@ -17,6 +17,13 @@ public enum Subresource: String, Sendable, Hashable {
     case portForward = "portforward"
     case proxy
 
+    /// The default would compare the raw strings.
+    public static func == (left: Subresource, right: Subresource) -> Bool {
+        unsafe unsafeBitCast(left, to: UInt8.self) == unsafeBitCast(right, to: UInt8.self)
+    }
+
+    public static func != (left: Subresource, right: Subresource) -> Bool { !(left == right) }
+
     /// Whether it connects the client to a pod or node instead of serving an object.
     public var isConnection: Bool { [.exec, .attach, .portForward, .proxy].contains(self) }
 

@@ -28,6 +28,7 @@ struct Conformance {
     ) throws(TypeMismatch) {
         var pass = Conformance()
         pass.isPartial = isPartial
+        pass.path.reserveCapacity(12)
         try pass.conform(&json, message, owner: nil)
         unknownFields = pass.unknownFields
     }
@@ -90,16 +91,20 @@ struct Conformance {
         var members: [JSONObject.Member] = []
         members.reserveCapacity(object.count)
         for member in object {
-            if path.isEmpty || message.isKind,
-                member.key == "kind" || member.key == "apiVersion",
-                message.property(member.key) == nil
+            let field: SchemaField? = message.property(member.key)
+            if let field, Self.isPlain(member.value, field) {
+                if isPartial || !Self.isLeftOut(member.value, field) { members.append(member) }
+                continue
+            }
+            if field == nil, path.isEmpty || message.isKind,
+                member.key == "kind" || member.key == "apiVersion"
             {
                 if member.value.stringValue != nil { members.append(member) }
                 continue
             }
             path.append(.key(member.key))
             defer { path.removeLast() }
-            guard let field = message.property(member.key) else {
+            guard let field else {
                 if unknownFields.count < JSON.faultsMax {
                     unknownFields.append(fieldPath)
                 }
@@ -118,6 +123,18 @@ struct Conformance {
             members.append(JSONObject.Member(key: field.name, value: value))
         }
         json = .object(JSONObject(uniqueMembers: members))
+    }
+
+    /// A scalar of the right type that has only one spelling.
+    private static func isPlain(_ value: JSON, _ field: SchemaField) -> Bool {
+        guard field.cardinality == .single else { return false }
+        switch value {
+        case .string: return field.type == .string
+        case .bool: return field.type == .bool
+        case .integer(let number):
+            return field.type == .int64 || (field.type == .int32 && Int32(exactly: number) != nil)
+        default: return false
+        }
     }
 
     /// Go's `omitempty`.
@@ -237,7 +254,7 @@ struct Conformance {
     private func canonicalizeQuantity(_ json: inout JSON) throws(TypeMismatch) {
         let text = json.stringValue ?? json.description
         do throws(QuantityError) {
-            json = .string(try Quantity.parse(text).canonical)
+            json = .string(try Quantity.canonicalText(text))
         } catch {
             throw TypeMismatch(message: error.rawValue)
         }

@@ -94,8 +94,10 @@ public enum RequestBody {
         duplicates: [String] = []
     ) throws(APIError) -> (json: JSON, warnings: [String]) {
         try checkType(json, apiVersion: apiVersion, kind: kind)
-        let version = apiVersion.split(separator: "/").last.map(String.init) ?? ""
-        let subject = "\(kind) in version \"\(version)\" cannot be handled as a \(kind)"
+        var subject: String {
+            let version = apiVersion.split(separator: "/").last.map(String.init) ?? ""
+            return "\(kind) in version \"\(version)\" cannot be handled as a \(kind)"
+        }
         var json = json
         var faults: [String] = []
         do {
@@ -158,7 +160,10 @@ public enum RequestBody {
     private static func parse(
         contentType: String, _ body: Bytes, kind: String
     ) throws(APIError) -> (json: JSON, duplicates: [String]) {
-        let mediaType = String(contentType.prefix { $0 != ";" }).filter { $0 != " " }.lowercased()
+        let mediaType: String =
+            mediaTypes.contains(contentType)
+            ? contentType
+            : String(contentType.prefix { $0 != ";" }).filter { $0 != " " }.lowercased()
         var duplicates: [String] = []
         switch mediaType {
         case "", "application/json":

@@ -1,3 +1,5 @@
+import Basics
+
 /// The facts about API messages that everything generic runs on.
 public enum Schema {
     /// Every message that the kinds reach, ordered by name.
@@ -20,8 +22,21 @@ public enum Schema {
     /// The message of a kind that comes in requests: one of the kinds served, or an option or
     /// subresource object such as DeleteOptions, Scale and Binding.
     public static func message(apiVersion: String, kind: String) -> SchemaMessage? {
-        message(prefix(of: apiVersion) + kind) ?? message("apimachinery.pkg.apis.meta.v1.\(kind)")
+        let known: [Resolved] = resolved.withLock { $0[kind] ?? [] }
+        for entry in known where entry.apiVersion == apiVersion { return entry.message }
+        let found: SchemaMessage? =
+            message(prefix(of: apiVersion) + kind)
+            ?? message("apimachinery.pkg.apis.meta.v1.\(kind)")
+        if let found, apiVersion.utf8.count <= 64 {
+            let entries: [Resolved] = [(apiVersion, found)] + known.prefix(3)
+            resolved.withLock { $0[kind] = entries }
+        }
+        return found
     }
+
+    private typealias Resolved = (apiVersion: String, message: SchemaMessage)
+    /// Recent results by kind.
+    private static let resolved: Locked<[String: [Resolved]]> = Locked([:])
 
     static func has(apiVersion: String) -> Bool {
         let package = prefix(of: apiVersion)

@@ -57,6 +57,12 @@ public final class SchemaField: Sendable {
     public let mergeKey: String?
     /// JSON text.
     public let defaultValue: String?
+    /// The field's key in a `fieldsV1` tree.
+    public let managedKey: String
+    /// Whether the items, entries or fields of its value can have different owners.
+    public let isGranular: Bool
+    /// The same for one element.
+    public let hasGranularElements: Bool
 
     /// `SchemaParser` describes the flags.
     init(name: String, number: Int, cardinality: Cardinality, type: SchemaType, flags: [String]) {
@@ -81,6 +87,15 @@ public final class SchemaField: Sendable {
         patchStrategies = list("P")
         mergeKey = flag("M")
         defaultValue = flag("D")
+        managedKey = "f:" + name
+        var isRecord: Bool = false
+        if case .message = type { isRecord = flag("A") == nil || flag("T") == "granular" }
+        hasGranularElements = isRecord
+        switch cardinality {
+        case .single: isGranular = isRecord
+        case .map: isGranular = mapType != "atomic"
+        case .repeated: isGranular = ["map", "set"].contains(listType)
+        }
     }
 
     /// What Go clients send for the field when it is unset; nil if they omit it or send null.
@@ -119,7 +134,12 @@ public final class SchemaMessage: Sendable {
     public let isUnion: Bool
     /// The properties that have an `impliedValue`.
     let impliedProperties: [SchemaField]
-    private let propertiesByName: [String: SchemaField]
+    /// The properties in the order of their names.
+    public let sortedProperties: [SchemaField]
+    /// Scanning these is much cheaper than hashing a name.
+    private let nameLengths: [UInt8]
+    private let numbers: [UInt32]
+    private let sortedNames: [String]
 
     /// `Pod` of `api.core.v1.Pod`.
     public var shortName: String {
@@ -142,16 +162,32 @@ public final class SchemaMessage: Sendable {
         isUnion = name.hasPrefix(
             "apiextensions_apiserver.pkg.apis.apiextensions.v1.JSONSchemaPropsOr")
         impliedProperties = properties.filter { $0.impliedValue != nil }
-        propertiesByName = Dictionary(uniqueKeysWithValues: properties.map { ($0.name, $0) })
+        sortedProperties = properties.sorted { $0.name < $1.name }
+        sortedNames = sortedProperties.map(\.name)
+        nameLengths = sortedNames.map { UInt8($0.utf8.count) }
+        numbers = self.fields.map { UInt32($0.number) }
+    }
+
+    /// The position of a property in `sortedProperties`.
+    public func rank(of name: String) -> Int? {
+        let length: Int = name.utf8.count
+        for rank in nameLengths.indices where Int(nameLengths[rank]) == length {
+            if sortedNames[rank].hasSameBytes(as: name) { return rank }
+        }
+        return nil
     }
 
     /// The field of this name in JSON.
-    public func property(_ name: String) -> SchemaField? { propertiesByName[name] }
+    public func property(_ name: String) -> SchemaField? {
+        rank(of: name).map { sortedProperties[$0] }
+    }
 
     /// The field of a union that holds this value.
     func alternative(for json: JSON) -> SchemaField {
         fields[(fields[0].name == "schema") == (json.objectValue != nil) ? 0 : 1]
     }
 
-    func field(number: UInt64) -> SchemaField? { fields.first { $0.number == number } }
+    func field(number: UInt64) -> SchemaField? {
+        numbers.firstIndex { UInt64($0) == number }.map { fields[$0] }
+    }
 }

@@ -17,6 +17,7 @@ public enum LabelSyntax {
 
     /// What is wrong with a qualified name (`prefix/name`), nil when nothing is.
     public static func problem(withKey key: String) -> String? {
+        if NameSyntax.isQualifiedName(key) { return nil }
         let parts = key.split(separator: "/", omittingEmptySubsequences: false)
         guard parts.count <= 2, let last = parts.last else {
             return "a qualified name must consist of alphanumeric characters, '-', '_' or '.', "
@@ -43,6 +44,7 @@ public enum LabelSyntax {
     }
 
     public static func problem(withValue value: String) -> String? {
+        if NameSyntax.isLabelValue(value) { return nil }
         var problems: [String] = []
         if value.utf8.count > 63 { problems.append("must be no more than 63 bytes") }
         if !value.isEmpty, !isName(value.utf8) { problems.append(valuePattern) }

@@ -42,11 +42,12 @@ enum Metadata {
                 kind, old.name,
                 "Precondition failed: UID in precondition: \(uid), UID in object meta: \(old.uid)")
         }
+        let stored: JSON = old.metadata
         // What clients send for these is ignored, as upstream does.
         for key in [
             "uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds",
             "generation",
-        ] { metadata[key] = old.metadata[key] }
+        ] { metadata[key] = stored[key] }
         for key in ["resourceVersion", "selfLink"] { metadata[key] = nil }
         dropRepeatedOwners(&metadata)
         json["metadata"] = metadata
@@ -60,13 +61,16 @@ enum Metadata {
 
     /// `kind` and `apiVersion` come first in what is stored.
     private static func setTypeMeta(_ kind: ResourceKind, _ json: inout JSON) {
-        var object = json.objectValue ?? JSONObject()
-        json = .null
-        object["kind"] = nil
-        object["apiVersion"] = nil
-        object.prepend("apiVersion", .string(kind.apiVersion))
-        object.prepend("kind", .string(kind.kind))
-        json = .object(object)
+        let given: [JSONObject.Member] = json.objectValue?.members ?? []
+        var members: [JSONObject.Member] = []
+        members.reserveCapacity(given.count + 3)
+        members.append(JSONObject.Member(key: "kind", value: .string(kind.kind)))
+        members.append(JSONObject.Member(key: "apiVersion", value: .string(kind.apiVersion)))
+        for member in given
+        where !member.key.hasSameBytes(as: "kind") && !member.key.hasSameBytes(as: "apiVersion") {
+            members.append(member)
+        }
+        json = .object(JSONObject(uniqueMembers: members))
     }
 
     private static func checkNamespace(

@@ -25,14 +25,17 @@ extension Strategy {
         return json
     }
 
-    /// Runs the kind's update rules, counts the generation and validates.
+    /// Runs the kind's update rules, counts the generation and validates. `isDefaulted` says that
+    /// admission has changed nothing since `beginUpdate`.
     public static func finishUpdate(
         _ kind: ResourceKind, old: Object, new: JSON, subresource: Subresource = .none,
-        now: WallTime
+        now: WallTime, isDefaulted: Bool = false
     ) throws(APIError) -> JSON {
         var json: JSON = new
         let update = KindRules.Update(old: old.json, subresource: subresource, now: now)
-        defaultAndRestore(kind, &json, old: old.json, subresource)
+        if !isDefaulted || !subresource.writesStatus {
+            defaultAndRestore(kind, &json, old: old.json, subresource)
+        }
         kind.rules.prepareUpdate(&json, update)
         if kind.hasGeneration, !subresource.writesStatus {
             if kind.custom == nil { keepStoredSpelling(kind, &json, old: old.json) }

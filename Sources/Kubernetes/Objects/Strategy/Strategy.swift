@@ -42,12 +42,19 @@ public enum Strategy {
     ) throws(APIError) -> JSON {
         var json: JSON = json
         kind.rules.defaults(&json)
+        try finishCreate(kind, defaulted: &json, now: now)
+        return json
+    }
+
+    /// The same for an object that lacks no defaults.
+    public static func finishCreate(
+        _ kind: ResourceKind, defaulted json: inout JSON, now: WallTime
+    ) throws(APIError) {
         kind.rules.prepareCreate(&json, now)
         let errors: [FieldError] = allErrors(kind, json, nil)
         if !errors.isEmpty {
             throw .invalid(kind, json.path("metadata", "name")?.stringValue ?? "", errors)
         }
-        return json
     }
 
     /// Fills in what a client may leave out.

@@ -30,6 +30,10 @@ public enum NameRules {
 
     /// RFC 1123 label: at most 63 bytes.
     public static func dnsLabel(_ text: String) -> [String] {
+        NameSyntax.isDNSLabel(text) ? [] : dnsLabelFaults(text)
+    }
+
+    package static func dnsLabelFaults(_ text: String) -> [String] {
         var faults: [String] = []
         if text.utf8.count > 63 { faults.append(tooLong(63)) }
         if !isLabel(text[...].utf8) {
@@ -44,6 +48,10 @@ public enum NameRules {
 
     /// RFC 1123 subdomain: labels with dots between, at most 253 bytes.
     public static func dnsSubdomain(_ text: String) -> [String] {
+        NameSyntax.isDNSSubdomain(text) ? [] : dnsSubdomainFaults(text)
+    }
+
+    package static func dnsSubdomainFaults(_ text: String) -> [String] {
         var faults: [String] = []
         if text.utf8.count > 253 { faults.append(tooLong(253)) }
         let labels = text.split(separator: ".", omittingEmptySubsequences: false)
@@ -85,6 +93,10 @@ public enum NameRules {
 
     /// Keys of labels, annotations and the like: an optional prefix, `/` and a name.
     public static func qualifiedName(_ text: String) -> [String] {
+        NameSyntax.isQualifiedName(text) ? [] : qualifiedNameFaults(text)
+    }
+
+    package static func qualifiedNameFaults(_ text: String) -> [String] {
         let parts = text.split(separator: "/", omittingEmptySubsequences: false)
         var faults: [String] = []
         guard parts.count <= 2 else {
@@ -115,6 +127,10 @@ public enum NameRules {
 
     /// Values of labels.
     public static func labelValue(_ text: String) -> [String] {
+        NameSyntax.isLabelValue(text) ? [] : labelValueFaults(text)
+    }
+
+    package static func labelValueFaults(_ text: String) -> [String] {
         var faults: [String] = []
         if text.utf8.count > 63 { faults.append(tooLong(63)) }
         if !text.isEmpty, !isQualified(text[...].utf8) {
@@ -132,8 +148,8 @@ public enum NameRules {
     public static func pathSegment(_ text: String) -> [String] {
         if text == "." || text == ".." { return ["may not be '\(text)'"] }
         var faults: [String] = []
-        if text.utf8.contains(UInt8(ascii: "/")) { faults.append("may not contain '/'") }
-        if text.utf8.contains(UInt8(ascii: "%")) { faults.append("may not contain '%'") }
+        if text.hasByte("/") { faults.append("may not contain '/'") }
+        if text.hasByte("%") { faults.append("may not contain '%'") }
         return faults
     }
 
@@ -175,6 +191,7 @@ public enum NameRules {
         if !text.utf8.contains(where: isLower) {
             faults.append("must contain at least one letter (a-z)")
         }
+        guard text.hasByte("-") else { return faults }
         if text.contains("--") { faults.append("must not contain consecutive hyphens") }
         if text.hasPrefix("-") || text.hasSuffix("-") {
             faults.append("must not begin or end with a hyphen")

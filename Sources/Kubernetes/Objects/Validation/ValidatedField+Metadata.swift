@@ -7,7 +7,7 @@ extension ValidatedField {
         let base: String = self["generateName"].text
         if !base.isEmpty {
             // A suffix will follow the dash.
-            let completed: String = base.hasSuffix("-") ? base.dropLast() + "a" : base
+            let completed: String = base.hasSuffix("-") ? String(base.dropLast()) + "a" : base
             self["generateName"].check { _ in kind.rules.name(completed) }
         }
         let name: ValidatedField = self["name"]
@@ -24,6 +24,7 @@ extension ValidatedField {
         self["annotations"].checkAnnotations()
         self["ownerReferences"].checkOwners()
         let finalizers: ValidatedField = self["finalizers"]
+        guard finalizers.exists else { return }
         for finalizer in finalizers.items {
             finalizers.holding(finalizer.json).check(NameRules.qualifiedName)
             if kind.rules.requiresQualifiedFinalizers { finalizer.checkFinalizerPrefix() }
@@ -64,7 +65,9 @@ extension ValidatedField {
     public func checkAnnotations() {
         var total: Int = 0
         for annotation in json.objectValue ?? JSONObject() {
-            holding(text: annotation.key).check { NameRules.qualifiedName($0.lowercased()) }
+            if !NameSyntax.isQualifiedName(annotation.key) {
+                holding(text: annotation.key).check { NameRules.qualifiedName($0.lowercased()) }
+            }
             total += annotation.key.utf8.count + (annotation.value.stringValue ?? "").utf8.count
         }
         if total > Self.annotationBytesMax { tooLong(Self.annotationBytesMax) }
@@ -99,6 +102,7 @@ extension ValidatedField {
 
     /// A LabelSelector, which may be absent.
     public func checkSelector() {
+        guard exists else { return }
         self["matchLabels"].checkLabels()
         for expression in self["matchExpressions"].items {
             let values: ValidatedField = expression["values"]

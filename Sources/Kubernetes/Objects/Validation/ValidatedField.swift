@@ -4,39 +4,55 @@ public import Documents
 ///
 /// Rules navigate with subscripts and report on the field they reach:
 /// `object["spec"]["replicas"].invalid("must be odd")`. An absent field has the value `null`.
-public struct ValidatedField {
+/// A field is valid only during the call of `errors(in:_:)` that made it.
+@safe public struct ValidatedField {
     private final class Report {
-        let tracksPaths: Bool
         var errors: [FieldError] = []
         var count: Int = 0
-
-        init(tracksPaths: Bool) { self.tracksPaths = tracksPaths }
     }
 
     /// Further errors of one object are dropped.
     public static let errorsMax: Int = 1000
 
     public let json: JSON
+    private let tracksPaths: Bool
     private let path: String
-    private let report: Report
+    /// Not counted, because rules make hundreds of fields for each object.
+    private let unretained: Unmanaged<Report>
+    private var report: Report { unsafe unretained.takeUnretainedValue() }
+
+    private init(root: JSON, _ report: Report, tracksPaths: Bool) {
+        json = root
+        self.tracksPaths = tracksPaths
+        path = ""
+        unsafe unretained = Unmanaged.passUnretained(report)
+    }
+
+    private init(_ json: JSON, path: String, parent: borrowing ValidatedField) {
+        self.json = json
+        tracksPaths = parent.tracksPaths
+        self.path = path
+        unsafe unretained = parent.unretained
+    }
 
     /// Runs rules on a document. Paths are built only in a second run, after an error was found.
     public static func errors(in json: JSON, _ rules: (ValidatedField) -> Void) -> [FieldError] {
-        let quick: Report = Report(tracksPaths: false)
-        rules(ValidatedField(json: json, path: "", report: quick))
-        guard quick.count > 0 else { return [] }
-        let full: Report = Report(tracksPaths: true)
-        rules(ValidatedField(json: json, path: "", report: full))
-        return full.errors
+        let report: Report = Report()
+        defer { withExtendedLifetime(report) {} }
+        rules(ValidatedField(root: json, report, tracksPaths: false))
+        guard report.count > 0 else { return [] }
+        report.count = 0
+        rules(ValidatedField(root: json, report, tracksPaths: true))
+        return report.errors
     }
 
+    @inline(__always)
     private func child(_ value: JSON?, _ step: @autoclosure () -> String) -> ValidatedField {
-        ValidatedField(
-            json: value ?? .null, path: report.tracksPaths ? path + step() : "", report: report)
+        ValidatedField(value ?? .null, path: tracksPaths ? path + step() : "", parent: self)
     }
 
     public subscript(name: String) -> ValidatedField {
-        child(json[name], path.isEmpty ? name : "." + name)
+        @inline(never) get { child(json[name], path.isEmpty ? name : "." + name) }
     }
 
     /// An entry of a map, with the path `map[key]`.
@@ -47,14 +63,24 @@ public struct ValidatedField {
     public func holding(_ value: JSON) -> ValidatedField { child(value, "") }
     public func holding(text: String) -> ValidatedField { holding(.string(text)) }
 
-    public var items: [ValidatedField] { json.elements.indices.map { self[$0] } }
+    public var items: [ValidatedField] {
+        guard case .array(let elements) = json else { return [] }
+        return elements.indices.map { index in child(elements[index], "[\(index)]") }
+    }
     public var keys: [String] { json.objectValue?.keys ?? [] }
     public var text: String { json.stringValue ?? "" }
     public var number: Int64 { json.intValue ?? 0 }
     public var exists: Bool { !json.isNull }
     public var isTrue: Bool { json.boolValue == true }
     /// The number of items, entries or bytes.
-    public var count: Int { json.arrayValue?.count ?? json.objectValue?.count ?? text.utf8.count }
+    public var count: Int {
+        switch json {
+        case .array(let elements): elements.count
+        case .object(let object): object.count
+        case .string(let text): text.utf8.count
+        default: 0
+        }
+    }
     public var isEmpty: Bool { count == 0 }
     /// The errors reported so far in the whole document.
     public var errorCount: Int { report.count }
@@ -62,7 +88,7 @@ public struct ValidatedField {
     /// Reports the error that `make` builds from this field's path.
     public func fail(_ make: (String) -> FieldError) {
         report.count += 1
-        if report.tracksPaths, report.count <= Self.errorsMax { report.errors.append(make(path)) }
+        if tracksPaths, report.count <= Self.errorsMax { report.errors.append(make(path)) }
     }
 
     public func required(_ detail: String = "") { fail { .required($0, detail) } }

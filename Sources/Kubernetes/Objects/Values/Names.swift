@@ -14,6 +14,7 @@ public enum Names {
         _ count: Int, using random: inout some RandomNumberGenerator
     ) -> String {
         var out = Bytes()
+        out.reserveCapacity(count)
         for _ in 0..<count {
             out.append(alphabet[Int(random.next(upperBound: UInt64(alphabet.count)))])
         }
@@ -22,20 +23,23 @@ public enum Names {
 
     /// A version 4 UUID.
     public static func uid(using random: inout some RandomNumberGenerator) -> String {
-        var bytes = Bytes()
-        for _ in 0..<2 {
-            let word: UInt64 = random.next()
-            for shift in stride(from: 56, through: 0, by: -8) {
-                bytes.append(UInt8(truncatingIfNeeded: word >> UInt64(shift)))
-            }
+        let first: UInt64 = random.next()
+        let second: UInt64 = random.next()
+        return uuid(high: first & ~0xf000 | 0x4000, low: second & (UInt64.max >> 2) | 1 << 63)
+    }
+
+    private static func uuid(high: UInt64, low: UInt64) -> String {
+        var text: Bytes = Bytes(repeating: UInt8(ascii: "-"), count: 36)
+        var place: Int = 0
+        for index in 0..<32 {
+            if (8...20).contains(index), index % 4 == 0 { place += 1 }
+            let word: UInt64 = index < 16 ? high : low
+            let shift: Int = 60 - index % 16 * 4
+            let digit: UInt8 = UInt8(truncatingIfNeeded: word >> shift) & 15
+            text[place] = digit + (digit < 10 ? 0x30 : 0x57)
+            place += 1
         }
-        bytes[6] = bytes[6] & 0x0f | 0x40
-        bytes[8] = bytes[8] & 0x3f | 0x80
-        let hex = Array(bytes.hex.utf8)
-        let parts = [0..<8, 8..<12, 12..<16, 16..<20, 20..<32].map { range in
-            String(decoding: hex[range], as: UTF8.self)
-        }
-        return parts.joined(separator: "-")
+        return String(decoding: text, as: UTF8.self)
     }
 
     /// Upstream's hash of 32 bits as it stands in names: decimal digits through the alphabet.
@@ -46,6 +50,7 @@ public enum Names {
     /// `generateName` and a suffix, cut to upstream's 63 bytes.
     public static func generated(_ base: String, suffix: String) -> String {
         let room = 63 - suffix.utf8.count
+        if base.utf8.count <= room { return base + suffix }
         return String(decoding: base.utf8.prefix(max(0, room)), as: UTF8.self) + suffix
     }
 }

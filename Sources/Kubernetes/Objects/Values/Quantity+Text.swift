@@ -35,6 +35,44 @@ extension Quantity {
     }
 
     public static func parse(_ text: String) throws(QuantityError) -> Quantity {
+        if let simple = parseSimple(text) { return simple.quantity }
+        return try parseGeneral(text)
+    }
+
+    /// The same as `parse(text).canonical`.
+    package static func canonicalText(_ text: String) throws(QuantityError) -> String {
+        parseSimple(text)?.isCanonical == true ? text : try parse(text).canonical
+    }
+
+    /// Reads up to nine digits with one of the usual suffixes, which cannot round or saturate.
+    private static func parseSimple(_ text: String) -> (quantity: Quantity, isCanonical: Bool)? {
+        let bytes: Span<UInt8> = text.utf8.span
+        var number: Int64 = 0
+        var end: Int = 0
+        while end < min(bytes.count, 9), bytes[end] &- 0x30 < 10 {
+            number = number * 10 + Int64(bytes[end] - 0x30)
+            end += 1
+        }
+        let isBinary: Bool = bytes.count == end + 2 && bytes[end + 1] == UInt8(ascii: "i")
+        guard end > 0, isBinary || bytes.count <= end + 1 else { return nil }
+        var unit: Int64 = 1_000_000_000
+        if end < bytes.count {
+            switch Unicode.Scalar(bytes[end]) {
+            case "m" where !isBinary: unit /= 1000
+            case "k" where !isBinary: unit *= 1000
+            case "K" where isBinary: unit *= 1024
+            case "M": unit *= isBinary ? 1 << 20 : 1_000_000
+            case "G": unit *= isBinary ? 1 << 30 : 1_000_000_000
+            default: return nil
+            }
+        }
+        let quantity: Quantity = Quantity(
+            nanos: Int128(number) &* Int128(unit), notation: isBinary ? .binarySI : .decimalSI)
+        let rest: Int64 = isBinary ? number % 1024 : number % 1000
+        return (quantity, bytes[0] != 0x30 && rest != 0)
+    }
+
+    package static func parseGeneral(_ text: String) throws(QuantityError) -> Quantity {
         let bytes = Array(text.utf8)
         var position = 0
         var isNegative = false

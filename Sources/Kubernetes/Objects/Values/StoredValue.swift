@@ -41,19 +41,22 @@ public struct StoredValue: Sendable {
 
     /// The stored form of an object; a `resourceVersion` in it is left out.
     public static func encode(_ json: JSON) -> Bytes {
-        var writer = ByteWriter(reserving: 1024)
-        writer.write(magic)
-        writer.write(format)
-        writer.write(UInt8(0))
-        writer.writeLittleEndian(UInt16(0))
-        writer.writeLittleEndian(UInt32(0))
-        writer.writeLittleEndian(UInt32(0))
-        var bytes = writer.bytes
+        var bytes: Bytes = []
+        // Room for a typical pod.
+        bytes.reserveCapacity(4000)
+        bytes += emptyHeader
         let splice = writeObject(json, to: &bytes)
-        writer = ByteWriter(appendingTo: bytes)
-        writer.patchLittleEndian(UInt32(splice), at: 8)
-        writer.patchLittleEndian(checksum(of: writer.bytes), at: 12)
-        return writer.bytes
+        patch(&bytes, at: 8, UInt32(splice))
+        patch(&bytes, at: 12, checksum(of: bytes))
+        return bytes
+    }
+
+    private static let emptyHeader: Bytes = magic + [format] + Bytes(repeating: 0, count: 11)
+
+    private static func patch(_ bytes: inout Bytes, at offset: Int, _ value: UInt32) {
+        for index in 0..<4 {
+            bytes[offset + index] = UInt8(truncatingIfNeeded: value >> UInt32(index * 8))
+        }
     }
 
     /// The object as clients get it, with the revision it was last written at.
@@ -97,8 +100,10 @@ public struct StoredValue: Sendable {
     private static func writeObject(_ json: JSON, to out: inout Bytes) -> Int {
         var object = json.objectValue ?? JSONObject()
         var metadata = object["metadata"]?.objectValue ?? JSONObject()
-        metadata["resourceVersion"] = nil
-        object.replace("metadata", with: .object(metadata))
+        if metadata.isEmpty || metadata.contains("resourceVersion") {
+            metadata["resourceVersion"] = nil
+            object.replace("metadata", with: .object(metadata))
+        }
         var splice = 0
         out.append(UInt8(ascii: "{"))
         for (index, member) in object.members.enumerated() {

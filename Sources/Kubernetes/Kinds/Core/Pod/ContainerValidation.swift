@@ -5,16 +5,18 @@ extension ValidatedField {
     private static let probes: [String] = ["livenessProbe", "readinessProbe", "startupProbe"]
 
     /// Checks the containers and volumes of a pod spec.
-    func checkContainers() {
-        let volumes: [String: JSON] = self["volumes"].checkVolumes()
+    func checkContainers(_ all: [Field]) {
+        let volumes: JSONObject = self["volumes"].checkVolumes()
         self["containers"].require()
-        var names: Set<JSON> = []
-        for container in allContainers {
+        var names: SeenValues = SeenValues()
+        for container in all {
             container["name"].requireUnique(NameRules.dnsLabel, in: &names)
             container.checkContainer(pod: self, volumes: volumes)
         }
-        Self.checkHostPorts(self["containers"].items)
-        for container in self["containers"].items {
+        let regular: [Field] =
+            all.count == self["containers"].json.elements.count ? all : self["containers"].items
+        Self.checkHostPorts(regular)
+        for container in regular {
             container.checkProbesAndHooks(pod: self)
             guard self["hostNetwork"].isTrue else { continue }
             for port in container["ports"].items
@@ -32,10 +34,11 @@ extension ValidatedField {
                 }
             }
         }
-        for container in self["ephemeralContainers"].items { names.remove(container["name"].json) }
-        for container in self["ephemeralContainers"].items {
-            container.checkEphemeral(targets: names)
-        }
+        let ephemeral: [Field] = self["ephemeralContainers"].items
+        if ephemeral.isEmpty { return }
+        var targets: Set<JSON> = Set(all.map { $0["name"].json }.filter(names.contains))
+        for container in ephemeral { targets.remove(container["name"].json) }
+        for container in ephemeral { container.checkEphemeral(targets: targets) }
     }
 
     private func checkEphemeral(targets: Set<JSON>) {
@@ -53,18 +56,18 @@ extension ValidatedField {
         }
     }
 
-    private func checkContainer(pod: Field, volumes: [String: JSON]) {
+    private func checkContainer(pod: Field, volumes: JSONObject) {
         self["image"].require()
         self["imagePullPolicy"].oneOf(["Always", "IfNotPresent", "Never"])
         self["terminationMessagePolicy"].oneOf(["FallbackToLogsOnError", "File"])
-        var portNames: Set<JSON> = []
+        var portNames: SeenValues = SeenValues()
         for port in self["ports"].items {
             if !port["name"].isEmpty {
                 port["name"].requireUnique(NameRules.portName, in: &portNames)
             }
             if port["containerPort"].number == 0 { port["containerPort"].required() }
-            for number in port.members(["containerPort", "hostPort"]) where number.number != 0 {
-                number.checkPort()
+            for key in ["containerPort", "hostPort"] where port[key].number != 0 {
+                port[key].checkPort()
             }
             port["protocol"].checkProtocol()
         }
@@ -74,7 +77,7 @@ extension ValidatedField {
         self["securityContext"].present?.checkContainerSecurity(pod: pod)
         checkRestartRules()
         let policies: Field = self["resizePolicy"]
-        var resized: Set<JSON> = []
+        var resized: SeenValues = SeenValues()
         for policy in policies.items {
             policy.holding(policy["resourceName"].json).unique(in: &resized)
             policies.holding(policy["resourceName"].json).requireOneOf(["cpu", "memory"])
@@ -100,25 +103,27 @@ extension ValidatedField {
 
     /// Containers that run together cannot share a host port.
     private static func checkHostPorts(_ containers: [Field]) {
-        var taken: Set<JSON> = []
-        for port in containers.flatMap({ $0["ports"].items }) where port["hostPort"].number != 0 {
+        var taken: SeenValues = SeenValues()
+        for port in containers.lazy.flatMap({ $0["ports"].items })
+        where port["hostPort"].number != 0 {
             let address: String =
                 "\(port["protocol"].text)/\(port["hostIP"].text)/\(port["hostPort"].number)"
             port["hostPort"].holding(text: address).unique(in: &taken)
         }
     }
 
-    private func checkMounts(volumes: [String: JSON]) {
+    private func checkMounts(volumes: JSONObject) {
         let mounts: Field = self["volumeMounts"]
         let devices: [Field] = self["volumeDevices"].items
-        let deviceNames: Set<String> = Set(devices.map { $0["name"].text })
+        let deviceNames: Set<String> = devices.isEmpty ? [] : Set(devices.map { $0["name"].text })
         var paths: Set<String> = []
+        let mayCollide: Bool = mounts.count + devices.count > 1
         for mount in mounts.items {
             mount.requireAll("name", "mountPath")
             let name: Field = mount["name"]
             if volumes[name.text] == nil { name.fail { .notFound($0, name.text) } }
             if deviceNames.contains(name.text) { name.invalid("is already used as a device") }
-            if !paths.insert(mount["mountPath"].text).inserted {
+            if mayCollide, !paths.insert(mount["mountPath"].text).inserted {
                 mount["mountPath"].invalid("must be unique")
             }
             if !mount["subPath"].isEmpty {
@@ -156,7 +161,7 @@ extension ValidatedField {
         }
         let recursive: Field = self["recursiveReadOnly"]
         recursive.oneOf(["Disabled", "Enabled", "IfPossible"])
-        if ["Enabled", "IfPossible"].contains(recursive.text),
+        if recursive.exists, ["Enabled", "IfPossible"].contains(recursive.text),
             !self["readOnly"].isTrue || (propagation.exists && propagation.text != "None")
         {
             recursive.forbidden("needs a read-only mount without propagation")

@@ -12,6 +12,7 @@ extension Defaults {
             }
             for key in ["containers", "initContainers"] {
                 spec.updateEach(key) {
+                    guard lacksRequests($0["resources"]) else { return }
                     $0.update("resources") { $0.fill("requests", from: $0["limits"]) }
                 }
             }
@@ -24,6 +25,12 @@ extension Defaults {
             }
             status["podIP"] = status["podIPs"]?[0]?["ip"]
         }
+    }
+
+    private static func lacksRequests(_ resources: JSON?) -> Bool {
+        guard let limits: JSONObject = resources?["limits"]?.objectValue else { return false }
+        let requests: JSON? = resources?["requests"]
+        return limits.contains { requests?[$0.key] == nil }
     }
 
     /// On the host network every container port is a host port.
@@ -57,8 +64,10 @@ extension Defaults {
         set(&spec, "terminationGracePeriodSeconds", 30)
         set(&spec, "schedulerName", "default-scheduler")
         set(&spec, "securityContext", [:])
-        spec["serviceAccountName"] = spec["serviceAccountName"] ?? spec["serviceAccount"]
-        spec["serviceAccount"] = spec["serviceAccountName"]
+        if let account: JSON = spec["serviceAccountName"] ?? spec["serviceAccount"] {
+            spec["serviceAccountName"] = account
+            spec["serviceAccount"] = account
+        }
         for key in Field.containerLists { spec.updateEach(key, applyContainer) }
         roundResources(&spec, "overhead")
         spec.updatePresent("resources") { roundResources(&$0, "requests", "limits") }
@@ -68,10 +77,13 @@ extension Defaults {
     private static func applyContainer(_ container: inout JSON) {
         set(&container, "terminationMessagePath", "/dev/termination-log")
         set(&container, "terminationMessagePolicy", "File")
-        let image = container.text(at: "image")
+        let image: String = container.text(at: "image")
         set(&container, "imagePullPolicy", pullPolicy(ofImage: image))
         set(&container, "resources", [:])
-        container.update("resources") { roundResources(&$0, "requests", "limits") }
+        let resources: JSON? = container["resources"]
+        if !isRounded(resources?["requests"]) || !isRounded(resources?["limits"]) {
+            container.update("resources") { roundResources(&$0, "requests", "limits") }
+        }
         container.updateEach("ports") { set(&$0, "protocol", "TCP") }
         for key in ["livenessProbe", "readinessProbe", "startupProbe"]
         where container[key] != nil {
@@ -80,6 +92,7 @@ extension Defaults {
         for key in ["postStart", "preStop"] where container.path("lifecycle", key) != nil {
             container.update("lifecycle") { $0.update(key, applyHTTPGet) }
         }
+        guard container.items(at: "env").contains(where: { $0["valueFrom"] != nil }) else { return }
         container.updateEach("env") { variable in
             guard variable["valueFrom"] != nil else { return }
             variable.update("valueFrom", applyFieldSource)
@@ -88,16 +101,25 @@ extension Defaults {
 
     /// `latest`, named or implied, is always pulled. A digest is not a tag.
     private static func pullPolicy(ofImage image: String) -> JSON {
-        let name = image.prefix { $0 != "@" }
-        let parts = (name.split(separator: "/").last ?? "").split(separator: ":", maxSplits: 1)
+        let bytes: [UInt8] = Array(image.utf8)
+        let (slash, colon) = (UInt8(ascii: "/"), UInt8(ascii: ":"))
+        let nameEnd: Int = bytes.firstIndex(of: UInt8(ascii: "@")) ?? bytes.count
+        var end: Int = nameEnd
+        while end > 0, bytes[end - 1] == slash { end -= 1 }
+        var start: Int = end
+        while start > 0, bytes[start - 1] != slash { start -= 1 }
+        while start < end, bytes[start] == colon { start += 1 }
+        let repository: ArraySlice<UInt8> = bytes[start..<end].prefix { $0 != colon }
+        let tag: ArraySlice<UInt8> = bytes[repository.endIndex..<end].dropFirst()
+        func isEdge(_ byte: UInt8) -> Bool { byte &- 0x61 < 26 || byte &- 0x30 < 10 }
         // A malformed reference has no tag.
-        guard let repository = parts.first, repository == repository.lowercased(),
-            NameRules.labelValue(String(repository.prefix(1) + repository.suffix(1))).isEmpty,
-            name.first != "/", name.first != ".",
+        guard tag.isEmpty ? nameEnd == bytes.count : tag.elementsEqual("latest".utf8),
+            isEdge(repository.first ?? 0), isEdge(repository.last ?? 0),
+            !repository.contains(where: { $0 &- 0x41 < 26 }),
+            bytes[0] != slash, bytes[0] != UInt8(ascii: "."),
             TextRules.consists(image, ofAlphanumericsOr: "._-/:@[]")
         else { return "IfNotPresent" }
-        let tag = parts.dropFirst().first ?? (name == image ? "latest" : "")
-        return tag == "latest" ? "Always" : "IfNotPresent"
+        return "Always"
     }
 
     private static func applyProbe(_ probe: inout JSON) {
@@ -132,6 +154,7 @@ extension Defaults {
     }
 
     private static func applyVolume(_ volume: inout JSON) {
+        if PodAdditions.isTokenVolume(volume) { return }
         if volume.objectValue?.members.allSatisfy({ $0.key == "name" }) ?? false {
             volume["emptyDir"] = [:]
         }

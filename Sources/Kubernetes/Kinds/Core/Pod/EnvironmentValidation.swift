@@ -12,7 +12,7 @@ extension ValidatedField {
         "metadata.annotations",
     ]
 
-    func checkEnvironment(volumes: [String: JSON]) {
+    func checkEnvironment(volumes: JSONObject) {
         for variable in self["env"].items {
             variable["name"].require(NameRules.environmentName)
             guard let source: Field = variable["valueFrom"].present else { continue }
@@ -40,7 +40,7 @@ extension ValidatedField {
         }
     }
 
-    private func checkFileReference(volumes: [String: JSON]) {
+    private func checkFileReference(volumes: JSONObject) {
         self["key"].require(NameRules.environmentName)
         self["path"].require(TextRules.noParentSteps)
         let name: Field = self["volumeName"]

@@ -11,7 +11,7 @@ extension ValidatedField {
         self["nodeSelector"].checkLabels()
         self["tolerations"].checkTolerations()
         self["topologySpreadConstraints"].checkSpreadConstraints()
-        var gates: Set<JSON> = []
+        var gates: SeenValues = SeenValues()
         for gate in self["schedulingGates"].items {
             gate.holding(gate["name"].json).check(NameRules.qualifiedName)
             gate.unique(in: &gates)
@@ -84,7 +84,7 @@ extension ValidatedField {
     }
 
     private func checkSpreadConstraints() {
-        var seen: Set<JSON> = []
+        var seen: SeenValues = SeenValues()
         for constraint in items.reversed() {
             let action: Field = constraint["whenUnsatisfiable"]
             constraint["maxSkew"].orZero.atLeast(1)
@@ -106,7 +106,7 @@ extension ValidatedField {
     }
 
     func checkTolerations() {
-        for toleration in items {
+        for toleration in items where !PodAdditions.tolerations.contains(toleration.json) {
             let relation: Field = toleration["operator"]
             let value: Field = relation.holding(toleration["value"].json)
             let effect: Field = toleration["effect"]

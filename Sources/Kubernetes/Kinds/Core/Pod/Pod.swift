@@ -24,8 +24,8 @@ extension ResourceKind {
             for container in spec.allContainers { container["image"].check(TextRules.trimmed) }
             for volume in spec["volumes"].items {
                 volume["image"].present?["reference"].require()
-                for source in volume["projected"]["sources"].items
-                where spec["serviceAccountName"].isEmpty {
+                guard spec["serviceAccountName"].isEmpty else { continue }
+                for source in volume["projected"]["sources"].items {
                     source["serviceAccountToken"].forbid("needs a serviceAccountName")
                 }
             }

@@ -5,7 +5,11 @@ extension ValidatedField {
     static let containerLists: [String] = ["containers", "initContainers", "ephemeralContainers"]
 
     /// The containers of a pod spec, of every type.
-    var allContainers: [Field] { Self.containerLists.flatMap { self[$0].items } }
+    var allContainers: [Field] {
+        var all: [Field] = self["containers"].items
+        for key in Self.containerLists.dropFirst() where json[key] != nil { all += self[key].items }
+        return all
+    }
 
     func checkPodSpec() {
         self["restartPolicy"].oneOf(["Always", "Never", "OnFailure"])
@@ -18,16 +22,18 @@ extension ValidatedField {
         for gate in self["readinessGates"].items {
             gate["conditionType"].check(NameRules.qualifiedName)
         }
-        checkContainers()
+        let containers: [Field] = allContainers
+        checkContainers(containers)
         checkHostNames()
         checkDNS()
         checkPlacement()
         checkPodSecurity()
         checkPodResources()
-        checkResourceClaims()
+        checkResourceClaims(containers)
     }
 
     func checkPodAnnotations(_ spec: Field) {
+        guard exists else { return }
         if spec["nodeName"].isEmpty {
             self[key: "kubernetes.io/config.mirror"].present?.invalid(
                 "a mirror pod needs spec.nodeName")
@@ -61,6 +67,7 @@ extension ValidatedField {
         if self["dnsPolicy"].text == "None", servers.isEmpty {
             return (config.exists ? servers : config).required("dnsPolicy None needs a name server")
         }
+        guard config.exists else { return }
         if servers.count > 3 { servers.invalid("must not have more than 3 name servers") }
         for server in servers.items { server.check(TextRules.ipAddress) }
         let searches: Field = config["searches"]
@@ -105,8 +112,8 @@ extension ValidatedField {
         }
     }
 
-    private func checkResourceClaims() {
-        var names: Set<JSON> = []
+    private func checkResourceClaims(_ containers: [Field]) {
+        var names: SeenValues = SeenValues()
         for claim in self["resourceClaims"].items {
             claim["name"].requireUnique(NameRules.dnsLabel, in: &names)
             let sources: [Field] = claim.members(["resourceClaimName", "resourceClaimTemplateName"])
@@ -115,8 +122,8 @@ extension ValidatedField {
             }
             for source in sources { source.check(NameRules.dnsSubdomain) }
         }
-        for container in allContainers {
-            var used: Set<JSON> = []
+        for container in containers {
+            var used: SeenValues = SeenValues()
             for claim in container["resources"]["claims"].items {
                 guard !claim["name"].isEmpty else {
                     claim.required()

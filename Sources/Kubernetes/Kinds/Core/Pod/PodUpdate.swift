@@ -184,7 +184,7 @@ enum PodUpdate {
 extension ValidatedField {
     /// Addresses or ranges of a dual-stack field.
     func checkOnePerFamily(_ addresses: [String]) {
-        if Set(addresses.map { $0.contains(":") }).count < addresses.count {
+        if addresses.count > 1, Set(addresses.map { $0.contains(":") }).count < addresses.count {
             invalid("may have only one entry for each IP family")
         }
     }

@@ -34,7 +34,7 @@ extension ValidatedField {
             self["terminationGracePeriodSeconds"].warn("is negative and counts as 1")
         }
         var unimplemented: [Field] = members(["resourceClaims", "schedulingGroup"])
-        for volume in self["volumes"].items {
+        for volume in self["volumes"].items where !PodAdditions.isTokenVolume(volume.json) {
             unimplemented += volume.members(
                 volume.keys.filter { $0 != "name" && !Self.mountedVolumeTypes.contains($0) })
             unimplemented += volume["projected"]["sources"].items.flatMap {
@@ -46,18 +46,20 @@ extension ValidatedField {
     }
 
     private func warnAboutContainer() {
-        var names: Set<String> = []
+        var names: SeenValues = SeenValues()
         for variable in self["env"].items {
             let name: String = variable["name"].text
-            if !names.insert(name).inserted, !variable["value"].text.contains("$(\(name))") {
+            if !names.insert(.string(name)), !variable["value"].text.contains("$(\(name))") {
                 variable.warn("hides an earlier variable of the same name")
             }
         }
-        var ports: Set<JSON> = []
-        for port in self["ports"].items where !ports.insert(port.json.removing(["name"])).inserted {
+        var ports: SeenValues = SeenValues()
+        for port in self["ports"].items
+        where self["ports"].count > 1 && !ports.insert(port.json.removing(["name"])) {
             port.warn("repeats an earlier port")
         }
-        for list in self["resources"].members(["requests", "limits"]) {
+        for side in ["requests", "limits"] {
+            guard let list: Field = self["resources"][side].present else { continue }
             for key in ["memory", "ephemeral-storage"] { list[key: key].warnAboutFractionalBytes() }
         }
     }

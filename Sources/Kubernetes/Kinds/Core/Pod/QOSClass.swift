@@ -7,9 +7,9 @@ public enum QOSClass {
 
     public static func of(_ pod: JSON) -> String {
         let spec = pod["spec"]
-        var containers =
-            (spec?["containers"]?.elements ?? []) + (spec?["initContainers"]?.elements ?? [])
-        if let spec, (spec["resources"] ?? [:]) != [:] { containers = [spec] }
+        var containers: [JSON] = spec?["containers"]?.elements ?? []
+        if let others: JSON = spec?["initContainers"] { containers += others.elements }
+        if let spec, let own: JSON = spec["resources"], own != [:] { containers = [spec] }
         var isBestEffort = true
         var isGuaranteed = true
         for container in containers {
@@ -18,6 +18,7 @@ public enum QOSClass {
                 let limit = amount(container, "limits", resource)
                 if request != nil || limit != nil { isBestEffort = false }
                 if limit == nil || request != limit { isGuaranteed = false }
+                if !isBestEffort, !isGuaranteed { return "Burstable" }
             }
         }
         if isBestEffort { return "BestEffort" }

@@ -7,16 +7,7 @@ extension ValidatedField {
     /// The security context, namespaces and operating system of a pod spec.
     func checkPodSecurity() {
         let context: Field = self["securityContext"]
-        context.checkIdentityAndProfiles()
-        context["fsGroup"].within(Self.idRange)
-        for group in context["supplementalGroups"].items { group.within(Self.idRange) }
-        context["fsGroupChangePolicy"].oneOf(["Always", "OnRootMismatch"])
-        context["supplementalGroupsPolicy"].oneOf(["Merge", "Strict"])
-        context["seLinuxChangePolicy"].oneOf(["Recursive"])
-        var names: Set<JSON> = []
-        for sysctl in context["sysctls"].items {
-            sysctl["name"].requireUnique(sysctlProblems, in: &names)
-        }
+        if !context.isEmpty { checkPodContext(context) }
         if self["shareProcessNamespace"].isTrue, self["hostPID"].isTrue {
             context["shareProcessNamespace"].holding(true).invalid(
                 "cannot be combined with hostPID")
@@ -30,6 +21,19 @@ extension ValidatedField {
             for container in allContainers { container["volumeDevices"].forbid("needs hostUsers") }
         }
         if self["os"].exists { checkOperatingSystem() }
+    }
+
+    private func checkPodContext(_ context: Field) {
+        context.checkIdentityAndProfiles()
+        context["fsGroup"].within(Self.idRange)
+        for group in context["supplementalGroups"].items { group.within(Self.idRange) }
+        context["fsGroupChangePolicy"].oneOf(["Always", "OnRootMismatch"])
+        context["supplementalGroupsPolicy"].oneOf(["Merge", "Strict"])
+        context["seLinuxChangePolicy"].oneOf(["Recursive"])
+        var names: SeenValues = SeenValues()
+        for sysctl in context["sysctls"].items {
+            sysctl["name"].requireUnique(sysctlProblems, in: &names)
+        }
     }
 
     private func sysctlProblems(_ name: String) -> [String] {

@@ -3,14 +3,16 @@ import Objects
 
 extension ValidatedField {
     /// Checks a pod's volumes and returns the valid ones by name.
-    func checkVolumes() -> [String: JSON] {
-        var valid: [String: JSON] = [:]
+    func checkVolumes() -> JSONObject {
+        var valid: JSONObject = JSONObject()
         for volume in items {
             let before: Int = errorCount
             let name: Field = volume["name"]
             name.require(NameRules.dnsLabel)
             if valid[name.text] != nil { name.duplicate() }
-            volume.checkVolumeSource(isPersistent: false)
+            if !PodAdditions.isTokenVolume(volume.json) {
+                volume.checkVolumeSource(isPersistent: false)
+            }
             if errorCount == before { valid[name.text] = volume.json }
         }
         return valid

@@ -38,7 +38,7 @@ enum ServiceValidation {
         }
         let policy: Field = spec["ipFamilyPolicy"]
         policy.oneOf(["PreferDualStack", "RequireDualStack", "SingleStack"])
-        var families: Set<JSON> = []
+        var families: SeenValues = SeenValues()
         for family in spec["ipFamilies"].items {
             family.oneOf(["IPv4", "IPv6"])
             family.unique(in: &families)
@@ -46,7 +46,7 @@ enum ServiceValidation {
                 family.invalid("the cluster has only an IPv4 Service range")
             }
         }
-        if policy.text == "SingleStack", families == ["IPv4", "IPv6"] {
+        if policy.text == "SingleStack", Set(spec["ipFamilies"].texts) == ["IPv4", "IPv6"] {
             policy.invalid("allows only one IP family")
         }
         if policy.text == "RequireDualStack", !view.isHeadlessWithoutSelector {
@@ -55,8 +55,8 @@ enum ServiceValidation {
     }
 
     private static func validatePorts(_ ports: Field, _ view: CoreV1.ServiceSpec) {
-        var names: Set<JSON> = []
-        var numbers: Set<JSON> = []
+        var names: SeenValues = SeenValues()
+        var numbers: SeenValues = SeenValues()
         var nodeNumbers: Set<JSON> = []
         for port in ports.items {
             if ports.count > 1 || !port["name"].isEmpty {
