@@ -1,9 +1,13 @@
+public import ObjectCache
 public import Objects
 
 /// One object before and after; both are never nil at once.
 public struct Change: Sendable {
     public var old: Object?
     public var new: Object?
+    /// The same in the cache's form, which is much smaller to keep. Nil unless a view made this.
+    public var cachedOld: CachedObject?
+    public var cachedNew: CachedObject?
 
     public init(old: Object?, new: Object?) {
         precondition(old != nil || new != nil, "a change of nothing")
@@ -21,4 +25,20 @@ public struct Change: Sendable {
     public var isDeletion: Bool { new == nil }
     public var kind: ResourceKind { latest.kind }
     public var reference: ObjectReference { ObjectReference(latest) }
+}
+
+/// A change whose objects are not decoded yet.
+struct EntryChange: Sendable {
+    let kind: ResourceKind
+    let old: CachedObject?
+    let new: CachedObject?
+
+    var decoded: Change? {
+        let (before, after): (Object?, Object?) = (old?.object, new?.object)
+        if before == nil, after == nil { return nil }
+        var change: Change = Change(old: before, new: after)
+        change.cachedOld = before == nil ? nil : old
+        change.cachedNew = after == nil ? nil : new
+        return change
+    }
 }

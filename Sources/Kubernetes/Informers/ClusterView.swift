@@ -20,9 +20,6 @@ public struct ClusterView: Sendable {
     private var owned: ObjectTable = ObjectTable(indexes: [.owner])
     private var byUID: [String: CachedObject] = [:]
 
-    private static let controller: ObjectIndex = ObjectIndex { object in
-        object.controllerUID.map { [$0] } ?? []
-    }
     private static let orphan: ObjectIndex = ObjectIndex { object in
         object.controllerUID == nil ? [object.namespace] : []
     }
@@ -41,7 +38,7 @@ public struct ClusterView: Sendable {
             tables[kind] = nil
         }
         for kind in wanted where !holds(kind) {
-            tables[kind] = ObjectTable(indexes: [.namespace, Self.controller, Self.orphan])
+            tables[kind] = ObjectTable(indexes: [.namespace, .controller, Self.orphan])
         }
         kinds = wanted
     }
@@ -57,7 +54,7 @@ public struct ClusterView: Sendable {
         tables[kind] != nil
     }
 
-    public var count: Int { tables.values.reduce(0) { $0 + $1.objects.count } }
+    public var count: Int { tables.values.reduce(0) { $0 + $1.count } }
 
     // MARK: Reading
 
@@ -66,7 +63,7 @@ public struct ClusterView: Sendable {
     }
 
     public func object(_ kind: ResourceKind, _ namespace: String, _ name: String) -> Object? {
-        tables[kind]?.objects[kind.key(namespace: namespace, name: name)]?.object
+        tables[kind]?[kind.key(namespace: namespace, name: name)]?.object
     }
 
     public func object(uid: String) -> Object? {
@@ -74,19 +71,19 @@ public struct ClusterView: Sendable {
     }
 
     public func all(_ kind: ResourceKind) -> [Object] {
-        tables[kind].map { resolve($0.objects.values) } ?? []
+        resolve(entries(kind))
     }
 
     public func count(_ kind: ResourceKind) -> Int {
-        tables[kind]?.objects.count ?? 0
+        tables[kind]?.count ?? 0
     }
 
     public func all(_ kind: ResourceKind, index: ObjectIndex, key: String) -> [Object] {
-        tables[kind].map { resolve($0.find(index, key)) } ?? []
+        resolve(entries(kind, index: index, key: key))
     }
 
     public func count(_ kind: ResourceKind, index: ObjectIndex, key: String) -> Int {
-        tables[kind]?.find(index, key).count ?? 0
+        tables[kind]?.count(index, key) ?? 0
     }
 
     public func all(_ kind: ResourceKind, in namespace: String) -> [Object] {
@@ -103,12 +100,12 @@ public struct ClusterView: Sendable {
     }
 
     public func dependentCount(ofUID uid: String) -> Int {
-        owned.find(.owner, uid).count
+        owned.count(.owner, uid)
     }
 
     /// Objects of `kind` whose controller is `uid`.
     public func controlled(_ kind: ResourceKind, byUID uid: String) -> [Object] {
-        all(kind, index: Self.controller, key: uid)
+        all(kind, index: .controller, key: uid)
     }
 
     /// Objects of `kind` in the namespace that have no controller.
@@ -120,20 +117,39 @@ public struct ClusterView: Sendable {
         node.isEmpty ? [] : all(.pod, index: .node, key: node)
     }
 
-    private func resolve(_ objects: some Sequence<CachedObject>) -> [Object] {
+    private func resolve(_ objects: [CachedObject]) -> [Object] {
         objects.sorted(by: Self.precedes).compactMap(\.object)
     }
 
     private static func precedes(_ left: CachedObject, _ right: CachedObject) -> Bool {
-        if left.namespace != right.namespace { return left.namespace < right.namespace }
-        if left.name != right.name { return left.name < right.name }
-        return left.kind.plural < right.kind.plural
+        left.precedes(right)
     }
+
+    // MARK: Reading without decoding or sorting
+
+    public func entry(_ reference: ObjectReference) -> CachedObject? {
+        let kind: ResourceKind = reference.kind
+        return tables[kind]?[kind.key(namespace: reference.namespace, name: reference.name)]
+    }
+
+    public func entry(uid: String) -> CachedObject? { byUID[uid] }
+
+    public func entries(_ kind: ResourceKind) -> [CachedObject] { tables[kind]?.objects ?? [] }
+
+    public func entries(_ kind: ResourceKind, index: ObjectIndex, key: String) -> [CachedObject] {
+        tables[kind]?.find(index, key) ?? []
+    }
+
+    public func dependentEntries(ofUID uid: String) -> [CachedObject] { owned.find(.owner, uid) }
 
     // MARK: Writing
 
     /// Follows the cache, and returns what changed.
     public mutating func apply(_ update: CacheUpdate) -> [Change] {
+        follow(update).compactMap(\.decoded)
+    }
+
+    mutating func follow(_ update: CacheUpdate) -> [EntryChange] {
         switch update {
         case .events(let batch):
             revision = max(revision, batch.revision)
@@ -154,7 +170,7 @@ public struct ClusterView: Sendable {
         for event in batch.events where event.keyValue.modRevision > revision {
             guard let object = cached(event.keyValue) else { continue }
             let new = event.kind == .put ? object : nil
-            if let change = replace(object.kind, event.keyValue.key, with: new) {
+            if let change = replace(object.kind, event.keyValue.key, with: new)?.decoded {
                 changes.append(change)
             }
         }
@@ -177,7 +193,7 @@ public struct ClusterView: Sendable {
                     key: object.key, value: object.encodeStored(), createRevision: 0,
                     modRevision: object.revision, version: 0))
         }
-        return replaceAll(kinds, with: objects)
+        return replaceAll(kinds, with: objects).compactMap(\.decoded)
     }
 
     private func cached(_ keyValue: KeyValue) -> CachedObject? {
@@ -189,30 +205,35 @@ public struct ClusterView: Sendable {
 
     private mutating func replaceAll(
         _ replaced: [ResourceKind], with listed: [CachedObject]
-    ) -> [Change] {
-        let kept: Set<Bytes> = Set(listed.map(\.keyValue.key))
-        let gone: [CachedObject] = replaced.compactMap { tables[$0] }.flatMap { table in
-            table.objects.values.filter { !kept.contains($0.keyValue.key) }
+    ) -> [EntryChange] {
+        var gone: [CachedObject] = replaced.flatMap { entries($0) }
+        if !gone.isEmpty {
+            let kept: Set<BytesKey> = Set(listed.map { BytesKey($0.key) })
+            gone.removeAll { kept.contains(BytesKey($0.key)) }
         }
-        let deletions: [Change] = gone.sorted(by: Self.precedes).compactMap {
-            replace($0.kind, $0.keyValue.key, with: nil)
+        let deletions: [EntryChange] = gone.sorted(by: Self.precedes).compactMap {
+            replace($0.kind, $0.key, with: nil)
         }
-        return deletions + listed.compactMap { replace($0.kind, $0.keyValue.key, with: $0) }
+        return deletions + listed.compactMap { replace($0.kind, $0.key, with: $0) }
     }
 
     /// A value that is not an object counts as absent: what etcd clients put under /registry
     /// must not stop a controller.
     private mutating func replace(
         _ kind: ResourceKind, _ key: Bytes, with value: CachedObject?
-    ) -> Change? {
+    ) -> EntryChange? {
         guard holds(kind) else { return nil }
         let new: CachedObject? = value?.isValid == true ? value : nil
         let old: CachedObject? = tables[kind]?.replace(key, with: new)
-        owned.replace(key, with: new?.ownerUIDs.isEmpty == false ? new : nil)
-        if let old, byUID[old.uid] === old { byUID[old.uid] = nil }
+        guard old !== new else { return nil }
+        if new?.ownerUIDs.isEmpty == false {
+            owned.replace(key, with: new)
+        } else if old?.ownerUIDs.isEmpty == false {
+            owned.replace(key, with: nil)
+        }
+        if let old, old.uid != new?.uid, byUID[old.uid] === old { byUID[old.uid] = nil }
         if let new, !new.uid.isEmpty { byUID[new.uid] = new }
         if old?.revision == new?.revision, old?.keyValue.value == new?.keyValue.value { return nil }
-        let (before, after): (Object?, Object?) = (old?.object, new?.object)
-        return before == nil && after == nil ? nil : Change(old: before, new: after)
+        return EntryChange(kind: kind, old: old, new: new)
     }
 }

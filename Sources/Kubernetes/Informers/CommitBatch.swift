@@ -1,5 +1,6 @@
 public import Basics
 public import Keyspace
+import ObjectCache
 
 /// Several plans that were made at one revision of the view and do not touch each other, to be
 /// committed as one.
@@ -16,8 +17,8 @@ public struct CommitBatch: Sendable {
 
     public private(set) var members: [Member] = []
     public private(set) var byteCount = 0
-    private var written: Set<Bytes> = []
-    private var guarded: Set<Bytes> = []
+    private var written: Set<BytesKey> = []
+    private var guarded: Set<BytesKey> = []
     private var guardedRanges: [KeyRange] = []
 
     public init() {}
@@ -29,15 +30,15 @@ public struct CommitBatch: Sendable {
     public func accepts(_ plan: Plan) -> Bool {
         for mutation in plan.mutations {
             let key = mutation.key
-            if written.contains(key) || guarded.contains(key) { return false }
+            if written.contains(BytesKey(key)) || guarded.contains(BytesKey(key)) { return false }
             if guardedRanges.contains(where: { $0.contains(key) }) { return false }
         }
         for one in plan.guards {
             switch one {
             case .modRevision(let key, _), .createRevision(let key, _):
-                if written.contains(key) { return false }
+                if written.contains(BytesKey(key)) { return false }
             case .unchanged(let range, _):
-                if written.contains(where: { range.contains($0) }) { return false }
+                if written.contains(where: { range.contains($0.bytes) }) { return false }
             }
         }
         return true
@@ -46,11 +47,12 @@ public struct CommitBatch: Sendable {
     public mutating func add(_ key: WorkKey, _ plan: Plan, events: [CommitRequest.Mutation]) {
         for one in plan.guards {
             switch one {
-            case .modRevision(let key, _), .createRevision(let key, _): guarded.insert(key)
+            case .modRevision(let key, _), .createRevision(let key, _):
+                guarded.insert(BytesKey(key))
             case .unchanged(let range, _): guardedRanges.append(range)
             }
         }
-        for mutation in plan.mutations { written.insert(mutation.key) }
+        for mutation in plan.mutations { written.insert(BytesKey(mutation.key)) }
         byteCount += plan.byteCount
         members.append(
             Member(

@@ -67,8 +67,10 @@ public final class CrashGuard: Sendable {
         CrashLog.subject(key: object.key, revision: object.revision)
     }
 
+    var skipsAnything: Bool { crashes.withLock { !$0.skipped.isEmpty } }
+
     func skippers(of object: Object?) -> Set<String> {
-        guard let object, crashes.withLock({ !$0.skipped.isEmpty }) else { return [] }
+        guard let object, skipsAnything else { return [] }
         return skippers(of: Self.subject(object))
     }
 

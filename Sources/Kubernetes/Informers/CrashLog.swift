@@ -26,6 +26,8 @@ struct CrashLog: Sendable {
 
     /// Names one revision of an object, on one line.
     static func subject(key: Bytes, revision: Int64) -> String {
-        "\(key.readable)@\(revision)"
+        let isPlain: Bool = key.allSatisfy { $0 >= 0x20 && $0 < 0x80 }
+        let name: String = isPlain ? String(decoding: key, as: UTF8.self) : key.readable
+        return name + ("@" + String(revision))
     }
 }

@@ -11,13 +11,25 @@ public import Objects
 public struct Plan: Sendable {
     public typealias Job = @Sendable () async -> Void
 
+    private struct Planned: Sendable {
+        let key: Bytes
+        /// Nil for a deletion.
+        var json: JSON?
+
+        var mutation: CommitRequest.Mutation {
+            guard let json else { return .delete(key: key) }
+            return .put(key: key, value: StoredValue.encode(json), lease: 0)
+        }
+    }
+
+    private var planned: [Planned] = []
     public private(set) var jobs: [Job] = []
     public private(set) var guards: [CommitRequest.Guard] = []
-    public private(set) var mutations: [CommitRequest.Mutation] = []
+    private var admitted: [CommitRequest.Mutation] = []
     public private(set) var events: [EventRecord] = []
     /// What `mutations` stand for. These go through the write pipeline before they are committed.
     public private(set) var writes: [ObjectWrite] = []
-    /// Bytes of the values that are put.
+    /// Bytes of the values that are put; an estimate before admission.
     public private(set) var byteCount = 0
     /// Reconcile again after this long, whatever happens until then.
     public private(set) var requeueAfterMilliseconds: UInt64?
@@ -26,7 +38,12 @@ public struct Plan: Sendable {
 
     public init() {}
 
-    public var isEmpty: Bool { mutations.isEmpty && events.isEmpty }
+    public var isEmpty: Bool { writes.isEmpty && admitted.isEmpty && events.isEmpty }
+
+    /// Before admission, each call encodes the objects.
+    public var mutations: [CommitRequest.Mutation] {
+        writes.isEmpty ? admitted : admitted + planned.map(\.mutation)
+    }
 
     // MARK: Writing
 
@@ -51,7 +68,7 @@ public struct Plan: Sendable {
         let key = old.key
         guards.append(.modRevision(key: key, equals: old.revision))
         if Strategy.isDeletionComplete(old.kind, json) {
-            mutations.append(.delete(key: key))
+            planned.append(Planned(key: key))
         } else {
             put(object, key)
         }
@@ -62,7 +79,7 @@ public struct Plan: Sendable {
         writes.append(.delete(old, .remove))
         let key = old.key
         guards.append(.modRevision(key: key, equals: old.revision))
-        mutations.append(.delete(key: key))
+        planned.append(Planned(key: key))
     }
 
     /// Deletes as a client's DELETE would: gracefully, and with respect for finalizers.
@@ -83,9 +100,18 @@ public struct Plan: Sendable {
     }
 
     private mutating func put(_ object: Object, _ key: Bytes) {
-        let value = object.encodeStored()
-        byteCount += key.count + value.count
-        mutations.append(.put(key: key, value: value, lease: 0))
+        byteCount += key.count + StoredValue.headerBytes + Self.estimatedSize(object.json)
+        planned.append(Planned(key: key, json: object.json))
+    }
+
+    private static func estimatedSize(_ json: JSON) -> Int {
+        switch json {
+        case .string(let text): text.utf8.count + 2
+        case .array(let elements): elements.reduce(2) { $0 + 1 + estimatedSize($1) }
+        case .object(let object):
+            object.members.reduce(2) { $0 + 4 + $1.key.utf8.count + estimatedSize($1.value) }
+        default: 5
+        }
     }
 
     // MARK: Depending
@@ -133,7 +159,8 @@ public struct Plan: Sendable {
     /// Replaces the planned writes and events by those that admission let through.
     mutating func keep(_ commit: CommitRequest, events: [EventRecord]) {
         guards = commit.guards
-        mutations = commit.mutations
+        admitted = commit.mutations
+        planned = []
         writes = []
         self.events = events
         byteCount = 0
@@ -143,7 +170,8 @@ public struct Plan: Sendable {
     /// Adds what another plan wants; the two must not write the same object.
     public mutating func append(_ other: Plan) {
         guards += other.guards
-        mutations += other.mutations
+        admitted += other.admitted
+        planned += other.planned
         writes += other.writes
         events += other.events
         jobs += other.jobs

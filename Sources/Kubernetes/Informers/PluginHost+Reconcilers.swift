@@ -1,26 +1,35 @@
 import Basics
 import Kinds
+import ObjectCache
 import Objects
 
 /// Every call of a reconciler goes through the crash guard.
 extension PluginHost {
-    func observe(_ changes: [Change]) {
+    /// Decodes one change at a time, because a new view reports every object of the cluster.
+    func observe(_ changes: [EntryChange]) {
         let now: WallTime = .now()
-        for change in changes {
-            if change.kind == .customResourceDefinition { hasStaleKinds = true }
-            let subject: String = CrashGuard.subject(change.latest)
-            let skipOld: Set<String> = crashGuard.skippers(of: change.old)
-            let skipNew: Set<String> = crashGuard.skippers(of: change.new)
-            for index in reconcilers.indices {
-                let component: String = reconcilers[index].component
-                let old: Object? = skipOld.contains(component) ? nil : change.old
-                let new: Object? = skipNew.contains(component) ? nil : change.new
-                if old == nil, new == nil { continue }
+        let skipsAnything: Bool = crashGuard.skipsAnything
+        for entry in changes {
+            if entry.kind == .customResourceDefinition { hasStaleKinds = true }
+            let interested: [(index: Int, component: String)] = observers(of: entry.kind)
+            guard !interested.isEmpty, let latest: CachedObject = entry.new ?? entry.old,
+                let change: Change = entry.decoded
+            else { continue }
+            let subject: String = CrashLog.subject(key: latest.key, revision: latest.revision)
+            let skipOld: Set<String> = skipsAnything ? crashGuard.skippers(of: change.old) : []
+            let skipNew: Set<String> = skipsAnything ? crashGuard.skippers(of: change.new) : []
+            for (index, component) in interested {
                 var dirty: DirtyKeys = DirtyKeys()
-                crashGuard.attribute(to: component, subject) {
-                    reconcilers[index].observe(
-                        Change(old: old, new: new), in: view, now: now, dirty: &dirty)
+                crashGuard.enter(component, subject)
+                if skipOld.isEmpty, skipNew.isEmpty {
+                    reconcilers[index].observe(change, in: view, now: now, dirty: &dirty)
+                } else if let rest: Change = EntryChange(
+                    kind: entry.kind, old: skipOld.contains(component) ? nil : entry.old,
+                    new: skipNew.contains(component) ? nil : entry.new
+                ).decoded {
+                    reconcilers[index].observe(rest, in: view, now: now, dirty: &dirty)
                 }
+                crashGuard.leave()
                 for reference in dirty.keys {
                     let key = WorkKey(reconciler: index, reference: reference)
                     queue.add(key)
@@ -30,13 +39,21 @@ extension PluginHost {
         }
     }
 
+    private func observers(of kind: ResourceKind) -> [(index: Int, component: String)] {
+        if let known = observers[kind] { return known }
+        let found: [(index: Int, component: String)] = reconcilers.indices
+            .filter { reconcilers[$0].observes(kind) }.map { ($0, reconcilers[$0].component) }
+        observers[kind] = found
+        return found
+    }
+
     /// A crash during admission counts against the reconciled object too.
     func guardedPlan(_ key: WorkKey, _ context: inout ReconcileContext) async -> Plan? {
         let reference: ObjectReference = key.reference
         let component: String = reconcilers[key.reconciler].component
         let subject: String = CrashLog.subject(
             key: reference.kind.key(namespace: reference.namespace, name: reference.name),
-            revision: context.view[reference]?.revision ?? 0)
+            revision: context.view.entry(reference)?.revision ?? 0)
         if crashGuard.skippers(of: subject).contains(component) { return Plan() }
         return await executor.attribute(to: component, subject) {
             await admittedPlan(key, &context)
@@ -52,6 +69,8 @@ extension PluginHost {
 struct SkipReporter: Reconciler {
     let component: String = "crash-guard"
     let crashGuard: CrashGuard
+
+    func observes(_ kind: ResourceKind) -> Bool { crashGuard.skipsAnything }
 
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

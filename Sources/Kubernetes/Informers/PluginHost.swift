@@ -46,6 +46,8 @@ public final class PluginHost {
     let leadership: Leadership
     private let makeReconcilers: @Sendable () -> [any Reconciler]
     var reconcilers: [any Reconciler] = []
+    /// The positions and names of the reconcilers that observe each kind.
+    var observers: [ResourceKind: [(index: Int, component: String)]] = [:]
     var view: ClusterView
     var queue = WorkQueue<WorkKey>()
     var recorder = EventRecorder()
@@ -172,7 +174,7 @@ public final class PluginHost {
     private func catchUp(_ updates: CacheSubscription, _ renewal: LeaseRenewal) throws {
         try Task.checkCancellation()
         if renewal.isLost { throw LeadershipLost() }
-        for update in updates.take() { observe(view.apply(update)) }
+        for update in updates.take() { observe(view.follow(update)) }
     }
 
     /// Nothing is reconciled until the view holds every established kind: otherwise a namespace
@@ -187,8 +189,9 @@ public final class PluginHost {
             return try catchUp(updates, renewal)
         }
         (hasStaleKinds, retiredKinds) = (false, retired)
+        observers = [:]
         view.setKinds(current + retired)
-        observe(pending.flatMap { view.apply($0) })
+        observe(pending.flatMap { view.follow($0) })
     }
 
     /// Waits until the view shows everything up to `revision`.
@@ -216,6 +219,7 @@ public final class PluginHost {
         parked.cancel()
         parked = ParkedPlans()
         reconcilers = []
+        observers = [:]
         jobs = nil
         soloPlans = 0
     }

@@ -17,7 +17,13 @@ public protocol Reconciler: Sendable {
     /// Indexes that the view maintains for this reconciler.
     var indexes: [ResourceKind: [ObjectIndex]] { get }
 
-    /// Told of every change of the view, after the whole batch is in it; marks what it touches.
+    /// The kinds whose changes `observe` needs; nil for all.
+    var observedKinds: [ResourceKind]? { get }
+
+    /// The same as a condition, for a reconciler that needs most kinds. Asked once per kind.
+    func observes(_ kind: ResourceKind) -> Bool
+
+    /// Told of those changes of the view, after the whole batch is in it; marks what it touches.
     mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys)
 
@@ -29,6 +35,8 @@ public protocol Reconciler: Sendable {
 extension Reconciler {
     public var startKeys: [ObjectReference] { [] }
     public var indexes: [ResourceKind: [ObjectIndex]] { [:] }
+    public var observedKinds: [ResourceKind]? { nil }
+    public func observes(_ kind: ResourceKind) -> Bool { observedKinds?.contains(kind) ?? true }
 }
 
 /// Keys that changes have touched, in order.

@@ -36,7 +36,8 @@ public struct ViewFollower: Sendable {
             var changes: [Change] = []
             for update in subscription.take() {
                 if case .snapshot(let listed, _) = update { missing.subtract(listed.keys) }
-                changes += view.apply(update)
+                let applied: [EntryChange] = view.follow(update)
+                if isFilled { changes += applied.compactMap(\.decoded) }
             }
             if !isFilled, missing.isEmpty {
                 isFilled = true

@@ -56,6 +56,11 @@ public struct WorkQueue<Key: Hashable & Comparable & Sendable>: Sendable {
         if head == ready.count {
             ready.removeAll(keepingCapacity: ready.count <= 1024)
             head = 0
+            if isReady.capacity > 4096 { isReady = [] }
+        } else if head > 1024, head > ready.count / 2 {
+            // A queue that never runs empty must not keep the keys that were taken.
+            ready.removeFirst(head)
+            head = 0
         }
         return key
     }

@@ -1,5 +1,4 @@
 public import Basics
-import Keyspace
 public import Objects
 
 /// One change. In a watch, `old` or `new` is also nil when that state is outside the selection.
@@ -11,10 +10,13 @@ public struct CacheEvent: Sendable {
     public var new: CachedObject?
 
     var byteCount: Int {
-        let before: Int = old?.keyValue.value.count ?? 0
-        let after: Int = new?.keyValue.value.count ?? 0
+        let before: Int = old?.valueBytes ?? 0
+        let after: Int = new?.valueBytes ?? 0
         return key.count + before + after
     }
+
+    /// About the memory that the event keeps alive.
+    var heldBytes: Int { 512 + (old?.heldBytes ?? 0) + (new?.heldBytes ?? 0) }
 }
 
 /// Events in revision order. Everything up to `revision` has been delivered.
@@ -30,7 +32,7 @@ public struct CachedList: Sendable {
 
     func sorted() -> CachedList {
         CachedList(
-            objects: objects.sorted { isOrderedBefore($0.keyValue.key, $1.keyValue.key) },
+            objects: objects.sorted { $0.order(from: 0, $1, from: 0) == true },
             revision: revision)
     }
 }

@@ -21,9 +21,9 @@ final class Inbox: @unchecked Sendable, Hashable {
         self.position = position
     }
 
-    func append(_ event: CacheEvent) {
+    func append(_ event: CacheEvent, bytes: Int) {
         events.append(event)
-        byteCount += event.byteCount
+        byteCount += bytes
     }
 
     func take() -> CacheBatch {
@@ -72,9 +72,11 @@ final class CachedKind: @unchecked Sendable {
     func inboxes(for event: CacheEvent) -> [Inbox] {
         var found: [Inbox] = []
         for (index, buckets) in watches {
-            var keys: Set<String> = []
-            if let old: CachedObject = event.old { keys.formUnion(index.keys(old)) }
-            if let new: CachedObject = event.new { keys.formUnion(index.keys(new)) }
+            var keys: [String] = (event.new ?? event.old).map(index.keys) ?? []
+            if let old = event.old, let new = event.new, !index.isUnchanged(old, new) {
+                keys += index.keys(old)
+            }
+            if keys.count > 1 { keys = Array(Set(keys)) }
             for key in keys { found.append(contentsOf: buckets[key] ?? []) }
         }
         return found

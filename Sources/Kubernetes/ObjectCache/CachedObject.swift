@@ -1,121 +1,136 @@
-import Basics
+public import Basics
 public import Documents
 public import Keyspace
 import Kinds
 public import Objects
-import Synchronization
 
-/// One revision of an object: its stored bytes and the fields that indexes need.
+/// One revision of an object: its stored value and the fields that indexes need.
 ///
 /// The whole document is decoded on first use, shared by all readers, and released when idle.
 /// Identity is equality.
 public final class CachedObject: Sendable, Hashable {
-    private struct Decoded: Sendable {
-        var json: JSON?
-        var wasUsed: Bool = false
-    }
-
-    private struct Fields: Sendable {
-        var uid: String = ""
-        var nodeName: String = ""
-        var labels: JSON?
-        var ownerUIDs: [String] = []
-        var controllerUID: String?
-    }
-
     public let kind: ResourceKind
-    public let keyValue: KeyValue
+    public let key: Bytes
     public let namespace: String
-    public let name: String
+    public let revision: Int64
+    private let createRevision: Int64
+    private let version: Int64
+    private let lease: Int64
+    /// Nil if only the name is kept.
+    private let body: ObjectBody?
+    /// Where the name starts in the key; its end if it has none.
+    private let nameStart: Int32
     /// False for anything else that an etcd client wrote under the kind's prefix.
     public let isValid: Bool
-    private let fields: Fields
-    private let decoded: Mutex<Decoded> = Mutex(Decoded())
 
     /// With `nameOnly` the value is dropped, and the object has only its name and namespace.
-    public init(_ keyValue: KeyValue, kind: ResourceKind, nameOnly: Bool = false) {
-        let parts: [String] = keyValue.key.dropFirst(kind.prefix().start.count)
-            .split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
-            .map { String(validating: $0, as: UTF8.self) ?? "" }
-        let hasName: Bool = parts.count == (kind.isNamespaced ? 2 : 1) && !parts.contains("")
-        var kept: KeyValue = keyValue
-        if nameOnly { kept.value = [] }
+    public convenience init(_ keyValue: KeyValue, kind: ResourceKind, nameOnly: Bool = false) {
+        var packer: ObjectPacker = ObjectPacker(threshold: .max)
+        self.init(keyValue, kind: kind, nameOnly: nameOnly, previous: nil, &packer)
+    }
+
+    /// Shares its names with `previous`, an earlier object of the same key.
+    package init(
+        _ keyValue: KeyValue, kind: ResourceKind, nameOnly: Bool, previous: CachedObject?,
+        _ packer: inout ObjectPacker
+    ) {
+        let (namespace, name): (String, String) =
+            previous.map { ($0.namespace, $0.name) } ?? Self.names(keyValue.key, kind)
         self.kind = kind
-        self.keyValue = kept
-        namespace = kind.isNamespaced && parts.count > 1 ? parts[0] : ""
-        name = hasName ? parts[parts.count - 1] : ""
-        if hasName, let stored: StoredValue = try? StoredValue(kept.value), !stored.isSealed {
-            fields = Self.scan(stored, isPod: kind == .pod)
+        self.namespace = namespace
+        key = previous?.key ?? keyValue.key
+        nameStart = Int32(clamping: keyValue.key.count - name.utf8.count)
+        revision = keyValue.modRevision
+        createRevision = keyValue.createRevision
+        version = keyValue.version
+        lease = keyValue.lease
+        if nameOnly {
+            body = nil
+            isValid = !name.isEmpty
+        } else if !name.isEmpty, let stored = try? StoredValue(keyValue.value), !stored.isSealed {
+            body = packer.body(stored, kind, name: name, previousUID: previous?.uid)
             isValid = true
         } else {
-            fields = Fields()
-            isValid = hasName && nameOnly
+            body = ObjectBody(
+                keyValue.value, size: keyValue.value.count, fields: IndexedFields(name: name),
+                documents: nil)
+            isValid = false
         }
     }
 
-    public var revision: Int64 { keyValue.modRevision }
-    public var uid: String { fields.uid }
+    /// The name is empty if the key is not that of an object.
+    private static func names(_ key: Bytes, _ kind: ResourceKind) -> (String, String) {
+        let prefix: Int = "/registry//".utf8.count + kind.storagePath.utf8.count
+        var rest: ArraySlice<UInt8> = key.dropFirst(prefix)
+        var namespace: String = ""
+        if kind.isNamespaced {
+            guard let slash: Int = rest.firstIndex(of: UInt8(ascii: "/")) else { return ("", "") }
+            namespace = text(rest[..<slash])
+            guard !namespace.isEmpty else { return ("", "") }
+            rest = rest[(slash + 1)...]
+        }
+        return (namespace, rest.contains(UInt8(ascii: "/")) ? "" : text(rest))
+    }
+
+    private static func text(_ bytes: ArraySlice<UInt8>) -> String {
+        if bytes.allSatisfy({ $0 < 0x80 }) { return String(decoding: bytes, as: UTF8.self) }
+        return String(validating: bytes, as: UTF8.self) ?? ""
+    }
+
+    /// Each call may assemble a new copy of the value.
+    public var keyValue: KeyValue {
+        KeyValue(
+            key: key, value: body?.value ?? [], createRevision: createRevision,
+            modRevision: revision, version: version, lease: lease)
+    }
+
+    public var name: String {
+        body?.fields.name ?? String(decoding: key[Int(nameStart)...], as: UTF8.self)
+    }
+    public var uid: String { body?.fields.uid ?? "" }
     /// Empty unless this is a bound pod.
-    public var nodeName: String { fields.nodeName }
-    public var labels: JSON? { fields.labels }
-    public var ownerUIDs: [String] { fields.ownerUIDs }
-    public var controllerUID: String? { fields.controllerUID }
+    public var nodeName: String { body?.fields.nodeName ?? "" }
+    public var labels: JSON? { body?.fields.labels }
+    public var ownerUIDs: [String] { body?.fields.owners.all ?? [] }
+    public var controllerUID: String? { body?.fields.owners.controller }
+    /// The size of the stored value.
+    public var valueBytes: Int { body?.size ?? 0 }
+    /// What is held of the value, apart from its template.
+    package var heldBytes: Int { body?.bytes.count ?? 0 }
 
     /// Nil if the value is not an object.
     public var object: Object? {
+        // Definitions are large and rarely read.
+        object(keeps: kind != .customResourceDefinition)
+    }
+
+    /// The same for a reader that passes over many objects once: the document is not kept.
+    public var transientObject: Object? { object(keeps: false) }
+
+    private func object(keeps: Bool) -> Object? {
         guard isValid else { return nil }
-        var json: JSON? = decoded.withLock { decoded in
-            decoded.wasUsed = true
-            return decoded.json
+        guard let body else {
+            var metadata: JSON = ["name": .string(name)]
+            if kind.isNamespaced { metadata["namespace"] = .string(namespace) }
+            return Object(kind: kind, json: ["metadata": metadata], revision: revision)
         }
-        if json == nil {
-            let fresh: JSON? = decode()
-            // Definitions are large and rarely read.
-            if kind != .customResourceDefinition { decoded.withLock { $0.json = fresh } }
-            json = fresh
-        }
+        let json: JSON? = keeps ? body.json : body.decode()
         return json.map { Object(kind: kind, json: $0, revision: revision) }
     }
 
-    /// Releases the decoded document unless it was read since the previous call.
-    func releaseIfIdle() {
-        decoded.withLock { decoded in
-            if !decoded.wasUsed { decoded.json = nil }
-            decoded.wasUsed = false
-        }
+    /// Orders by namespace, name and kind.
+    public func precedes(_ other: CachedObject) -> Bool {
+        if namespace != other.namespace { return namespace < other.namespace }
+        return order(from: Int(nameStart), other, from: Int(other.nameStart))
+            ?? (kind.plural < other.kind.plural)
     }
 
-    private func decode() -> JSON? {
-        if let stored: StoredValue = try? StoredValue(keyValue.value) {
-            return SharedFieldSets.decode(stored)
-        }
-        var metadata: JSON = ["name": .string(name)]
-        if kind.isNamespaced { metadata["namespace"] = .string(namespace) }
-        return ["metadata": metadata]
-    }
-
-    private static func scan(_ stored: StoredValue, isPod: Bool) -> Fields {
-        let scanner: JSONScanner = JSONScanner(bytes: stored.value)
-        var fields: Fields = Fields()
-        scanner.members(at: stored.splicePoint - 1) { key, start in
-            if scanner.isKey(key, "uid") {
-                fields.uid = scanner.value(at: start)?.stringValue ?? ""
-            } else if scanner.isKey(key, "labels") {
-                fields.labels = scanner.value(at: start)
-            } else if scanner.isKey(key, "ownerReferences") {
-                let entries: [JSON] = scanner.value(at: start)?.elements ?? []
-                let owners: [OwnerReference] = entries.map { OwnerReference($0) }
-                fields.ownerUIDs = owners.map(\.uid)
-                fields.controllerUID = owners.first(where: \.isController)?.uid
-            }
-            return true
-        }
-        if isPod, let spec: Int = scanner.member("spec", at: StoredValue.headerBytes),
-            let node: Int = scanner.member("nodeName", at: spec)
-        {
-            fields.nodeName = scanner.value(at: node)?.stringValue ?? ""
-        }
-        return fields
+    /// Whether the key's rest sorts before that of the other; nil if they are equal.
+    func order(from start: Int, _ other: CachedObject, from otherStart: Int) -> Bool? {
+        let length: Int = key.matchLength(at: start, other.key, at: otherStart)
+        let (left, right): (Int, Int) = (start + length, otherStart + length)
+        if left == key.count { return right == other.key.count ? nil : true }
+        return right < other.key.count && key[left] < other.key[right]
     }
 
     public static func == (left: CachedObject, right: CachedObject) -> Bool { left === right }

@@ -51,7 +51,7 @@ extension Feed {
     /// the store has as many keys, and none that is newer.
     private func confirm(_ kind: ResourceKind, _ target: Int64) async throws(StoreError) {
         let held: (revision: Int64, count: Int, version: UInt64)? = attempt(kind, 0) {
-            ($1, $0.table.objects.count, $0.version)
+            ($1, $0.table.count, $0.version)
         }
         guard let held, held.revision < target else { return }
         var request: RangeRequest = RangeRequest(kind.prefix(), limit: 1)

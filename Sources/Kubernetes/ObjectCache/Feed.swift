@@ -6,6 +6,8 @@ import Store
 /// Keeps a `FeedState` current with one store watch, for as long as any kind is in use.
 final class Feed: Sendable {
     let store: any Store
+    let documents: DecodedDocuments
+    private let packers: Locked<[ResourceKind: ObjectPacker]> = Locked([:])
     private let range: KeyRange
     private let namesOnly: [ResourceKind]
     private let limits: ObjectCache.Limits
@@ -23,6 +25,7 @@ final class Feed: Sendable {
         self.namesOnly = namesOnly
         self.limits = limits
         self.log = log
+        documents = DecodedDocuments(sweepBytes: limits.sweepBytes)
         state = Locked(FeedState(limits: limits))
     }
 
@@ -48,6 +51,7 @@ final class Feed: Sendable {
         var reported: StoreError?
         while !Task.isCancelled {
             if withState({ $0.kinds.isEmpty }) {
+                packers.withLock { $0 = [:] }
                 await wakeup.wait()
                 continue
             }
@@ -109,10 +113,11 @@ final class Feed: Sendable {
         var revision: Int64 = pinned
         var tables: [ResourceKind: ObjectTable] = [:]
         for kind in kinds {
-            let known: [Bytes: CachedObject] = withState { $0.kinds[kind]?.table.objects ?? [:] }
+            let known: ObjectTable = withState { $0.kinds[kind]?.table ?? ObjectTable() }
             var table: ObjectTable = ObjectTable()
             var request: RangeRequest = RangeRequest(kind.prefix(), limit: 500)
             request.keysOnly = namesOnly.contains(kind)
+            if request.keysOnly { request.limit = 10_000 }
             while true {
                 request.revision = revision
                 request.isSerializable = revision > 0 && store.newestRevision != nil
@@ -121,7 +126,7 @@ final class Feed: Sendable {
                 for keyValue in response.keyValues {
                     var object: CachedObject? = known[keyValue.key]
                     if object?.keyValue != keyValue {
-                        object = CachedObject(keyValue, kind: kind, nameOnly: request.keysOnly)
+                        object = pack(keyValue, kind, previous: object)
                     }
                     table.replace(keyValue.key, with: object)
                 }
@@ -138,24 +143,41 @@ final class Feed: Sendable {
         var events: [CacheEvent] = []
         for event in batch.events {
             let key: Bytes = event.keyValue.key
-            guard let kind: ResourceKind = withState({ $0.kind(of: key) }) else { continue }
-            var new: CachedObject?
-            if event.kind == .put {
-                new = CachedObject(event.keyValue, kind: kind, nameOnly: namesOnly.contains(kind))
+            let found: (ResourceKind, CachedObject?)? = state.withLock { state in
+                guard let kind: ResourceKind = state.kind(of: key) else { return nil }
+                return (kind, state.kinds[kind]?.table[key])
             }
+            guard let (kind, previous) = found else { continue }
+            let new: CachedObject? =
+                event.kind == .put ? pack(event.keyValue, kind, previous: previous) : nil
             events.append(
                 CacheEvent(kind: kind, key: key, revision: event.keyValue.modRevision, new: new))
         }
         return CacheBatch(events: events, revision: batch.revision)
     }
 
+    private func pack(
+        _ keyValue: KeyValue, _ kind: ResourceKind, previous: CachedObject?
+    ) -> CachedObject {
+        packers.withLock { packers in
+            CachedObject(
+                keyValue, kind: kind, nameOnly: namesOnly.contains(kind), previous: previous,
+                &packers[kind, default: newPacker])
+        }
+    }
+
+    private var newPacker: ObjectPacker {
+        ObjectPacker(threshold: limits.packingThreshold, documents: documents)
+    }
+
     private func sweep() {
-        let objects: [CachedObject] = withState { state in
+        let kinds: Set<ResourceKind> = withState { state in
             for cached in state.kinds.values { cached.sweepsLeft = max(0, cached.sweepsLeft - 1) }
             state.dropUnused()
-            return state.kinds.values.flatMap { $0.table.objects.values }
+            return Set(state.kinds.keys)
         }
-        for object in objects { object.releaseIfIdle() }
+        packers.withLock { packers in packers = packers.filter { kinds.contains($0.key) } }
+        documents.sweep()
         // Keeps the revision ahead of compaction while no object changes.
         requestProgress()
     }

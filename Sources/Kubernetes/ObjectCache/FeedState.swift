@@ -19,7 +19,7 @@ struct FeedState: Sendable {
     var needsTask: Bool = false
     private var version: UInt64 = 0
     /// A definition that is recreated with another scope gives a prefix a second kind.
-    private var prefixes: [ArraySlice<UInt8>: [ResourceKind]] = [:]
+    private var prefixes: [BytesKey: [ResourceKind]] = [:]
 
     init(limits: ObjectCache.Limits) {
         self.limits = limits
@@ -36,7 +36,7 @@ struct FeedState: Sendable {
         if let known: CachedKind = kinds[kind] { return known }
         let cached: CachedKind = CachedKind()
         kinds[kind] = cached
-        prefixes[kind.prefix().start[...], default: []].append(kind)
+        prefixes[BytesKey(kind.prefix().start), default: []].append(kind)
         needsTask = true
         return cached
     }
@@ -45,7 +45,9 @@ struct FeedState: Sendable {
     func kind(of key: Bytes) -> ResourceKind? {
         for end in key.indices.dropFirst("/registry/".utf8.count)
         where key[end] == UInt8(ascii: "/") {
-            guard let found: [ResourceKind] = prefixes[key[...end]] else { continue }
+            guard let found: [ResourceKind] = prefixes[BytesKey(Bytes(key[...end]))] else {
+                continue
+            }
             if found.count == 1 { return found[0] }
             return found.first { $0.isNamespaced == key[(end + 1)...].contains(UInt8(ascii: "/")) }
         }
@@ -56,7 +58,7 @@ struct FeedState: Sendable {
         for (kind, cached) in kinds where cached.sweepsLeft == 0 && cached.watches.isEmpty {
             if subscriptions.values.contains(where: { $0.contains(kind) }) { continue }
             kinds[kind] = nil
-            let prefix: ArraySlice<UInt8> = kind.prefix().start[...]
+            let prefix: BytesKey = BytesKey(kind.prefix().start)
             prefixes[prefix]?.removeAll { $0 == kind }
             if prefixes[prefix]?.isEmpty == true { prefixes[prefix] = nil }
             needsTask = true
@@ -97,12 +99,12 @@ struct FeedState: Sendable {
                 if isFirst, inbox.byteCount > limits.watchBytes {
                     cached.detach(inbox, at: revision)
                 } else {
-                    inbox.append(event)
+                    inbox.append(event, bytes: event.byteCount)
                 }
             }
             for (inbox, wanted) in subscriptions
             where inbox.isAttached && wanted.contains(event.kind) {
-                inbox.append(event)
+                inbox.append(event, bytes: event.heldBytes)
             }
         }
         revision = max(revision, batch.revision)
@@ -147,7 +149,7 @@ struct FeedState: Sendable {
         var objects: [ResourceKind: [CachedObject]] = [:]
         for kind in added {
             let cached: CachedKind = use(kind)
-            if cached.isLoaded { objects[kind] = Array(cached.table.objects.values) }
+            if cached.isLoaded { objects[kind] = cached.table.objects }
         }
         guard isLive, inbox.isAttached, objects.count == added.count else { return nil }
         subscriptions[inbox] = wanted
@@ -165,7 +167,7 @@ struct FeedState: Sendable {
         var objects: [ResourceKind: [CachedObject]] = [:]
         for kind in wanted {
             guard let cached: CachedKind = kinds[kind], cached.isLoaded else { return nil }
-            objects[kind] = Array(cached.table.objects.values)
+            objects[kind] = cached.table.objects
         }
         inbox.isAttached = true
         inbox.position = revision

@@ -6,18 +6,23 @@ struct JSONScanner {
     let bytes: Bytes
 
     /// Calls `visit` with the key (without quotes) and the start of the value of each member of
-    /// the object at `start`, until it returns false.
-    func members(at start: Int, _ visit: (Range<Int>, Int) -> Bool) {
-        guard byte(start) == UInt8(ascii: "{") else { return }
+    /// the object at `start`, or after the comma there, until it returns false. Returns where it
+    /// stopped: at the closing brace if it saw all members.
+    @discardableResult
+    func members(at start: Int, _ visit: (Range<Int>, Int) -> Bool) -> Int {
+        guard byte(start) == UInt8(ascii: "{") || byte(start) == UInt8(ascii: ",") else {
+            return start
+        }
         var position: Int = start + 1
         while byte(position) == UInt8(ascii: "\"") {
             let colon: Int = endOfString(position)
             guard byte(colon) == UInt8(ascii: ":"), visit(position + 1..<colon - 1, colon + 1)
-            else { return }
+            else { break }
             position = end(ofValue: colon + 1)
-            guard byte(position) == UInt8(ascii: ",") else { return }
+            guard byte(position) == UInt8(ascii: ",") else { break }
             position += 1
         }
+        return position
     }
 
     /// The start of the named member's value.
@@ -49,8 +54,26 @@ struct JSONScanner {
     }
 
     func value(at start: Int) -> JSON? {
-        try? JSON.parse(Bytes(bytes[start..<end(ofValue: start)]))
+        value(start..<end(ofValue: start))
     }
+
+    func value(_ range: Range<Int>) -> JSON? {
+        if range.count >= 2, bytes[range.lowerBound] == 0x22, bytes[range.upperBound - 1] == 0x22,
+            endOfPlainText(range.lowerBound + 1) == range.upperBound - 1
+        {
+            let inner: Range<Int> = range.lowerBound + 1..<range.upperBound - 1
+            return .string(String(decoding: bytes[inner], as: UTF8.self))
+        }
+        return try? JSON.parse(Bytes(bytes[range]))
+    }
+
+    func text(at start: Int) -> Bytes {
+        Bytes(bytes[start..<end(ofValue: start)])
+    }
+
+    func isContainer(at position: Int) -> Bool { byte(position) | 0x20 == 0x7b }
+
+    func isSeparator(at position: Int) -> Bool { byte(position) == 0x2c || byte(position) == 0x3a }
 
     func end(ofValue start: Int) -> Int {
         var depth: Int = 0
@@ -75,18 +98,37 @@ struct JSONScanner {
         return position
     }
 
-    private func endOfString(_ start: Int) -> Int {
-        let count: Int = bytes.count
-        var position: Int = start + 1
-        while position < count {
+    func endOfString(_ start: Int) -> Int {
+        var position: Int = endOfPlainText(start + 1)
+        while position < bytes.count {
             let current: UInt8 = bytes[position]
             if current == 0x22 { return position + 1 }
-            position += current == 0x5c ? 2 : 1
+            position = endOfPlainText(position + (current == 0x5c ? 2 : 1))
         }
-        return count
+        return bytes.count
     }
 
-    private func byte(_ position: Int) -> UInt8 {
+    /// The next quote, backslash or control character.
+    @inline(__always) private func endOfPlainText(_ start: Int) -> Int {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        var position: Int = start
+        while position + 8 <= bytes.count {
+            // Each subtraction sets the high bit of the first byte that it looks for.
+            let word: UInt64 = bytes.word(at: position)
+            let quotes: UInt64 = (word ^ 0x2222_2222_2222_2222) &- ones
+            let backslashes: UInt64 = (word ^ 0x5c5c_5c5c_5c5c_5c5c) &- ones
+            let controls: UInt64 = word &- 0x2020_2020_2020_2020
+            let found: UInt64 = (quotes | backslashes | controls) & ~word & 0x8080_8080_8080_8080
+            if found != 0 { return position + found.trailingZeroBitCount / 8 }
+            position += 8
+        }
+        while byte(position) >= 0x20, bytes[position] != 0x22, bytes[position] != 0x5c {
+            position += 1
+        }
+        return position
+    }
+
+    func byte(_ position: Int) -> UInt8 {
         position < bytes.count ? bytes[position] : 0
     }
 }

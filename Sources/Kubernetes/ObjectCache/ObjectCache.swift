@@ -30,6 +30,10 @@ public final class ObjectCache: Sendable {
         public var subscriptionBytes: Int = 64 << 20
         /// A decoded document is released when unread for a whole interval.
         public var sweepMilliseconds: UInt64 = 15_000
+        /// For documents, an interval also ends when this much JSON has been decoded.
+        public var sweepBytes: Int = 16 << 20
+        /// After this many values of a kind, further ones are kept as deltas.
+        public var packingThreshold: Int = 32
         /// Intervals after which an unused kind is dropped.
         public var idleSweeps: Int = 20
 
@@ -70,7 +74,7 @@ public final class ObjectCache: Sendable {
         let key: Bytes = kind.key(namespace: namespace, name: name)
         let target: Int64 = try await revision(freshness, kind)
         return try await feed(kind).read(kind, atLeast: target) { cached, _ -> CachedObject? in
-            cached.table.objects[key]
+            cached.table[key]
         }
     }
 
@@ -80,14 +84,14 @@ public final class ObjectCache: Sendable {
         let kind: ResourceKind = selector.kind
         let target: Int64 = try await revision(freshness, kind)
         var list: CachedList = try await feed(kind).read(kind, atLeast: target) { cached, at in
-            var smallest: Set<CachedObject>?
+            var smallest: (index: ObjectIndex, key: String, count: Int)?
             for (index, key) in selector.buckets {
                 cached.table.register(index)
-                let bucket: Set<CachedObject> = cached.table.find(index, key)
-                if bucket.count < smallest?.count ?? Int.max { smallest = bucket }
+                let count: Int = cached.table.count(index, key)
+                if count < smallest?.count ?? Int.max { smallest = (index, key, count) }
             }
-            if let smallest { return CachedList(objects: Array(smallest), revision: at) }
-            return CachedList(objects: Array(cached.table.objects.values), revision: at)
+            let found: [CachedObject]? = smallest.map { cached.table.find($0.index, $0.key) }
+            return CachedList(objects: found ?? cached.table.objects, revision: at)
         }
         list.objects.removeAll { !selector.matches($0) }
         return list.sorted()
@@ -100,7 +104,7 @@ public final class ObjectCache: Sendable {
         let target: Int64 = try await revision(freshness, kind)
         let list: CachedList = try await feed(kind).read(kind, atLeast: target) { cached, at in
             cached.table.register(index)
-            return CachedList(objects: Array(cached.table.find(index, key)), revision: at)
+            return CachedList(objects: cached.table.find(index, key), revision: at)
         }
         return list.sorted()
     }
@@ -131,10 +135,15 @@ public final class ObjectCache: Sendable {
         var sum: Int = 0
         for running in feeds.withLock({ $0 }).values {
             sum += running.feed.withState { state -> Int in
-                state.kinds.values.reduce(0) { $0 + $1.table.objects.count }
+                state.kinds.values.reduce(0) { $0 + $1.table.count }
             }
         }
         return sum
+    }
+
+    /// At least the number of decoded documents held.
+    package var decodedCount: Int {
+        feeds.withLock { $0 }.values.reduce(0) { $0 + $1.feed.documents.count }
     }
 
     private func revision(

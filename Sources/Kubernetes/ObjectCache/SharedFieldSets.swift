@@ -6,7 +6,7 @@ import Objects
 /// The replicas of a workload and the revisions of an object mostly have the same ones.
 enum SharedFieldSets {
     private struct Table: Sendable {
-        var trees: [Bytes: JSON] = [:]
+        var trees: [BytesKey: JSON] = [:]
         var byteCount: Int = 0
     }
 
@@ -43,12 +43,12 @@ enum SharedFieldSets {
     }
 
     private static func tree(_ text: Bytes) -> JSON? {
-        if let known: JSON = table.withLock({ $0.trees[text] }) { return known }
+        if let known: JSON = table.withLock({ $0.trees[BytesKey(text)] }) { return known }
         guard let parsed: JSON = try? JSON.parse(text) else { return nil }
         guard text.count < bytesMax / 8 else { return parsed }
         table.withLock { table in
             if table.byteCount > bytesMax { table = Table() }
-            table.trees[text] = parsed
+            table.trees[BytesKey(text)] = parsed
             table.byteCount += text.count
         }
         return parsed

@@ -120,7 +120,7 @@ struct Rollout {
         for set in sets { set.write(to: &plan, now: now) }
         for (old, new) in claims.released { plan.update(old, to: new) }
         if changed.json == deployment.json {
-            if plan.mutations.isEmpty {
+            if plan.writes.isEmpty {
                 // Nothing to write: then there is nothing to guard either.
                 var idle = Plan()
                 if let delay = plan.requeueAfterMilliseconds {

@@ -67,7 +67,7 @@ public struct NamespaceController: Reconciler {
         var options = DeleteOptions()
         options.propagation = .background
         for object in objects {
-            guard plan.mutations.count < Self.burst, plan.byteCount < Self.burstBytesMax else {
+            guard plan.writes.count < Self.burst, plan.byteCount < Self.burstBytesMax else {
                 plan.requeue(afterMilliseconds: 1)
                 return
             }

@@ -112,7 +112,7 @@ public struct NodeLifecycleController: Reconciler {
     /// Pods on a node that is not ready serve nobody, whatever they last said.
     private func markPods(on node: Object, _ context: ReconcileContext, _ plan: inout Plan) {
         for pod in context.view.pods(onNode: node.name) where pod.podIsReady {
-            guard plan.byteCount < 4 << 20, plan.mutations.count < 1000 else {
+            guard plan.byteCount < 4 << 20, plan.writes.count < 1000 else {
                 return plan.requeue(afterMilliseconds: 1)
             }
             var status = pod.status

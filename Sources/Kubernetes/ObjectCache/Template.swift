@@ -1,0 +1,197 @@
+import Basics
+import Documents
+import Objects
+
+/// A stored value that similar values are expressed against.
+///
+/// A delta replaces whole JSON values of the template, so it applies to the text and to the
+/// decoded document alike. It is the stored header followed by edits in text order: a node's
+/// number and a length in two bytes each, and that much JSON.
+final class Template: Sendable {
+    static let sizes: ClosedRange<Int> = 128...32_768
+
+    /// One JSON value. Nodes are numbered in the order of their starts.
+    private struct Node {
+        var start: UInt16
+        var end: UInt16 = 0
+        var parent: UInt16
+        /// The first node that is not inside this one.
+        var next: UInt16 = 0
+    }
+
+    private struct Edit {
+        var node: Int
+        var text: Range<Int>
+    }
+
+    let base: ObjectBody
+    private let text: Bytes
+    private let nodes: [Node]
+
+    /// Nil unless the value is compact JSON of a suitable size and depth.
+    init?(_ base: ObjectBody) {
+        let text: Bytes = base.value
+        var nodes: [Node] = []
+        guard Self.sizes.contains(text.count),
+            Self.index(JSONScanner(bytes: text), StoredValue.headerBytes, 0, depth: 0, &nodes)
+                == text.count
+        else { return nil }
+        self.base = base
+        self.text = text
+        self.nodes = nodes
+    }
+
+    /// Appends the nodes of the value at `start`, and returns its end.
+    private static func index(
+        _ scanner: JSONScanner, _ start: Int, _ parent: Int, depth: Int, _ nodes: inout [Node]
+    ) -> Int? {
+        let own: Int = nodes.count
+        let opener: UInt8 = scanner.byte(start)
+        guard depth < 48, opener > 0x20 else { return nil }
+        nodes.append(Node(start: UInt16(start), parent: UInt16(parent)))
+        var end: Int = start
+        if !scanner.isContainer(at: start) {
+            end = scanner.end(ofValue: start)
+        } else if scanner.byte(start + 1) == opener + 2 {
+            end = start + 2
+        } else {
+            repeat {
+                end = opener == UInt8(ascii: "{") ? scanner.endOfString(end + 1) : end
+                guard end == start || scanner.isSeparator(at: end),
+                    let after: Int = index(scanner, end + 1, own, depth: depth + 1, &nodes)
+                else { return nil }
+                end = after
+            } while scanner.byte(end) == UInt8(ascii: ",")
+            guard scanner.byte(end) == opener + 2 else { return nil }
+            end += 1
+        }
+        nodes[own].end = UInt16(end)
+        nodes[own].next = UInt16(nodes.count)
+        return end > start ? end : nil
+    }
+
+    // MARK: Encoding
+
+    /// Nil if the value differs too much. Its size must be within `sizes`.
+    func delta(to value: Bytes) -> Bytes? {
+        guard let edits: [Edit] = edits(to: value) else { return nil }
+        let size: Int = edits.reduce(StoredValue.headerBytes) { $0 + 4 + $1.text.count }
+        guard size <= value.count / 3 * 2 else { return nil }
+        var delta: Bytes = []
+        delta.reserveCapacity(size)
+        delta.append(value, 0..<StoredValue.headerBytes)
+        for edit in edits {
+            delta.append(UInt8(edit.node >> 8))
+            delta.append(UInt8(edit.node & 0xff))
+            delta.append(UInt8(edit.text.count >> 8))
+            delta.append(UInt8(edit.text.count & 0xff))
+            delta.append(value, edit.text)
+        }
+        return delta
+    }
+
+    private func edits(to value: Bytes) -> [Edit]? {
+        let scanner: JSONScanner = JSONScanner(bytes: value)
+        var edits: [Edit] = []
+        edits.reserveCapacity(32)
+        // Replaced objects and arrays mean another shape, which deserves its own template.
+        var allowance: Int = value.count / 8
+        var position: Int = StoredValue.headerBytes
+        var shift: Int = 0
+        var last: Int = 0
+        while true {
+            position += text.matchLength(at: position, value, at: position + shift)
+            if position == text.count { return position + shift == value.count ? edits : nil }
+            while last + 1 < nodes.count, Int(nodes[last + 1].start) <= position { last += 1 }
+            var node: Int = last
+            let found: UInt8 = scanner.byte(position + shift)
+            let isLongerNumber: Bool = Int(nodes[node].end) == position && found &- 0x30 < 10
+            let isEmptyArray: Bool = Int(nodes[node].start) == position && found == 0x5d
+            if isEmptyArray { node = Int(nodes[node].parent) }
+            while !isLongerNumber, Int(nodes[node].end) <= position {
+                node = Int(nodes[node].parent)
+            }
+            guard node > 0 else { return nil }
+            while let inner: Edit = edits.last, inner.node >= node {
+                shift = inner.text.lowerBound - Int(nodes[inner.node].start)
+                edits.removeLast()
+            }
+            let start: Int = Int(nodes[node].start) + shift
+            let end: Int = scanner.end(ofValue: start)
+            if scanner.isContainer(at: start) { allowance -= end - start }
+            guard allowance >= 0 else { return nil }
+            edits.append(Edit(node: node, text: start..<end))
+            position = Int(nodes[node].end)
+            shift = end - position
+        }
+    }
+
+    // MARK: Decoding
+
+    func value(_ delta: Bytes, size: Int) -> Bytes {
+        var value: Bytes = []
+        value.reserveCapacity(size)
+        value.append(delta, 0..<StoredValue.headerBytes)
+        var copied: Int = StoredValue.headerBytes
+        var cursor: Int = StoredValue.headerBytes
+        while let edit: Edit = Self.edit(delta, at: cursor) {
+            value.append(text, copied..<Int(nodes[edit.node].start))
+            value.append(delta, edit.text)
+            copied = Int(nodes[edit.node].end)
+            cursor = edit.text.upperBound
+        }
+        value.append(text, copied..<text.count)
+        return value
+    }
+
+    /// Shares all unedited subtrees with the template's document. Nil if either text is irregular.
+    func json(_ delta: Bytes) -> JSON? {
+        guard var json: JSON = base.json else { return nil }
+        var cursor: Int = StoredValue.headerBytes
+        return patch(&json, 0, delta, &cursor) ? json : nil
+    }
+
+    private func patch(_ json: inout JSON, _ node: Int, _ delta: Bytes, _ cursor: inout Int) -> Bool
+    {
+        let limit: Int = Int(nodes[node].next)
+        guard let edit: Edit = Self.edit(delta, at: cursor), edit.node < limit else { return true }
+        if edit.node == node {
+            guard let parsed: JSON = JSONScanner(bytes: delta).value(edit.text) else {
+                return false
+            }
+            json = parsed
+            cursor = edit.text.upperBound
+            return true
+        }
+        var child: Int = node + 1
+        switch json {
+        case .object(let object):
+            var members: [JSONObject.Member] = object.members
+            for index in members.indices {
+                guard child < limit, patch(&members[index].value, child, delta, &cursor) else {
+                    return false
+                }
+                child = Int(nodes[child].next)
+            }
+            json = .object(JSONObject(uniqueMembers: members))
+        case .array(var elements):
+            for index in elements.indices {
+                guard child < limit, patch(&elements[index], child, delta, &cursor) else {
+                    return false
+                }
+                child = Int(nodes[child].next)
+            }
+            json = .array(elements)
+        default: return false
+        }
+        // A duplicate key leaves a node over.
+        return child == limit
+    }
+
+    private static func edit(_ delta: Bytes, at cursor: Int) -> Edit? {
+        guard cursor < delta.count else { return nil }
+        let node: Int = Int(delta[cursor]) << 8 | Int(delta[cursor + 1])
+        let length: Int = Int(delta[cursor + 2]) << 8 | Int(delta[cursor + 3])
+        return Edit(node: node, text: cursor + 4..<cursor + 4 + length)
+    }
+}
