@@ -145,6 +145,40 @@ extension SchedulerTests {
         #expect(bindings > 20)
     }
 
+    @Test(arguments: [4, 110])
+    func `Shared footprints and kept node scores change no decision`(nodes: Int) throws {
+        var random = SeededRandom(seed: UInt64(nodes))
+        var benches = [cluster(nodes), cluster(nodes)]
+        benches[1].scheduler.sharesResults = false
+        let heavy: JSON = ["requests": ["cpu": "2"]]
+        let specs: [JSON] = [
+            [:], ["overhead": ["cpu": "1"]], ["resources": heavy], ["priority": 5],
+            ["initContainers": [["name": "i", "resources": heavy]]],
+            ["initContainers": [["name": "i", "resources": heavy, "restartPolicy": "Always"]]],
+            ["containers": [["name": "main", "ports": [["hostPort": 80]]]]],
+            ["nodeSelector": ["zone": "z1"]], ["tolerations": [["operator": "Exists"]]],
+        ]
+        for step in 0..<120 {
+            let spec = specs[random.below(specs.count)]
+            let new = pod("p\(step)", cpu: "500m", owner: "rs\(random.below(2))", spec: spec)
+            var changed = zoned(random.below(nodes), random.below(2))
+            changed.set(.bool(random.chance(1, in: 3)), at: "spec", "unschedulable")
+            var old = benches[0].view.all(.pod).randomElement(using: &random)
+            old?.json.set(
+                [["name": "main", "resources": heavy]], at: "status", "containerStatuses")
+            let action = random.below(8)
+            for side in 0..<2 {
+                if action == 0 { benches[side].put(.node, changed) }
+                if action == 1, let old { benches[side].put(.pod, old.json) }
+                if action > 1, step > 8, let old { benches[side].delete(.pod, old.name) }
+                benches[side].put(.pod, new)
+                benches[side].run()
+            }
+            try #require(benches[0].events == benches[1].events)
+        }
+        #expect(benches[0].events.count { $0.hasPrefix("Scheduled") } > 30)
+    }
+
     @Test func `Sampling still finds the last free node`() {
         var bench = cluster(150)
         for index in 0...150 {

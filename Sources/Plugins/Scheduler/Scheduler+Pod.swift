@@ -51,17 +51,27 @@ extension Scheduler {
             let diagnosis = Diagnosis(error, nodeCount: cluster.nodeCount)
             return explain(pod, .unschedulable, diagnosis.message, &round)
         }
-        if !sharesResults { cluster.dropCaches() }
-        if searches[needs]?.version != cluster.version { searches[needs] = nil }
         var attempt = Attempt(
             pod: pod, reference: reference, nominated: typed.status.nominatedNodeName,
             volumes: volumes, chain: chain, answer: answer,
-            search: searches.removeValue(forKey: needs) ?? NodeSearch(needs, profile, &cluster))
+            search: takeSearch(needs, profile))
         if !volumes.claims.isEmpty { attempt.search.extraFilters = [{ volumes.refusal($0, $1) }] }
         decide(&attempt, &round)
         attempt.search.extraFilters = []
         if searches.count >= Self.templatesMax { searches = [:] }
         searches[needs] = attempt.search
+        latestSearch = needs
+    }
+
+    private mutating func takeSearch(_ needs: PodNeeds, _ profile: Profile) -> NodeSearch {
+        if !sharesResults {
+            cluster.dropCaches()
+            searches = [:]
+        }
+        let own: NodeSearch? = searches.removeValue(forKey: needs)
+        if let own, own.version == cluster.version { return own }
+        let previous: NodeSearch? = own ?? latestSearch.flatMap { searches[$0] }
+        return NodeSearch(needs, profile, after: previous, &cluster)
     }
 
     private mutating func decide(_ attempt: inout Attempt, _ round: inout Round) {

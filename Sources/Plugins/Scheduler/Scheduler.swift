@@ -29,12 +29,15 @@ public struct Scheduler: Reconciler {
     var pending: PendingPods = PendingPods()
     var extenders: ExtenderCalls
     var searches: [PodNeeds: NodeSearch] = [:]
+    /// The key of the search that was used last.
+    var latestSearch: PodNeeds?
     var cursor: Int = 0
     private var metrics: SchedulerMetrics?
     /// The pods that the last plan wrote: with their new message, or nil if it bound them.
     var written: [(pod: ObjectReference, message: String?)] = []
     private var nominations: [ObjectReference: String] = [:]
-    private var templates: Set<PodNeeds> = []
+    private var templates: [Footprint: PodNeeds] = [:]
+    private var footprints: FootprintCache = FootprintCache()
 
     public init(_ configuration: SchedulerConfiguration = SchedulerConfiguration()) {
         self.configuration = configuration
@@ -79,7 +82,7 @@ public struct Scheduler: Reconciler {
             guard let object else { return nil }
             let pod = CoreV1.Pod(object)
             if pod.spec.nodeName.isEmpty || pod.hasEnded { return nil }
-            return (pod.spec.nodeName, Footprint(object))
+            return (pod.spec.nodeName, footprint(of: object))
         }
         let (old, new) = (placement(change.old), placement(change.new))
         if let old, let new, old == new { return }
@@ -91,6 +94,20 @@ public struct Scheduler: Reconciler {
             cluster.remove(old.footprint, from: old.node)
             pending.fire(.room)
         }
+    }
+
+    private mutating func footprint(of pod: Object) -> Footprint {
+        sharesResults ? footprints.footprint(of: pod) : Footprint(pod)
+    }
+
+    private mutating func sharedNeeds(of pod: Object, profile: String) -> PodNeeds {
+        let footprint: Footprint = self.footprint(of: pod)
+        let rules = PodNeeds.Rules(CoreV1.Pod(pod).spec, profile: profile)
+        if let known: PodNeeds = templates[footprint], known.rules == rules { return known }
+        if templates.count >= Self.templatesMax { templates = [:] }
+        let needs = PodNeeds(footprint, rules)
+        templates[footprint] = needs
+        return needs
     }
 
     private mutating func observePending(_ change: Change) {
@@ -118,11 +135,10 @@ public struct Scheduler: Reconciler {
         {
             return
         }
-        if templates.count >= Self.templatesMax { templates = [] }
+        let needs: PodNeeds = sharedNeeds(of: object, profile: profile)
         pending.entries[reference] = PendingPods.Entry(
             uid: object.uid, created: object.creationTimestamp ?? WallTime(seconds: 0),
-            needs: templates.insert(PodNeeds(object, profile: profile)).memberAfterInsert,
-            queued: metrics?.now())
+            needs: needs, queued: metrics?.now())
         pending.enqueue(reference)
     }
 

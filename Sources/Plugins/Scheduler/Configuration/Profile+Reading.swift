@@ -79,7 +79,9 @@ extension Profile {
             .nodeName, .volumeBinding, .volumeZone, .volumeRestrictions,
         ]
         switch point {
-        case "filter": return plugins[name] is any FilterPlugin || otherFilters.contains(name)
+        case "filter":
+            return plugins[name] is any FilterPlugin || plugins[name] is any DomainPlugin
+                || otherFilters.contains(name)
         case "score": return plugins[name] is any ScorePlugin
         case "postFilter": return name == .defaultPreemption
         default: return true

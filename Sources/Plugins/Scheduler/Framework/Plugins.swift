@@ -14,15 +14,26 @@ typealias Filter = @Sendable (_ node: Int, _ cluster: ClusterState) -> Refusal?
 typealias Scorer = @Sendable (_ nodes: [Int], _ cluster: ClusterState) -> [Int]
 
 /// Plugins prepare a function once for all pods with the same needs, or nil if they have no say.
+///
+/// A filter reads only the node, its load, and what `PodNeeds.judgesNodes(like:)` compares.
 protocol FilterPlugin: Sendable {
-    /// If false, the filter runs only once for each node that passes it.
-    var dependsOnPods: Bool { get }
-
     func filter(for pod: PodNeeds, _ cluster: inout ClusterState) -> Filter?
 }
 
+/// Filters by the pods on other nodes too.
+protocol DomainPlugin: Sendable {
+    func rules(for pod: PodNeeds, _ cluster: inout ClusterState) -> [DomainRule]
+}
+
 protocol ScorePlugin: Sendable {
+    /// Whether a score reads no more than a filter may. It is then kept until the node changes.
+    var isLocal: Bool { get }
+
     func scorer(for pod: PodNeeds, _ cluster: inout ClusterState) -> Scorer?
+}
+
+extension ScorePlugin {
+    var isLocal: Bool { false }
 }
 
 extension [Int] {

@@ -1,22 +1,23 @@
 /// Applies the pod's terms to the pods on nodes, and their terms to the pod.
-struct InterPodAffinity: FilterPlugin, ScorePlugin {
-    let dependsOnPods: Bool = true
+struct InterPodAffinity: DomainPlugin, ScorePlugin {
     /// How strongly another pod's required affinity attracts a pod that matches it.
     var hardWeight: Int = 1
     /// Skips scoring for pods that have no preferred terms of their own.
     var ignoresOthersPreferences: Bool = false
 
-    func filter(for pod: PodNeeds, _ cluster: inout ClusterState) -> Filter? {
+    func rules(for pod: PodNeeds, _ cluster: inout ClusterState) -> [DomainRule] {
         let required: [AffinityTerm] = pod.footprint.terms.filter { $0.effect == .requires }
         let company: Tally.Subject = .pods(required.map(\.selector), except: .nominated)
         let sought: [Int] = required.map { cluster.tally(company, over: $0.scope) }
         let avoided: [Int] = pod.footprint.terms.filter { $0.effect == .forbids }.map {
             cluster.tally($0.targets, over: $0.scope)
         }
-        let hostile: [Int] = terms(selecting: pod, cluster).filter { $0.effect == .forbids }.map {
+        let hostile: [Int] = cluster.terms(selecting: pod.footprint).filter {
+            $0.effect == .forbids
+        }.map {
             cluster.tally(.carriers($0), over: $0.scope)
         }
-        if sought.isEmpty, avoided.isEmpty, hostile.isEmpty { return nil }
+        if sought.isEmpty, avoided.isEmpty, hostile.isEmpty { return [] }
         // Otherwise the first pod of a group that wants to be together could never start.
         let mayBeFirst: Bool = required.allSatisfy {
             $0.selector.matches(pod.footprint, cluster.namespaces)
@@ -24,18 +25,13 @@ struct InterPodAffinity: FilterPlugin, ScorePlugin {
         let lonely: Refusal = .final("node(s) didn't match pod affinity rules")
         let crowded: Refusal = .forNow("node(s) didn't match pod anti-affinity rules")
         let unwanted: Refusal = .forNow("node(s) didn't satisfy existing pods anti-affinity rules")
-        return { node, cluster in
-            func isOccupied(_ tally: Int) -> Bool {
-                cluster.tallies[tally].count(at: node) ?? 0 > 0
-            }
-            for tally in sought where !isOccupied(tally) {
-                guard mayBeFirst, cluster.tallies[tally].count(at: node) != nil,
-                    sought.allSatisfy({ cluster.tallies[$0].total == 0 })
-                else { return lonely }
-            }
-            if avoided.contains(where: isOccupied) { return crowded }
-            return hostile.contains(where: isOccupied) ? unwanted : nil
+        let near: DomainRule.Limit = .present(unlessEmpty: mayBeFirst ? sought : nil)
+        var rules: [DomainRule] = sought.map {
+            DomainRule(tally: $0, limit: near, violation: lonely, unlabeled: lonely)
         }
+        rules += avoided.map { DomainRule(tally: $0, limit: .absent, violation: crowded) }
+        rules += hostile.map { DomainRule(tally: $0, limit: .absent, violation: unwanted) }
+        return rules
     }
 
     func scorer(for pod: PodNeeds, _ cluster: inout ClusterState) -> Scorer? {
@@ -45,7 +41,7 @@ struct InterPodAffinity: FilterPlugin, ScorePlugin {
             weighted.append((cluster.tally(term.targets, over: term.scope), weight))
         }
         if weighted.isEmpty, ignoresOthersPreferences { return nil }
-        for term in terms(selecting: pod, cluster) where term.effect != .forbids {
+        for term in cluster.terms(selecting: pod.footprint) where term.effect != .forbids {
             let weight: Int = if case .prefers(let own) = term.effect { own } else { hardWeight }
             weighted.append((cluster.tally(.carriers(term), over: term.scope), weight))
         }
@@ -60,10 +56,6 @@ struct InterPodAffinity: FilterPlugin, ScorePlugin {
             let low: Int = sums.min() ?? 0
             return sums.map { $0 - low }.normalized
         }
-    }
-
-    private func terms(selecting pod: PodNeeds, _ cluster: ClusterState) -> [AffinityTerm] {
-        cluster.carriers.keys.filter { $0.selector.matches(pod.footprint, cluster.namespaces) }
     }
 }
 

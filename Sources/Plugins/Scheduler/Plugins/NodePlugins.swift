@@ -3,8 +3,6 @@ import Informers
 import Views
 
 struct NodeUnschedulable: FilterPlugin {
-    let dependsOnPods: Bool = false
-
     func filter(for pod: PodNeeds, _ cluster: inout ClusterState) -> Filter? {
         let taint: JSON = ["key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"]
         if Toleration.isTolerated(taint, by: pod.rules.tolerations) { return nil }
@@ -15,8 +13,6 @@ struct NodeUnschedulable: FilterPlugin {
 }
 
 struct TaintToleration: FilterPlugin, ScorePlugin {
-    let dependsOnPods: Bool = false
-
     func filter(for pod: PodNeeds, _ cluster: inout ClusterState) -> Filter? {
         let refusal: Refusal = .final("node(s) had untolerated taint(s)")
         return { node, cluster in
@@ -39,7 +35,6 @@ struct TaintToleration: FilterPlugin, ScorePlugin {
 }
 
 struct NodeAffinityPlugin: FilterPlugin, ScorePlugin {
-    let dependsOnPods: Bool = false
     /// Applies to every pod of the profile.
     var added: CoreV1.NodeAffinity = .absent
 
@@ -76,8 +71,6 @@ struct NodeAffinityPlugin: FilterPlugin, ScorePlugin {
 }
 
 struct NodePorts: FilterPlugin {
-    let dependsOnPods: Bool = true
-
     func filter(for pod: PodNeeds, _ cluster: inout ClusterState) -> Filter? {
         let wanted: [Footprint.HostPort] = pod.footprint.hostPorts
         guard !wanted.isEmpty else { return nil }

@@ -4,7 +4,7 @@ import Informers
 import Objects
 import Views
 
-struct PodTopologySpread: FilterPlugin, ScorePlugin {
+struct PodTopologySpread: DomainPlugin, ScorePlugin {
     private struct Constraint: Sendable {
         let tally: Int
         let maxSkew: Int
@@ -18,25 +18,19 @@ struct PodTopologySpread: FilterPlugin, ScorePlugin {
         ["maxSkew": 5, "topologyKey": .string(Topology.zone)],
     ]
 
-    let dependsOnPods: Bool = true
     /// Spread the pods of one controller if they have no constraints; nil for the built-in ones.
     var defaults: [JSON]?
 
-    func filter(for pod: PodNeeds, _ cluster: inout ClusterState) -> Filter? {
+    func rules(for pod: PodNeeds, _ cluster: inout ClusterState) -> [DomainRule] {
         let constraints: [Constraint] = resolve(pod, hard: true, &cluster)
-        guard !constraints.isEmpty else { return nil }
+        guard !constraints.isEmpty else { return [] }
         let reason: String = "node(s) didn't match pod topology spread constraints"
         let skewed: Refusal = .forNow(reason)
         let unlabeled: Refusal = .final(reason + " (missing required label)")
-        return { node, cluster in
-            for constraint in constraints {
-                let tally: Int = constraint.tally
-                guard let count = cluster.tallies[tally].count(at: node) else { return unlabeled }
-                let hasEnough = cluster.tallies[tally].topology.domainCount >= constraint.minDomains
-                let minimum: Int = hasEnough ? cluster.tallies[tally].minimum : 0
-                if count + constraint.ownCount - minimum > constraint.maxSkew { return skewed }
-            }
-            return nil
+        return constraints.map {
+            DomainRule(
+                tally: $0.tally, limit: .skew($0.maxSkew - $0.ownCount, minDomains: $0.minDomains),
+                violation: skewed, unlabeled: unlabeled)
         }
     }
 
@@ -45,35 +39,51 @@ struct PodTopologySpread: FilterPlugin, ScorePlugin {
         guard !constraints.isEmpty else { return nil }
         let needsLabels: Bool = !usesSystemDefaults(pod)
         return { nodes, cluster in
-            // Nil for a node without the labels, which scores lowest.
-            var costs = [Double?](repeating: needsLabels ? nil : 0, count: nodes.count)
+            // Negative for a node without the labels, which scores lowest.
+            var costs = [Double](repeating: needsLabels ? -2 : 0, count: nodes.count)
             for constraint in constraints {
                 let tally: Tally = cluster.tallies[constraint.tally]
                 let weight: Double = log(Double(Self.domains(of: nodes, tally.topology) + 2))
-                for (position, node) in nodes.enumerated() {
-                    guard let count: Int = tally.count(at: node) else { continue }
-                    let cost: Double = Double(count) * weight + Double(constraint.maxSkew - 1)
-                    costs[position] = (costs[position] ?? 0) + cost
+                let base: Double = Double(constraint.maxSkew - 1)
+                for position in nodes.indices {
+                    guard let count: Int = tally.count(at: nodes[position]) else { continue }
+                    costs[position] = max(costs[position], 0) + (Double(count) * weight + base)
                 }
             }
-            let rounded: [Int] = costs.map { $0.map { Int($0 + 0.5) } ?? -1 }
-            let high: Int = rounded.max() ?? 0
-            let low: Int = rounded.lazy.filter { $0 >= 0 }.min() ?? 0
-            return rounded.map { (cost: Int) -> Int in
-                if cost < 0 { return 0 }
-                return high == 0 ? 100 : 100 * (high + low - cost) / high
+            return Self.scores(costs)
+        }
+    }
+
+    private static func scores(_ costs: [Double]) -> [Int] {
+        var scores = [Int](repeating: 0, count: costs.count)
+        var (low, high): (Int, Int) = (.max, 0)
+        for position in costs.indices {
+            let cost: Int = Int(costs[position] + 0.5)
+            scores[position] = cost
+            if cost >= 0 { (low, high) = (min(low, cost), max(high, cost)) }
+        }
+        for position in scores.indices {
+            let cost: Int = scores[position]
+            if cost < 0 {
+                scores[position] = 0
+            } else {
+                scores[position] = cost == low ? 100 : 100 * (high + low - cost) / high
             }
         }
+        return scores
     }
 
     private static func domains(of nodes: [Int], _ topology: Topology) -> Int {
         var seen = [Bool](repeating: false, count: topology.domainCount)
-        return nodes.count { node in
+        var count: Int = 0
+        for node in nodes {
+            if count == topology.domainCount { break }
             let domain: Int = Int(topology.domains[node])
-            guard domain >= 0, !seen[domain] else { return false }
+            guard domain >= 0, !seen[domain] else { continue }
             seen[domain] = true
-            return true
+            count += 1
         }
+        return count
     }
 
     private func usesSystemDefaults(_ pod: PodNeeds) -> Bool {

@@ -43,7 +43,7 @@ struct NodeResourcesFit: FilterPlugin, ScorePlugin {
         return all.indices.filter { (bit: Int) in bits & (1 << bit) != 0 }.map { all[$0] }
     }
 
-    let dependsOnPods: Bool = true
+    let isLocal: Bool = true
     var ignored: [String] = []
     var ignoredGroups: [String] = []
     var resources: [WeightedResource] = WeightedResource.standard
@@ -131,6 +131,7 @@ struct BalancedAllocation: ScorePlugin {
         }
     }
 
+    let isLocal: Bool = true
     var resources: [WeightedResource] = WeightedResource.standard
 
     func scorer(for pod: PodNeeds, _ cluster: inout ClusterState) -> Scorer? {

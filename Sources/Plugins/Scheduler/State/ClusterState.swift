@@ -1,10 +1,12 @@
+import Documents
 import Objects
 import Views
 
 /// The nodes and their pods. A node is known by its index; pods are only counted, by footprint.
 struct ClusterState: Sendable {
-    /// Every pod event visits each tally.
+    /// Each new footprint is matched against every tally.
     private static let talliesMax: Int = 64
+    private static let membershipsMax: Int = 512
 
     private struct TallyKey: Sendable, Hashable {
         let subject: Tally.Subject
@@ -13,13 +15,17 @@ struct ClusterState: Sendable {
 
     private(set) var nodes: [NodeState] = []
     private(set) var loads: [NodeLoad] = []
+    /// By node. A stamp changes with the node or its load.
+    private(set) var stamps: [Int] = []
     private(set) var nodeCount: Int = 0
     private(set) var softTaintCount: Int = 0
     private(set) var namespaces: [String: [String: String]] = [:]
     /// Each image's size by node.
     private(set) var images: [String: [Int: Int64]] = [:]
     /// How many pods on each node have the term.
-    private(set) var carriers: [AffinityTerm: [Int: Int]] = [:]
+    private var carriers: [AffinityTerm: [Int: Int]] = [:]
+    /// Each carried term, under the first trait of its selector.
+    private var termIndex: TraitIndex<AffinityTerm> = TraitIndex()
     /// Pods by the `namespace/name` of their claims.
     private(set) var claimUsers: [String: Int] = [:]
     private(set) var tallies: [Tally] = []
@@ -27,8 +33,11 @@ struct ClusterState: Sendable {
     private(set) var version: Int = 0
     private var indexes: [String: Int] = [:]
     private var vacancies: [Int] = []
-    /// Pods by namespace, footprint and node.
-    private var groups: [String: [Footprint: [Int: Int]]] = [:]
+    /// Pods by footprint and node.
+    private var groups: [Footprint: [Int: Int]] = [:]
+    private var groupIndex: TraitIndex<Footprint> = TraitIndex()
+    /// The tallies in which recently counted pods have a weight.
+    private var memberships: [Footprint: [(tally: Int, weight: Int)]] = [:]
     private var tallyIndexes: [TallyKey: Int] = [:]
     private var topologies: [Topology.Scope: Topology] = [:]
     private var order: [Int]?
@@ -43,6 +52,20 @@ struct ClusterState: Sendable {
     mutating func updateNode(_ name: String, from old: Object?, to new: Object?) -> Bool {
         let index: Int = reserve(name)
         defer { releaseIfUnused(index) }
+        if old?.status["images"] != new?.status["images"] {
+            updateImages(index, from: old, to: new)
+        }
+        let state = NodeState(name: name, new)
+        guard state != nodes[index] else { return false }
+        if state.exists != nodes[index].exists { nodeCount += state.exists ? 1 : -1 }
+        softTaintCount += state.softTaints.count - nodes[index].softTaints.count
+        nodes[index] = state
+        stamps[index] += 1
+        dropCaches()
+        return true
+    }
+
+    private mutating func updateImages(_ index: Int, from old: Object?, to new: Object?) {
         for image in old.map({ CoreV1.Node($0).status.images }) ?? [] {
             for name in image.names {
                 images[name]?[index] = nil
@@ -52,13 +75,6 @@ struct ClusterState: Sendable {
         for image in new.map({ CoreV1.Node($0).status.images }) ?? [] {
             for name in image.names { images[name, default: [:]][index] = image.sizeBytes }
         }
-        let state = NodeState(name: name, new)
-        guard state != nodes[index] else { return false }
-        if state.exists != nodes[index].exists { nodeCount += state.exists ? 1 : -1 }
-        softTaintCount += state.softTaints.count - nodes[index].softTaints.count
-        nodes[index] = state
-        dropCaches()
-        return true
     }
 
     mutating func updateNamespace(_ name: String, labels: [String: String]?) -> Bool {
@@ -92,6 +108,7 @@ struct ClusterState: Sendable {
         } else {
             nodes.append(NodeState(name: name, nil))
             loads.append(NodeLoad())
+            stamps.append(0)
             dropCaches()
         }
         return index
@@ -116,26 +133,44 @@ struct ClusterState: Sendable {
     }
 
     func holds(_ pod: Footprint, on node: Int) -> Bool {
-        groups[pod.namespace]?[pod]?[node] != nil
+        groups[pod]?[node] != nil
     }
 
     /// `sign` is 1 to add the pod and -1 to remove it.
     mutating func count(_ pod: Footprint, _ sign: Int, on node: Int) {
         loads[node].count(pod, sign)
-        if groups[pod.namespace, default: [:]][pod, default: [:]].adjust(node, by: sign) {
-            groups[pod.namespace]?[pod] = nil
-            if groups[pod.namespace]?.isEmpty == true { groups[pod.namespace] = nil }
+        stamps[node] += 1
+        let groupCount: Int = groups.count
+        if groups[pod, default: [:]].adjust(node, by: sign) { groups[pod] = nil }
+        if groups.count != groupCount {
+            for trait in pod.traits { groupIndex.set(pod, under: trait, isPresent: sign > 0) }
         }
         for term in pod.terms {
             let known: Int = carriers.count
             if carriers[term, default: [:]].adjust(node, by: sign) { carriers[term] = nil }
-            if carriers.count > known { version += 1 }
+            guard carriers.count != known else { continue }
+            termIndex.set(term, under: term.selector.traits[0], isPresent: sign > 0)
+            if sign > 0 { version += 1 }
         }
         for claim in pod.claims { claimUsers.adjust("\(pod.namespace)/\(claim)", by: sign) }
+        for (tally, weight) in membership(of: pod) { tallies[tally].add(sign * weight, at: node) }
+    }
+
+    private mutating func membership(of pod: Footprint) -> [(tally: Int, weight: Int)] {
+        if let known = memberships[pod] { return known }
+        var found: [(tally: Int, weight: Int)] = []
         for index in tallies.indices {
             let weight: Int = tallies[index].weight(of: pod, namespaces)
-            tallies[index].add(sign * weight, at: node)
+            if weight != 0 { found.append((index, weight)) }
         }
+        if memberships.count >= Self.membershipsMax { memberships = [:] }
+        memberships[pod] = found
+        return found
+    }
+
+    /// The terms of placed pods that apply to this pod.
+    func terms(selecting pod: Footprint) -> [AffinityTerm] {
+        pod.traits.flatMap { termIndex[$0] }.filter { $0.selector.matches(pod, namespaces) }
     }
 
     // MARK: Tallies
@@ -151,15 +186,15 @@ struct ClusterState: Sendable {
         case .carriers(let term):
             for (node, count) in carriers[term] ?? [:] { tally.add(count, at: node) }
         case .pods(let selectors, _):
-            for (namespace, members) in groups
-            where selectors.allSatisfy({ $0.covers(namespace, namespaces) }) {
-                for (pod, places) in members where tally.weight(of: pod, namespaces) > 0 {
-                    for (node, count) in places { tally.add(count, at: node) }
-                }
+            let candidates: [Set<Footprint>] = selectors.flatMap(\.traits).map { groupIndex[$0] }
+            let fewest: Set<Footprint> = candidates.min { $0.count < $1.count } ?? []
+            for pod in fewest where tally.weight(of: pod, namespaces) > 0 {
+                for (node, count) in groups[pod] ?? [:] { tally.add(count, at: node) }
             }
         }
         tallyIndexes[key] = tallies.count
         tallies.append(tally)
+        memberships = [:]
         return tallies.count - 1
     }
 
@@ -176,6 +211,7 @@ struct ClusterState: Sendable {
 
     private mutating func dropTallies() {
         tallies = []
+        memberships = [:]
         tallyIndexes = [:]
         version += 1
     }

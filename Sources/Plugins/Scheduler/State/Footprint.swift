@@ -4,7 +4,9 @@ import Objects
 import Views
 
 /// How a pod affects the placement of other pods. The replicas of a template have equal values.
-struct Footprint: Sendable, Hashable {
+///
+/// `FootprintCache.inputs` must list every field of the pod that is read here.
+final class Footprint: Sendable, Hashable {
     enum Presence: Sendable { case running, terminating, nominated }
 
     struct HostPort: Sendable, Hashable {
@@ -28,7 +30,8 @@ struct Footprint: Sendable, Hashable {
     let hostPorts: [HostPort]
     let terms: [AffinityTerm]
     let claims: [String]
-    var presence: Presence
+    let presence: Presence
+    private let digest: Int
 
     init(_ object: Object) {
         let pod = CoreV1.Pod(object)
@@ -48,12 +51,49 @@ struct Footprint: Sendable, Hashable {
         terms = AffinityTerm.all(in: pod.spec.affinity, namespace: namespace)
         claims = VolumeRules.claims(of: object).map(\.name)
         presence = object.isBeingDeleted ? .terminating : .running
+        var hasher = Hasher()
+        hasher.combine(namespace)
+        hasher.combine(labels)
+        hasher.combine(ownerUID)
+        hasher.combine(priority)
+        hasher.combine(requests)
+        hasher.combine(hostPorts)
+        hasher.combine(terms)
+        hasher.combine(claims)
+        digest = hasher.finalize()
     }
 
-    var nominated: Footprint {
-        var copy: Footprint = self
-        copy.presence = .nominated
-        return copy
+    private init(_ other: Footprint, presence: Presence) {
+        (namespace, labels, ownerUID) = (other.namespace, other.labels, other.ownerUID)
+        (priority, requests, scored) = (other.priority, other.requests, other.scored)
+        (hostPorts, terms, claims) = (other.hostPorts, other.terms, other.claims)
+        digest = other.digest
+        self.presence = presence
+    }
+
+    var nominated: Footprint { Footprint(self, presence: .nominated) }
+
+    /// Whether both pods take the same from a node.
+    func weighs(like other: Footprint) -> Bool {
+        requests == other.requests && scored == other.scored && hostPorts == other.hostPorts
+    }
+
+    static func == (left: Footprint, right: Footprint) -> Bool {
+        if left === right { return true }
+        guard left.digest == right.digest, left.presence == right.presence,
+            left.namespace == right.namespace, left.labels == right.labels,
+            left.ownerUID == right.ownerUID, left.priority == right.priority,
+            left.terms == right.terms, left.claims == right.claims
+        else { return false }
+        return left.weighs(like: right)
+    }
+
+    func hash(into hasher: inout Hasher) { hasher.combine(digest) }
+}
+
+extension CoreV1.Pod {
+    var hasInfeasibleResize: Bool {
+        status.conditions.contains { $0.type == "PodResizePending" && $0.reason == "Infeasible" }
     }
 }
 
@@ -61,9 +101,7 @@ extension Resources {
     /// The peak over the pod's life. Each init container runs beside the sidecars before it.
     fileprivate init(requestsOf pod: CoreV1.Pod, withDefaults: Bool) {
         let statuses = pod.status.containerStatuses + pod.status.initContainerStatuses
-        let isInfeasible: Bool = pod.status.conditions.contains {
-            $0.type == "PodResizePending" && $0.reason == "Infeasible"
-        }
+        let isInfeasible: Bool = pod.hasInfeasibleResize
         func requests(of container: CoreV1.Container) -> Resources {
             let listed: JSONObject = container.resources.requests
             var result = Resources(.object(listed))

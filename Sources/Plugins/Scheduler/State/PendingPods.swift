@@ -47,9 +47,12 @@ struct PendingPods: Sendable {
     }
 
     mutating func enqueue(_ pod: ObjectReference) {
-        guard let entry: Entry = entries[pod], !entry.isQueued else { return }
+        guard let index = entries.index(forKey: pod), !entries.values[index].isQueued else {
+            return
+        }
+        let entry: Entry = entries.values[index]
+        entries.values[index].isQueued = true
         unpark(pod)
-        entries[pod]?.isQueued = true
         lanes[entry.needs.footprint.priority, default: Lane()].arrivals.append((entry.created, pod))
     }
 

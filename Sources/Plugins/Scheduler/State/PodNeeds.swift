@@ -13,23 +13,34 @@ final class PodNeeds: Sendable, Hashable {
         let spread: [JSON]
         let images: [String]
         let preempts: Bool
+
+        init(_ spec: CoreV1.PodSpec, profile: String) {
+            self.profile = profile
+            tolerations = spec.tolerations.map(\.json)
+            nodeAffinity = NodeAffinity(podSpec: spec.json)
+            preferredNodes = spec.affinity.nodeAffinity
+                .preferredDuringSchedulingIgnoredDuringExecution.map(\.json)
+            spread = spec.topologySpreadConstraints.map(\.json)
+            images = (spec.initContainers + spec.containers).map(\.image)
+            preempts = spec.preemptionPolicy != "Never"
+        }
     }
 
     let footprint: Footprint
     let rules: Rules
     private let digest: Int
 
-    init(_ pod: Object, profile: String) {
-        let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
-        let preferred = spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution
-        footprint = Footprint(pod)
-        rules = Rules(
-            profile: profile, tolerations: spec.tolerations.map(\.json),
-            nodeAffinity: NodeAffinity(podSpec: spec.json), preferredNodes: preferred.map(\.json),
-            spread: spec.topologySpreadConstraints.map(\.json),
-            images: (spec.initContainers + spec.containers).map(\.image),
-            preempts: spec.preemptionPolicy != "Never")
+    init(_ footprint: Footprint, _ rules: Rules) {
+        self.footprint = footprint
+        self.rules = rules
         digest = footprint.hashValue ^ rules.hashValue
+    }
+
+    /// Whether filters and local scorers give both pods the same results on every node.
+    func judgesNodes(like other: PodNeeds) -> Bool {
+        footprint.weighs(like: other.footprint) && rules.profile == other.rules.profile
+            && rules.tolerations == other.rules.tolerations
+            && rules.nodeAffinity == other.rules.nodeAffinity
     }
 
     static func == (left: PodNeeds, right: PodNeeds) -> Bool {
