@@ -56,7 +56,7 @@ struct ServiceTests {
             #expect(pods.allSatisfy { $0.spec["nodeName"] == "node-1" })
             let events = try await client.all(.event)
             #expect(events.contains { $0.json["reason"] == "ScalingReplicaSet" })
-            #expect(events.count { $0.json["reason"] == "SuccessfulCreate" } == 100)
+            #expect(events.count { $0.json["reason"] == "SuccessfulCreate" } == 25)
             #expect(events.count { $0.json["reason"] == "Scheduled" } == 100)
 
             try await client.update(.deployment, "web") { json in

@@ -27,6 +27,7 @@ struct TestCluster {
             create(.namespace, ["metadata": ["name": .string(name)]], in: "")
         }
         for (index, reconciler) in reconcilers.enumerated() {
+            view.register(reconciler.indexes)
             for key in reconciler.startKeys {
                 queue.add(WorkKey(reconciler: index, reference: key))
             }
@@ -137,7 +138,7 @@ struct TestCluster {
         guard let batch = engine.batch(.all, from: seen + 1) else { return }
         seen = batch.revision
         for change in view.apply(batch) {
-            for index in reconcilers.indices {
+            for index in reconcilers.indices where reconcilers[index].observes(change.kind) {
                 var dirty = DirtyKeys()
                 reconcilers[index].observe(change, in: view, now: now, dirty: &dirty)
                 for key in dirty.keys { queue.add(WorkKey(reconciler: index, reference: key)) }

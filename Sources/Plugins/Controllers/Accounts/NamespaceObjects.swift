@@ -2,7 +2,7 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+public import Objects
 
 /// Keeps one object of a fixed name in every namespace that is not going: the `default`
 /// ServiceAccount, or the ConfigMap with the cluster's certificate authority.
@@ -33,6 +33,8 @@ public struct NamespaceObjects: Reconciler {
         self.name = name
         self.content = content
     }
+
+    public var observedKinds: [ResourceKind]? { [.namespace, kind] }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

@@ -41,6 +41,8 @@ package struct Autoscaler: Reconciler {
         return all
     }
 
+    package var observedKinds: [ResourceKind]? { [.horizontalPodAutoscaler] }
+
     package mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

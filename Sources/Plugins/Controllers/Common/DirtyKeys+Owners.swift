@@ -4,9 +4,10 @@ import Kinds
 import Objects
 
 extension Object {
-    /// A workload's selector as a `LabelSelector` object.
+    /// The selector of a workload, budget or Service as a `LabelSelector` object.
     var workloadSelector: JSON? {
-        kind == .replicationController ? ["matchLabels": spec["selector"] ?? [:]] : spec["selector"]
+        kind == .replicationController || kind == .service
+            ? ["matchLabels": spec["selector"] ?? [:]] : spec["selector"]
     }
 }
 
@@ -31,20 +32,15 @@ extension DirtyKeys {
         _ kind: ResourceKind, of change: Change, in view: borrowing ClusterView
     ) {
         guard view.count(kind) > 0 else { return }
-        for case let object? in [change.old, change.new] {
-            if let owner = object.controllerOwner, owner.kind == kind.kind {
-                mark(ObjectReference(kind, namespace: object.namespace, name: owner.name))
-            }
-        }
-        guard let new = change.new, new.controllerOwner == nil, !new.isBeingDeleted else { return }
-        if let old = change.old, old.uid == new.uid, old.controllerOwner == nil,
-            old.labels == new.labels
+        let (before, after) = (change.old?.controllerOwner, change.new?.controllerOwner)
+        for case let owner? in [before == after ? nil : before, after] where owner.kind == kind.kind
         {
+            mark(ObjectReference(kind, namespace: change.latest.namespace, name: owner.name))
+        }
+        guard let new = change.new, after == nil, !new.isBeingDeleted else { return }
+        if let old = change.old, old.uid == new.uid, before == nil, old.labels == new.labels {
             return
         }
-        for owner in view.all(kind, in: new.namespace)
-        where LabelMatcher(owner.workloadSelector).matches(new) {
-            mark(owner)
-        }
+        for owner in view.all(kind, selecting: new) { mark(owner) }
     }
 }

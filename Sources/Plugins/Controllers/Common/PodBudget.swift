@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Informers
 import Kinds
+import ObjectCache
 import Objects
 
 /// Bounds the pods of one workload to what the nodes can hold plus a backlog, so that a huge
@@ -20,7 +21,10 @@ struct PodBudget {
         let backlog: Int = min(Self.backlogPodsMax, Self.backlogBytesMax / template.bytes().count)
         var limit: Int = backlog
         if existing.saturatingAdd(wanted) > limit {
-            for node in view.all(.node) { limit = limit.saturatingAdd(Self.capacity(of: node)) }
+            for node in view.entries(.node) {
+                limit = limit.saturatingAdd(node.object.map(Self.capacity) ?? 0)
+                if existing.saturatingAdd(wanted) <= limit { break }
+            }
         }
         allowed = max(0, min(wanted, limit - existing))
         refusal =

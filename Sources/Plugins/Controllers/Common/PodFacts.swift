@@ -6,7 +6,10 @@ import Objects
 extension Object {
     var podPhase: String { json.path("status", "phase")?.stringValue ?? "" }
     var podNode: String { json.path("spec", "nodeName")?.stringValue ?? "" }
-    var podHasEnded: Bool { podPhase == "Succeeded" || podPhase == "Failed" }
+    var podHasEnded: Bool {
+        let phase: String = podPhase
+        return phase == "Succeeded" || phase == "Failed"
+    }
 
     /// Runs or will run, and nobody has asked it to stop.
     var podIsActive: Bool { !podHasEnded && !isBeingDeleted }

@@ -49,7 +49,7 @@ struct WorkloadPlan {
         let claims = Claims(
             owner: owner, selector: LabelMatcher(owner.workloadSelector),
             controlled: view.controlled(kind, by: owner),
-            orphans: view.orphans(kind, in: owner.namespace).filter(adopts))
+            orphans: view.orphans(kind, selectedBy: owner).filter(adopts))
         for (old, new) in claims.released { update(old, to: new) }
         for (old, new) in claims.adopted {
             var adopted = Object(kind: kind, json: new)
@@ -99,7 +99,7 @@ struct WorkloadPlan {
             return nil
         }
         plan.create(object)
-        if kind != .controllerRevision {
+        if kind != .controllerRevision, plan.reportsProgress {
             record(.normal, "SuccessfulCreate", "Created \(kind.singular): \(object.name)")
         }
         return object
@@ -124,7 +124,7 @@ struct WorkloadPlan {
         var options = DeleteOptions()
         options.propagation = .background
         plan.delete(object, options, now: now)
-        if object.kind != .controllerRevision {
+        if object.kind != .controllerRevision, plan.reportsProgress {
             record(.normal, "SuccessfulDelete", "Deleted \(object.kind.singular): \(object.name)")
         }
         return true
@@ -134,7 +134,8 @@ struct WorkloadPlan {
         hasRoom() && written.insert(ObjectReference(object)).inserted
     }
 
-    private mutating func hasRoom() -> Bool {
+    /// If the plan is full, the workload is reconciled again.
+    mutating func hasRoom() -> Bool {
         if written.count < Self.writesMax, plan.byteCount < Self.bytesMax { return true }
         plan.requeue(afterMilliseconds: 1)
         return false
@@ -166,4 +167,9 @@ struct WorkloadPlan {
         }
         return uids
     }
+}
+
+extension Plan {
+    /// Whether another created or deleted object gets an event. Kubernetes also stops at 25.
+    var reportsProgress: Bool { events.count < 25 }
 }

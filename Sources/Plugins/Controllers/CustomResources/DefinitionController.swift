@@ -2,7 +2,7 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+public import Objects
 
 /// Accepts the names of CustomResourceDefinitions, establishes them, and deletes their objects
 /// before a deleted definition goes.
@@ -25,6 +25,10 @@ public struct DefinitionController: Reconciler {
     private var groups: [String: [String: Summary]] = [:]
 
     public init() {}
+
+    public func observes(_ kind: ResourceKind) -> Bool {
+        kind == .customResourceDefinition || kind.custom != nil
+    }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

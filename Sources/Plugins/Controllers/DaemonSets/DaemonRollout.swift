@@ -6,117 +6,97 @@ import Views
 
 /// Decides which nodes get or lose a pod of a DaemonSet.
 struct DaemonRollout {
-    private struct Slot {
-        let node: String
-        let placement: DaemonTemplate.Placement
-        /// Includes pods that are terminating or have ended.
-        let podCount: Int
-        /// Bound pods first, then ready ones, then the oldest.
-        let active: [Object]
-    }
+    private typealias Slot = DaemonRoster.Slot
 
-    private let template: DaemonTemplate
-    private let available: Set<String>
-    private let slots: [Slot]
-    /// Unbound pods whose node is gone. The pod collector handles bound ones.
-    private let strays: [Object]
-
-    init(
-        _ template: DaemonTemplate, nodes: [String: DaemonTemplate.Node], pods: [Object],
-        available: Set<String>
-    ) {
-        let byNode: [String?: [Object]] = Dictionary(grouping: pods, by: DaemonTemplate.node)
-        self.template = template
-        self.available = available
-        slots = nodes.sorted { $0.key < $1.key }.map { name, node in
-            let own: [Object] = byNode[name] ?? []
-            return Slot(
-                node: name, placement: template.placement(name, node), podCount: own.count,
-                active: own.filter(\.podIsActive).sorted(by: Self.precedes))
-        }
-        strays = pods.filter { pod in
-            guard pod.podNode.isEmpty, let name = DaemonTemplate.node(of: pod) else { return false }
-            return nodes[name] == nil
-        }
-    }
-
-    private static func precedes(_ left: Object, _ right: Object) -> Bool {
-        if left.podNode.isEmpty != right.podNode.isEmpty { return right.podNode.isEmpty }
-        if left.podIsReady != right.podIsReady { return left.podIsReady }
-        return (left.creationTimestamp?.seconds ?? 0) < (right.creationTimestamp?.seconds ?? 0)
-    }
-
-    private var wanted: [Slot] { slots.filter { $0.placement == .wanted } }
+    let roster: DaemonRoster
 
     func advance(_ strategy: AppsV1.DaemonSetUpdateStrategy, _ work: inout WorkloadPlan) {
-        let total: Int64 = Int64(max(1, wanted.count))
+        let total: Int64 = max(1, countWanted { _ in true })
         let rolling: AppsV1.RollingUpdateDaemonSet = strategy.rollingUpdate
         let isRolling: Bool = strategy.type != "OnDelete"
         let surge: Int64 =
             isRolling ? Share.scaled(rolling.maxSurge ?? 0, of: total, roundingUp: true) : 0
-        for pod in strays + slots.flatMap({ surplus($0, surges: surge > 0) }) { work.delete(pod) }
-        var targets: [String] = wanted.filter { $0.podCount == 0 }.map(\.node)
+        deleteSurplus(surges: surge > 0, &work)
+        var targets: [String] = roster.nodes { $0.placement == .wanted && $0.podCount == 0 }
         if surge > 0 {
-            targets += surgeTargets(limit: surge)
+            let busy: Int64 = countWanted { slot in
+                slot.podCount > 1 || slot.active.contains { $0.isUpdated && !$0.isAvailable }
+            }
+            targets += outdated(spare: surge - busy) { $0.placement == .wanted && $0.podCount == 1 }
         } else if isRolling {
             let limit = Share.scaled(rolling.maxUnavailable ?? 1, of: total, roundingUp: true)
-            for pod in outdated(unavailableLimit: max(1, limit)) { work.delete(pod) }
+            let spare: Int64 = max(1, limit) - countWanted { !$0.isServed }
+            let nodes: [String] = outdated(spare: spare) {
+                $0.placement == .wanted || $0.placement == .tolerated
+            }
+            for node in nodes where work.hasRoom() {
+                for pod in roster.pods(on: node, in: work.view) where pod.podIsActive {
+                    work.delete(pod)
+                }
+            }
         }
-        let existing: Int = slots.reduce(0) { $0 + $1.podCount }
+        var existing: Int = 0
+        for (slot, nodes) in roster.groups where slot.placement != nil {
+            existing += slot.podCount * nodes.count
+        }
         for node in targets.prefix(work.allowedPods(existing: existing, wanted: targets.count)) {
-            if work.create(.pod, template.pod(on: node)) == nil { break }
+            if work.create(.pod, roster.template.pod(on: node)) == nil { break }
         }
     }
 
-    /// With a surge, a node keeps an old pod until the new one is available.
-    private func surplus(_ slot: Slot, surges: Bool) -> [Object] {
-        if slot.placement == .excluded { return slot.active }
-        guard surges, let new: Object = slot.active.first(where: template.isUpdated) else {
-            return Array(slot.active.dropFirst())
+    private func deleteSurplus(surges: Bool, _ work: inout WorkloadPlan) {
+        // The pod collector handles the bound pods of a node that is gone.
+        for node in roster.nodes(where: { $0.placement == nil && $0.hasUnbound }) {
+            for pod in roster.pods(on: node, in: work.view) where pod.podNode.isEmpty {
+                work.delete(pod)
+            }
         }
-        let old: Object? =
-            available.contains(new.uid)
-            ? nil : slot.active.first { $0.podIsReady && !template.isUpdated($0) }
-        return slot.active.filter { $0.uid != new.uid && $0.uid != old?.uid }
-    }
-
-    /// The nodes that get a new pod beside the old one. Replacing an unavailable pod is free.
-    private func surgeTargets(limit: Int64) -> [String] {
-        let busy: Int = wanted.count { slot in
-            slot.podCount > 1
-                || slot.active.contains { template.isUpdated($0) && !available.contains($0.uid) }
+        for node in roster.nodes(where: { !surplus($0, surges: surges).isEmpty }) {
+            guard work.hasRoom(), let slot: Slot = roster.slot(of: node) else { return }
+            let positions: [Int] = surplus(slot, surges: surges)
+            let active: [Object] = roster.pods(on: node, in: work.view).filter(\.podIsActive)
+            for (position, pod) in active.enumerated() where positions.contains(position) {
+                work.delete(pod)
+            }
         }
-        var spare: Int64 = limit - Int64(busy)
-        return wanted.filter { $0.podCount == 1 && mayReplace($0, &spare) }.map(\.node)
     }
 
-    private func outdated(unavailableLimit: Int64) -> [Object] {
-        var spare: Int64 = unavailableLimit - Int64(wanted.count { !isServed($0) })
-        return slots.filter { $0.placement != .excluded && mayReplace($0, &spare) }
-            .flatMap(\.active)
+    /// Positions in `active`. With a surge, a node keeps an old pod until the new one is available.
+    private func surplus(_ slot: Slot, surges: Bool) -> [Int] {
+        if slot.placement == nil { return [] }
+        if slot.placement == .excluded { return Array(slot.active.indices) }
+        guard surges, let new: Int = slot.active.firstIndex(where: \.isUpdated) else {
+            return Array(slot.active.indices.dropFirst())
+        }
+        let old: Int? =
+            slot.active[new].isAvailable
+            ? nil : slot.active.firstIndex { $0.isReady && !$0.isUpdated }
+        return slot.active.indices.filter { $0 != new && $0 != old }
     }
 
-    private func mayReplace(_ slot: Slot, _ spare: inout Int64) -> Bool {
-        guard slot.active.count == 1, !template.isUpdated(slot.active[0]) else { return false }
-        guard isServed(slot) else { return true }
-        spare -= 1
-        return spare >= 0
+    /// The nodes whose old pod is replaced next. Replacing an unavailable pod is free.
+    private func outdated(spare: Int64, among isEligible: @escaping (Slot) -> Bool) -> [String] {
+        func isOld(_ slot: Slot) -> Bool {
+            isEligible(slot) && slot.active.count == 1 && !slot.active[0].isUpdated
+        }
+        let free: [String] = roster.nodes { isOld($0) && !$0.isServed }
+        return free + roster.nodes(limit: spare) { isOld($0) && $0.isServed }
     }
 
-    private func isServed(_ slot: Slot) -> Bool {
-        slot.active.contains { available.contains($0.uid) }
+    private func countWanted(where isIncluded: (Slot) -> Bool) -> Int64 {
+        roster.count { $0.placement == .wanted && isIncluded($0) }
     }
 
     func status(of set: Object) -> AppsV1.DaemonSetStatus {
-        let pods: [Object] = wanted.compactMap(\.active.first)
+        let occupied: Int64 = roster.count { $0.placement != nil && !$0.active.isEmpty }
         var status = AppsV1.DaemonSetStatus(set.status)
         status.observedGeneration = set.generation
-        status.desiredNumberScheduled = Int64(wanted.count)
-        status.currentNumberScheduled = Int64(pods.count)
-        status.numberMisscheduled = Int64(slots.count { !$0.active.isEmpty } - pods.count)
-        status.numberReady = Int64(pods.count(where: \.podIsReady))
-        status.updatedNumberScheduled = Int64(pods.count(where: template.isUpdated))
-        status.numberAvailable = Int64(wanted.count(where: isServed))
+        status.desiredNumberScheduled = countWanted { _ in true }
+        status.currentNumberScheduled = countWanted { !$0.active.isEmpty }
+        status.numberMisscheduled = occupied - status.currentNumberScheduled
+        status.numberReady = countWanted { $0.active.first?.isReady == true }
+        status.updatedNumberScheduled = countWanted { $0.active.first?.isUpdated == true }
+        status.numberAvailable = countWanted { $0.isServed }
         status.numberUnavailable = status.desiredNumberScheduled - status.numberAvailable
         return status
     }

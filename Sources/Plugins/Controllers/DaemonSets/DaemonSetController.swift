@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Informers
 import Kinds
+import ObjectCache
 import Objects
 import Views
 
@@ -18,8 +19,14 @@ struct DaemonSetController: Reconciler {
 
     let component: String = "daemonset-controller"
     private var nodes: [String: DaemonTemplate.Node] = [:]
+    /// By the DaemonSet's UID.
+    private var rosters: [String: DaemonRoster] = [:]
     /// By DaemonSet, then by node.
     private var backoffs: [ObjectReference: [String: Backoff]] = [:]
+
+    var observedKinds: [ResourceKind]? { [.daemonSet, .controllerRevision, .pod, .node] }
+
+    var indexes: [ResourceKind: [ObjectIndex]] { ClusterView.adoptionIndexes(.daemonSet) }
 
     mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
@@ -27,8 +34,13 @@ struct DaemonSetController: Reconciler {
         switch change.kind {
         case .daemonSet:
             if change.old?.generation != change.new?.generation { backoffs[change.reference] = nil }
+            if let old: Object = change.old, old.uid != change.new?.uid { rosters[old.uid] = nil }
             dirty.mark(change.reference)
-        case .pod, .controllerRevision: dirty.markOwners(.daemonSet, of: change, in: view)
+        case .pod:
+            note(change.old, isPresent: false)
+            note(change.new, isPresent: true)
+            dirty.markOwners(.daemonSet, of: change, in: view)
+        case .controllerRevision: dirty.markOwners(.daemonSet, of: change, in: view)
         case .node:
             let name: String = change.latest.name
             let node: DaemonTemplate.Node? = change.new.map {
@@ -38,25 +50,53 @@ struct DaemonSetController: Reconciler {
             nodes[name] = node
             for set in view.all(.daemonSet) {
                 dirty.mark(set)
+                rosters[set.uid]?.invalidate(node: name)
                 if node == nil { backoffs[ObjectReference(set)]?[name] = nil }
             }
         default: break
         }
     }
 
+    private mutating func note(_ pod: Object?, isPresent: Bool) {
+        guard !rosters.isEmpty, let pod, let uid: String = pod.controllerOwner?.uid else { return }
+        if rosters[uid]?.note(pod, isPresent: isPresent) == false { rosters[uid] = nil }
+    }
+
+    /// All pods are read only when the DaemonSet has changed, or has pods to adopt or release.
+    private mutating func survey(_ work: inout WorkloadPlan) -> (DaemonRoster, RevisionHistory)? {
+        let set: Object = work.owner
+        var roster: DaemonRoster? = rosters.removeValue(forKey: set.uid)
+        var pods: [Object]?
+        if roster?.describes(set) != true || !work.view.orphans(.pod, selectedBy: set).isEmpty {
+            roster = nil
+            pods = work.claim(.pod)
+            if pods == nil { return nil }
+        }
+        guard let history = RevisionHistory.sync(hashLabel: RevisionHistory.podLabel, &work)
+        else { return nil }
+        if roster?.template.hash != history.latest.label(RevisionHistory.podLabel) ?? "" {
+            guard let owned: [Object] = pods ?? work.claim(.pod) else { return nil }
+            roster = DaemonRoster(
+                set, revision: history.latest, nodes: Set(nodes.keys), pods: owned)
+        }
+        roster?.refresh(nodes, &work)
+        rosters[set.uid] = roster
+        return roster.map { ($0, history) }
+    }
+
     mutating func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         WorkloadPlan.make(key, &context) { work in
-            guard let pods = work.claim(.pod),
-                let history = RevisionHistory.sync(hashLabel: RevisionHistory.podLabel, &work)
-            else { return nil }
+            guard let (roster, history) = survey(&work) else { return nil }
             let spec: AppsV1.DaemonSetSpec = AppsV1.DaemonSet(work.owner).spec
-            let rollout = DaemonRollout(
-                DaemonTemplate(work.owner, revision: history.latest), nodes: nodes, pods: pods,
-                available: work.available(pods, minReadySeconds: spec.minReadySeconds))
+            let rollout = DaemonRollout(roster: roster)
             if !work.owner.isBeingDeleted {
-                for pod in pods where pod.podHasEnded { deleteEnded(pod, key, &work) }
+                for node in roster.nodes(where: \.hasEnded) {
+                    for pod in roster.pods(on: node, in: work.view) where pod.podHasEnded {
+                        deleteEnded(pod, key, &work)
+                    }
+                }
                 rollout.advance(spec.updateStrategy, &work)
-                let used: Set<String?> = Set(pods.map { $0.label(RevisionHistory.podLabel) })
+                let used: Set<String?> = Set(roster.groups.keys.flatMap(\.revisions))
                 history.prune(limit: spec.revisionHistoryLimit, &work) {
                     used.contains($0.label(RevisionHistory.podLabel))
                 }

@@ -24,7 +24,7 @@ struct DaemonTemplate {
     private let prototype: CoreV1.Pod
     private let affinity: NodeAffinity
     private let tolerations: [JSON]
-    private let hash: String
+    let hash: String
     private let generation: String?
 
     init(_ set: Object, revision: Object) {

@@ -2,7 +2,7 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+public import Objects
 
 /// Rolls the pods of a Deployment from one ReplicaSet to the next.
 ///
@@ -11,6 +11,8 @@ public struct DeploymentController: Reconciler {
     public let component = "deployment-controller"
 
     public init() {}
+
+    public var observedKinds: [ResourceKind]? { [.deployment, .replicaSet, .pod] }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

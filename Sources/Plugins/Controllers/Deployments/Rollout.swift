@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Informers
 import Kinds
+import ObjectCache
 import Objects
 
 /// One reconcile of a Deployment: working copies of its ReplicaSets and its status.
@@ -98,8 +99,11 @@ struct Rollout {
     private func oldPodsRun(_ view: ClusterView) -> Bool {
         for index in oldIndices {
             if sets[index].actual > 0 { return true }
-            let pods = view.controlled(.pod, by: sets[index].object)
-            if pods.contains(where: { !$0.podHasEnded }) { return true }
+            let set: Object = sets[index].object
+            for pod in view.entries(.pod, index: .controller, key: set.uid)
+            where pod.namespace == set.namespace && pod.object?.podHasEnded == false {
+                return true
+            }
         }
         return false
     }

@@ -19,7 +19,14 @@ struct DisruptionController: Reconciler {
     static let timeoutSeconds: Int64 = 120
 
     let component: String = "disruption-controller"
-    var indexes: [ResourceKind: [ObjectIndex]] { ClusterView.podSelectionIndexes }
+    var indexes: [ResourceKind: [ObjectIndex]] {
+        [.pod: [.label], .podDisruptionBudget: [.selector]]
+    }
+
+    func observes(_ kind: ResourceKind) -> Bool {
+        kind == .pod || kind == .podDisruptionBudget || kind.custom != nil
+            || kind.hasSubresource(.scale)
+    }
 
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
@@ -29,10 +36,14 @@ struct DisruptionController: Reconciler {
         if change.kind == .podDisruptionBudget {
             dirty.mark(change.reference)
         } else if change.kind == .pod {
-            let pods: [Object] = [change.old, change.new].compactMap { $0 }
-            for budget in view.all(.podDisruptionBudget, in: namespace) {
-                let selector = LabelMatcher(budget.spec["selector"])
-                if pods.contains(where: { selector.matches($0) }) { dirty.mark(budget) }
+            if let old: Object = change.old, let new: Object = change.new, old.uid == new.uid,
+                PodCensus.Entry(old) == PodCensus.Entry(new),
+                old.controllerOwner == new.controllerOwner
+            {
+                return
+            }
+            for case let pod? in [change.old, change.new] {
+                for budget in view.all(.podDisruptionBudget, selecting: pod) { dirty.mark(budget) }
             }
         } else if change.old.flatMap(ScaleTarget.init)?.replicas
             != change.new.flatMap(ScaleTarget.init)?.replicas

@@ -11,6 +11,8 @@ struct StaleDisruptionCleaner: Reconciler {
 
     let component: String = "disruption-controller"
 
+    var observedKinds: [ResourceKind]? { [.pod] }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

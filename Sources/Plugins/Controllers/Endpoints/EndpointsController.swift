@@ -14,19 +14,17 @@ public struct EndpointsController: Reconciler {
     private static let managedByLabel: String = "endpoints.kubernetes.io/managed-by"
     private static let addressesMax: Int = 1000
 
-    /// Services by `namespace/key=value` of every selector entry.
-    private static let bySelector: ObjectIndex = ObjectIndex { cached in
-        guard let service = cached.object else { return [] }
-        return CoreV1.Service(service).spec.selector.map { "\(service.namespace)/\($0)=\($1)" }
-    }
-
     /// Services whose deletion was seen; their Endpoints go too, even if a user wrote them.
     private var deleted: [ObjectReference: String] = [:]
 
     public init() {}
 
     public var indexes: [ResourceKind: [ObjectIndex]] {
-        [.service: [Self.bySelector], .pod: [.label], .endpointSlice: [.label]]
+        [.service: [.selector], .pod: [.label], .endpointSlice: [.label]]
+    }
+
+    public var observedKinds: [ResourceKind]? {
+        [.service, .endpoints, .endpointSlice, .pod, .node]
     }
 
     public mutating func observe(
@@ -51,13 +49,7 @@ public struct EndpointsController: Reconciler {
     ) {
         let status: CoreV1.PodStatus = CoreV1.Pod(pod).status
         guard !status.podIP.isEmpty || !status.podIPs.isEmpty else { return }
-        for (key, value) in pod.labels {
-            let entry: String = "\(pod.namespace)/\(key)=\(value)"
-            for service in view.all(.service, index: Self.bySelector, key: entry)
-            where CoreV1.Service(service).spec.selector.allSatisfy({ pod.label($0) == $1 }) {
-                dirty.mark(service)
-            }
-        }
+        for service in view.all(.service, selecting: pod) { dirty.mark(service) }
     }
 
     public mutating func reconcile(
@@ -82,7 +74,8 @@ public struct EndpointsController: Reconciler {
             }
             return plan
         }
-        let pods: [Object] = selectedPods(service, context.view)
+        let selector = (try? LabelSelector(object: object.workloadSelector)) ?? .nothing
+        let pods: [Object] = context.view.pods(in: key.namespace, matching: selector)
         var packer: SlicePacker = SlicePacker(
             owner: object, manager: Self.sliceManager, capacity: 100)
         packer.labels[ServiceLabels.headless] = service.spec.clusterIP == "None" ? "" : nil
@@ -106,17 +99,6 @@ public struct EndpointsController: Reconciler {
         }
         packer.write(to: &plan, &context)
         return plan
-    }
-
-    private func selectedPods(_ service: CoreV1.Service, _ view: ClusterView) -> [Object] {
-        let selector: [String: String] = service.spec.selector
-        let namespace: String = service.metadata.namespace
-        func count(_ key: String) -> Int { view.count(.pod, index: .label, key: key) }
-        let keys: [String] = selector.map { "\($0.key)=\($0.value)" }
-        guard let rarest = keys.min(by: { count($0) < count($1) }) else { return [] }
-        return view.all(.pod, index: .label, key: rarest).filter { pod in
-            pod.namespace == namespace && selector.allSatisfy { pod.label($0) == $1 }
-        }
     }
 
     private func endpoints(

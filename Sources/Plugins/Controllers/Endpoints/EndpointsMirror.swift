@@ -20,6 +20,8 @@ public struct EndpointsMirror: Reconciler {
 
     public var indexes: [ResourceKind: [ObjectIndex]] { [.endpointSlice: [.label]] }
 
+    public var observedKinds: [ResourceKind]? { [.service, .endpoints, .endpointSlice] }
+
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Informers
 import Kinds
+import ObjectCache
 import Objects
 import Views
 
@@ -38,7 +39,9 @@ struct ServiceMember {
         endpoint.targetRef.uid = object.uid
         if !pod.spec.nodeName.isEmpty {
             endpoint.nodeName = pod.spec.nodeName
-            endpoint.zone = view.object(.node, "", pod.spec.nodeName)?.label(ServiceLabels.zone)
+            let labels: JSON? = view.entry(
+                ObjectReference(.node, namespace: "", name: pod.spec.nodeName))?.labels
+            endpoint.zone = labels?[ServiceLabels.zone]?.stringValue
         }
         if let distribution = service.spec.trafficDistribution, endpoint.conditions.ready == true {
             if let zone = endpoint.zone, !zone.isEmpty {

@@ -1,6 +1,9 @@
 public import Basics
+import Documents
 public import Informers
-import Objects
+import Kinds
+import ObjectCache
+public import Objects
 
 /// Deletes what has lost its owners, and carries out foreground and orphaning deletions.
 ///
@@ -15,8 +18,12 @@ public struct GarbageCollector: Reconciler {
     static let burstBytesMax = 4 << 20
 
     public let component = "garbage-collector-controller"
+    /// The owner references last found in order. Replicas arrive together and share them.
+    private var verified: (revision: Int64, namespace: String, references: JSON)?
 
     public init() {}
+
+    public func observes(_ kind: ResourceKind) -> Bool { kind != .event }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
@@ -24,20 +31,43 @@ public struct GarbageCollector: Reconciler {
         let old = change.old
         // After a new list, a deletion and a creation under the same name arrive as one change.
         if let old, old.uid != change.new?.uid {
-            for dependent in view.dependents(ofUID: old.uid) { dirty.mark(dependent) }
+            markDependents(of: old, in: view, &dirty)
             markOwners(of: old, in: view, &dirty)
             if let new = change.new { dirty.mark(new) }
         }
         guard let new = change.new else { return }
-        let owners = new.ownerReferences
-        if let old, old.ownerReferences != owners { markOwners(of: old, in: view, &dirty) }
-        if !owners.isEmpty, old?.ownerReferences != owners || Self.collects(new) {
-            dirty.mark(new)
+        let references: JSON? = new.metadata["ownerReferences"]
+        if old?.metadata["ownerReferences"] != references {
+            if let old { markOwners(of: old, in: view, &dirty) }
+            if let references, !hasLiveOwners(new, references, view) { dirty.mark(new) }
         }
+        if references != nil, Self.collects(new) { dirty.mark(new) }
         if Self.collects(new), old.map(Self.collects) != true {
             dirty.mark(new)
-            for dependent in view.dependents(ofUID: new.uid) { dirty.mark(dependent) }
+            markDependents(of: new, in: view, &dirty)
         }
+    }
+
+    /// Such an object needs nothing until one of its owners changes, which marks it.
+    private mutating func hasLiveOwners(
+        _ object: Object, _ references: JSON, _ view: ClusterView
+    ) -> Bool {
+        let question = (view.revision, object.namespace, references)
+        if let verified, verified == question { return true }
+        let owners: [OwnerReference] = object.ownerReferences
+        let ownership = Ownership(of: object, in: view)
+        guard ownership.solid.count == owners.count, ownership.misplaced.isEmpty,
+            owners.allSatisfy({ view.object(uid: $0.uid)?.isBeingDeleted == false })
+        else { return false }
+        verified = question
+        return true
+    }
+
+    private func markDependents(of owner: Object, in view: ClusterView, _ dirty: inout DirtyKeys) {
+        let keys: [ObjectReference] = view.dependentEntries(ofUID: owner.uid).map {
+            ObjectReference($0.kind, namespace: $0.namespace, name: $0.name)
+        }
+        for key in keys.sorted() { dirty.mark(key) }
     }
 
     /// Owners that wait for their dependents may be done.
@@ -82,10 +112,11 @@ public struct GarbageCollector: Reconciler {
     /// Takes the owner out of its dependents, and then the finalizer off the owner.
     private func orphanDependents(of owner: Object, _ view: ClusterView) -> Plan {
         var plan = Plan()
-        let dependents = view.dependents(ofUID: owner.uid)
+        let dependents = view.dependentEntries(ofUID: owner.uid).sorted { $0.name < $1.name }
         var done = 0
-        for dependent in dependents.prefix(Self.burst) where plan.byteCount < Self.burstBytesMax {
+        for cached in dependents.prefix(Self.burst) where plan.byteCount < Self.burstBytesMax {
             done += 1
+            guard let dependent: Object = cached.object else { continue }
             var changed = dependent
             changed.ownerReferences = dependent.ownerReferences.filter { $0.uid != owner.uid }
             plan.update(dependent, to: changed.json)
@@ -102,8 +133,10 @@ public struct GarbageCollector: Reconciler {
     /// Lets the owner go once no dependent that blocks it is left.
     private func finishForeground(_ owner: Object, _ view: ClusterView) -> Plan {
         var plan = Plan()
-        let isBlocked = view.dependents(ofUID: owner.uid).contains { dependent in
-            dependent.ownerReferences.contains { $0.uid == owner.uid && $0.blocksOwnerDeletion }
+        let isBlocked = view.dependentEntries(ofUID: owner.uid).contains { dependent in
+            (dependent.object?.ownerReferences ?? []).contains {
+                $0.uid == owner.uid && $0.blocksOwnerDeletion
+            }
         }
         if !isBlocked { removeFinalizer(Self.foregroundFinalizer, from: owner, &plan) }
         return plan
@@ -139,10 +172,10 @@ public struct GarbageCollector: Reconciler {
         var options = DeleteOptions()
         options.preconditionUID = object.uid
         var target = object
-        let dependents = context.view.dependents(ofUID: object.uid)
+        let dependents = context.view.dependentEntries(ofUID: object.uid)
         if !ownership.waiting.isEmpty, !dependents.isEmpty {
             // A dependent that waits for this object in turn would wait for ever.
-            if dependents.contains(where: Self.waitsForDependents) {
+            if dependents.contains(where: { $0.object.map(Self.waitsForDependents) == true }) {
                 target.ownerReferences = object.ownerReferences.map {
                     var reference = $0
                     reference.blocksOwnerDeletion = false

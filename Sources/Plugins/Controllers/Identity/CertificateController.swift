@@ -21,6 +21,10 @@ struct CertificateController: Reconciler {
 
     init(authority: CertificateAuthority) { self.authority = authority }
 
+    var observedKinds: [ResourceKind]? {
+        [.certificateSigningRequest, .clusterRole, .clusterRoleBinding]
+    }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

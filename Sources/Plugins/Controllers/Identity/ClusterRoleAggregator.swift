@@ -13,6 +13,8 @@ struct ClusterRoleAggregator: Reconciler {
 
     init() {}
 
+    var observedKinds: [ResourceKind]? { [.clusterRole] }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

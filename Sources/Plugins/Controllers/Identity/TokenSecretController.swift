@@ -24,6 +24,8 @@ struct TokenSecretController: Reconciler {
         self.authorityPEM = authorityPEM
     }
 
+    var observedKinds: [ResourceKind]? { [.serviceAccount, .secret] }
+
     mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Informers
 import Kinds
+import ObjectCache
 import Objects
 import Views
 
@@ -15,6 +16,10 @@ struct CronJobController: Reconciler {
     let component: String = "cronjob-controller"
     /// The latest scheduled time of each CronJob that was reported as not started.
     private var reported: [ObjectReference: WallTime] = [:]
+
+    var observedKinds: [ResourceKind]? { [.cronJob, .job] }
+
+    var indexes: [ResourceKind: [ObjectIndex]] { [.cronJob: [.selector]] }
 
     mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

@@ -8,6 +8,8 @@ import Views
 struct FinishedJobCollector: Reconciler {
     let component: String = "ttl-after-finished-controller"
 
+    var observedKinds: [ResourceKind]? { [.job] }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

@@ -2,12 +2,17 @@ import Basics
 import Documents
 import Informers
 import Kinds
+import ObjectCache
 import Objects
 import Views
 
 /// Runs a Job's pods until a verdict is reached, stops the rest, and then finishes the Job.
 struct JobController: Reconciler {
     let component: String = "job-controller"
+
+    var observedKinds: [ResourceKind]? { [.job, .pod] }
+
+    var indexes: [ResourceKind: [ObjectIndex]] { ClusterView.adoptionIndexes(.job) }
 
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

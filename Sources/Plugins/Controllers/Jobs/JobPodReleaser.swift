@@ -7,6 +7,8 @@ import Objects
 struct JobPodReleaser: Reconciler {
     let component: String = "job-controller"
 
+    var observedKinds: [ResourceKind]? { [.job, .pod] }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

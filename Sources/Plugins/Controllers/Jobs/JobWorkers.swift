@@ -66,7 +66,7 @@ struct JobWorkers {
         guard spec.isIndexed || active.count > target else { return [] }
         var taken: CompletionIndexes = ledger.completedIndexes.union(ledger.failedIndexes)
         var kept: Int = 0
-        return DeletionOrder(now: now).sorted(active, related: []).reversed().filter { pod in
+        return DeletionOrder(now: now).sorted(active).reversed().filter { pod in
             if spec.isIndexed {
                 guard let index = spec.index(of: pod), !taken.contains(index) else { return true }
                 taken.insert(index)

@@ -2,31 +2,70 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+import ObjectCache
+public import Objects
 
 /// Empties a namespace that is being deleted, pods first, and then lets it go.
 public struct NamespaceController: Reconciler {
+    private struct Remains {
+        /// The names of objects whose deletion has not begun.
+        var undeleted: Set<String> = []
+        var finalizers: [String: Int] = [:]
+
+        mutating func count(_ object: Object?, by amount: Int) {
+            guard let object else { return }
+            for finalizer in object.finalizers { finalizers.adjust(finalizer, by: amount) }
+            if amount > 0, !object.isBeingDeleted {
+                undeleted.insert(object.name)
+            } else {
+                undeleted.remove(object.name)
+            }
+        }
+    }
+
     static let finalizer = "kubernetes"
     /// Deletions in one plan.
     static let burst = 1000
     static let burstBytesMax = 4 << 20
 
     public let component = "namespace-controller"
+    /// For each namespace that is being deleted, its objects of the kinds reached so far.
+    private var terminating: [String: [ResourceKind: Remains]] = [:]
 
     public init() {}
+
+    public func observes(_ kind: ResourceKind) -> Bool {
+        kind == .namespace || (kind.isNamespaced && kind != .event)
+    }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         if change.kind == .namespace {
-            if let namespace = change.new, namespace.isBeingDeleted { dirty.mark(namespace) }
+            let name: String = change.latest.name
+            let isTerminating: Bool = change.new?.isBeingDeleted == true
+            terminating[name] = isTerminating ? terminating[name] ?? [:] : nil
+            if isTerminating { dirty.mark(change.reference) }
             return
         }
-        guard change.kind.isNamespaced,
-            let namespace = view.object(.namespace, "", change.reference.namespace),
-            namespace.isBeingDeleted
-        else { return }
-        dirty.mark(namespace)
+        guard !terminating.isEmpty, change.kind.isNamespaced else { return }
+        let name: String = change.latest.namespace
+        guard terminating[name] != nil else { return }
+        terminating[name]?[change.kind]?.count(change.old, by: -1)
+        terminating[name]?[change.kind]?.count(change.new, by: 1)
+        dirty.mark(ObjectReference(.namespace, namespace: "", name: name))
+    }
+
+    private mutating func remains(
+        _ kind: ResourceKind, in namespace: String, _ view: ClusterView
+    ) -> Remains {
+        if let known: Remains = terminating[namespace]?[kind] { return known }
+        var found = Remains()
+        for cached in view.entries(kind, index: .namespace, key: namespace) {
+            found.count(cached.object, by: 1)
+        }
+        terminating[namespace]?[kind] = found
+        return found
     }
 
     public mutating func reconcile(
@@ -39,13 +78,26 @@ public struct NamespaceController: Reconciler {
         var remaining: [(kind: ResourceKind, count: Int)] = []
         var waiting: [String: Int] = [:]
         for kind in Self.kinds(of: context.view) {
-            let objects = context.view.all(kind, in: namespace.name)
-            guard !objects.isEmpty else { continue }
-            remaining.append((kind, objects.count))
-            empty(objects, &plan, now: context.now)
-            for object in objects {
-                for finalizer in object.finalizers { waiting[finalizer, default: 0] += 1 }
+            let count: Int = context.view.count(kind, in: key.name)
+            guard count > 0 else {
+                terminating[key.name]?[kind] = nil
+                continue
             }
+            remaining.append((kind, count))
+            let objects: [Object]
+            if kind == .event {
+                objects = context.view.entries(kind, index: .namespace, key: key.name)
+                    .prefix(Self.burst).compactMap(\.object)
+                // Events are not observed, so their removal does not mark the namespace.
+                plan.requeue(afterMilliseconds: 100)
+            } else {
+                let left: Remains = remains(kind, in: key.name, context.view)
+                waiting.merge(left.finalizers) { $0 + $1 }
+                objects = left.undeleted.prefix(Self.burst).sorted().compactMap {
+                    context.view.object(kind, key.name, $0)
+                }
+            }
+            empty(objects, &plan, now: context.now)
             // Pods go first: what they use must outlast them.
             if kind == .pod { break }
         }

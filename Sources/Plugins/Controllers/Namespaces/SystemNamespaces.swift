@@ -2,7 +2,7 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+public import Objects
 
 /// Sees to it that the namespaces exist that every cluster has.
 public struct SystemNamespaces: Reconciler {
@@ -15,6 +15,8 @@ public struct SystemNamespaces: Reconciler {
     public var startKeys: [ObjectReference] {
         Self.names.map { ObjectReference(.namespace, namespace: "", name: $0) }
     }
+
+    public var observedKinds: [ResourceKind]? { [.namespace] }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

@@ -17,12 +17,16 @@ public struct LoadBalancerController: Reconciler {
     private static let key: ObjectReference = ObjectReference(.service, namespace: "", name: "")
 
     private var services: Set<ObjectReference> = []
+    /// Of the nodes that may receive traffic.
+    private var addresses: [String: IPAddress] = [:]
     /// The last warning for each pending Service, by uid, so that it is recorded once.
     private var warnings: [String: String] = [:]
 
     public init() {}
 
     public var indexes: [ResourceKind: [ObjectIndex]] { [.endpointSlice: [.label]] }
+
+    public var observedKinds: [ResourceKind]? { [.service, .endpoints, .endpointSlice, .node] }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
@@ -36,10 +40,10 @@ public struct LoadBalancerController: Reconciler {
             } else {
                 services.remove(change.reference)
             }
-        } else if change.kind == .node,
-            change.old.flatMap(Self.address) != change.new.flatMap(Self.address)
-        {
-            dirty.mark(Self.key)
+        } else if change.kind == .node {
+            let address: IPAddress? = change.new.flatMap(Self.address)
+            if addresses[change.latest.name] != address { dirty.mark(Self.key) }
+            addresses[change.latest.name] = address
         }
     }
 
@@ -50,7 +54,6 @@ public struct LoadBalancerController: Reconciler {
         let view: ClusterView = context.view
         let objects: [Object] = services.sorted().compactMap { view[$0] }
         guard !objects.isEmpty else { return plan }
-        let nodes: [Object] = view.all(.node)
         // A Service keeps the ports that it has, whatever the others ask for.
         var holders: [String: ObjectReference] = [:]
         for object in objects.sorted(by: { $0.revision > $1.revision }) {
@@ -71,7 +74,7 @@ public struct LoadBalancerController: Reconciler {
             if !wish.isEmpty {
                 problem = "loadBalancerIP \(wish) is not an eligible node's address"
             }
-            for address in candidates(object, nodes, view) where wish.isEmpty || wish == address {
+            for address in candidates(object, view) where wish.isEmpty || wish == address {
                 let slots: [String] = Self.slots(service, address)
                 if let slot = slots.first(where: { holders[$0, default: reference] != reference }),
                     let holder = holders[slot]
@@ -100,8 +103,8 @@ public struct LoadBalancerController: Reconciler {
     }
 
     /// With the policy `Local`, only nodes that have a serving endpoint can answer.
-    private func candidates(_ service: Object, _ nodes: [Object], _ view: ClusterView) -> [String] {
-        var eligible: [Object] = nodes
+    private func candidates(_ service: Object, _ view: ClusterView) -> [String] {
+        var eligible: [IPAddress] = Array(addresses.values)
         if CoreV1.Service(service).spec.externalTrafficPolicy == "Local" {
             let endpoints: [DiscoveryV1.Endpoint] = view.endpointSlices(
                 of: ObjectReference(service)
@@ -109,9 +112,9 @@ public struct LoadBalancerController: Reconciler {
             .flatMap { DiscoveryV1.EndpointSlice($0).endpoints }
             .filter { $0.conditions.ready != false || $0.conditions.serving == true }
             let names: Set<String> = Set(endpoints.compactMap(\.nodeName))
-            eligible.removeAll { !names.contains($0.name) }
+            eligible = names.compactMap { addresses[$0] }
         }
-        return Set(eligible.compactMap(Self.address)).sorted().map(\.description)
+        return Set(eligible).sorted().map(\.description)
     }
 
     private static func slots(_ service: CoreV1.Service, _ address: String) -> [String] {

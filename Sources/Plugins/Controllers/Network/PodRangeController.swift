@@ -1,7 +1,7 @@
 public import Basics
 public import Informers
 import Kinds
-import Objects
+public import Objects
 import Views
 
 /// Gives a `podCIDR` to each Node that registered without one.
@@ -12,45 +12,81 @@ public struct PodRangeController: Reconciler {
     private static let key: ObjectReference = ObjectReference(.node, namespace: "", name: "")
 
     private let ranges: PodRanges
-    /// The uids of Nodes for which no range was left.
+    /// The names of Nodes without a range that are yet to be served.
+    private var queued: Set<String> = []
+    /// The names of Nodes for which no range was left.
     private var waiting: Set<String> = []
+    /// The number of Nodes that have each /24, and each range of another size.
+    private var assigned: [IPNetwork: Int] = [:]
+    private var irregular: [IPNetwork: Int] = [:]
+    /// The ranges that belong to existing Nodes by their names.
+    private var reserved: [IPNetwork: Int] = [:]
+    /// No range above this number is free. Nil after a release, until `waiting` is tried again.
+    private var highestFree: Int?
 
     public init(_ ranges: PodRanges) { self.ranges = ranges }
+
+    public var observedKinds: [ResourceKind]? { [.node] }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         guard change.kind == .node else { return }
-        if let node = change.new {
-            guard CoreV1.Node(node).spec.podCIDR.isEmpty, !waiting.contains(node.uid) else {
-                return
-            }
-        }
+        let name: String = change.latest.name
+        let old: String? = change.old.map { CoreV1.Node($0).spec.podCIDR }
+        let new: String? = change.new.map { CoreV1.Node($0).spec.podCIDR }
+        guard old != new || change.old?.uid != change.new?.uid else { return }
+        if let old { count(name, old, by: -1) }
+        if let new { count(name, new, by: 1) }
+        waiting.remove(name)
+        if new == "" { queued.insert(name) } else { queued.remove(name) }
+        if new == nil || old?.isEmpty == false { highestFree = nil }
         dirty.mark(Self.key)
+    }
+
+    private mutating func count(_ node: String, _ podCIDR: String, by amount: Int) {
+        if let own: IPNetwork = ranges.range(ofNode: node) { reserved.adjust(own, by: amount) }
+        guard let range = IPNetwork(podCIDR) else { return }
+        if range.prefixLength == 24 {
+            assigned.adjust(range, by: amount)
+        } else {
+            irregular.adjust(range, by: amount)
+        }
+    }
+
+    private func isUnassigned(_ range: IPNetwork) -> Bool {
+        assigned[range] == nil && !irregular.keys.contains(where: range.overlaps)
+    }
+
+    /// Counting down keeps the low numbers free for local nodes that are added later.
+    private func firstFree(from start: Int) -> Int {
+        var number: Int = start
+        while let range = ranges[number], reserved[range] != nil || !isUnassigned(range) {
+            number -= 1
+        }
+        return number
     }
 
     public mutating func reconcile(
         _ key: ObjectReference, _ context: inout ReconcileContext
     ) -> Plan {
         var plan: Plan = Plan()
-        let nodes: [Object] = context.view.all(.node)
-        let assigned: [IPNetwork] = nodes.compactMap { IPNetwork(CoreV1.Node($0).spec.podCIDR) }
-        let reserved: Set<IPNetwork> = Set(nodes.compactMap { ranges.range(ofNode: $0.name) })
-        // Counting down keeps the low numbers free for local nodes that are added later.
-        var next: Int = ranges.capacity
-        var unserved: Set<String> = []
-        for object in nodes where CoreV1.Node(object).spec.podCIDR.isEmpty {
-            var range: IPNetwork? = ranges.range(ofNode: object.name)
-            if let own = range, assigned.contains(where: own.overlaps) { range = nil }
-            while range == nil, let candidate = ranges[next] {
-                next -= 1
-                if !reserved.contains(candidate), !assigned.contains(where: candidate.overlaps) {
-                    range = candidate
-                }
+        if highestFree == nil { queued.formUnion(waiting) }
+        guard !queued.isEmpty else { return plan }
+        var next: Int = firstFree(from: highestFree ?? ranges.capacity)
+        highestFree = next
+        for name in queued.sorted() where plan.writes.count < 500 {
+            var range: IPNetwork? = ranges.range(ofNode: name)
+            if range.map(isUnassigned) != true {
+                range = ranges[next]
+                next = firstFree(from: next - 1)
             }
+            if range == nil {
+                queued.remove(name)
+                guard waiting.insert(name).inserted else { continue }
+            }
+            guard let object: Object = context.view.object(.node, "", name) else { continue }
             guard let range else {
-                unserved.insert(object.uid)
-                guard !waiting.contains(object.uid) else { continue }
                 let message: String = "the cluster range \(ranges.cluster) has no free /24"
                 plan.record(EventRecord(.warning, "CIDRNotAvailable", message, about: object))
                 continue
@@ -60,7 +96,6 @@ public struct PodRangeController: Reconciler {
             node.spec.podCIDRs = [range.description]
             plan.update(object, to: node.json)
         }
-        waiting = unserved
         return plan
     }
 }

@@ -1,7 +1,7 @@
 package import Basics
 package import Informers
 import Kinds
-import Objects
+package import Objects
 import Views
 
 /// Bounds the number of finished pods in the cluster. Evicted pods go first, then the oldest.
@@ -22,6 +22,8 @@ package struct FinishedPodCollector: Reconciler {
     private var finished: [ObjectReference: Rank] = [:]
 
     package init(limit: Int = 12_500) { self.limit = limit }
+
+    package var observedKinds: [ResourceKind]? { [.pod] }
 
     package mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

@@ -2,13 +2,22 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+public import Objects
 
 /// Tells dead nodes by their silence, and marks nodes with the taints of their conditions.
 ///
 /// A node speaks by renewing its Lease or its status. What counts is when this process saw the
 /// change, so that clocks of nodes need not agree.
 public struct NodeLifecycleController: Reconciler {
+    /// How the share of unready nodes limits evictions.
+    private enum Pace {
+        case normal, slow
+        /// No further node is tainted.
+        case paused
+        /// Existing taints are removed too.
+        case withdrawn
+    }
+
     /// Silence after which a node counts as lost.
     public static let graceSeconds: Int64 = 50
     static let leaseNamespace = "kube-node-lease"
@@ -21,8 +30,12 @@ public struct NodeLifecycleController: Reconciler {
     public let component = "node-controller"
     private var lastSeen: [String: WallTime] = [:]
     private var lastEviction: WallTime?
+    private var nodeCount: Int = 0
+    private var unready: Set<String> = []
 
     public init() {}
+
+    public var observedKinds: [ResourceKind]? { [.node, .lease] }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
@@ -37,6 +50,18 @@ public struct NodeLifecycleController: Reconciler {
             return
         }
         guard change.kind == .node else { return }
+        let before: Pace = pace
+        nodeCount += (change.new == nil ? 0 : 1) - (change.old == nil ? 0 : 1)
+        if let node: Object = change.new, Self.readiness(of: node) != "True" {
+            unready.insert(reference.name)
+        } else {
+            unready.remove(reference.name)
+        }
+        if pace != before {
+            for name in unready.sorted() {
+                dirty.mark(ObjectReference(.node, namespace: "", name: name))
+            }
+        }
         guard let node = change.new else {
             lastSeen[reference.name] = nil
             return
@@ -47,10 +72,15 @@ public struct NodeLifecycleController: Reconciler {
             lastSeen[reference.name] = now
         }
         dirty.mark(node)
-        // Whether all nodes are lost is a question about all of them.
-        if change.old.map(Self.readiness) != Self.readiness(of: node) {
-            for other in view.all(.node) where other.name != node.name { dirty.mark(other) }
+    }
+
+    private var pace: Pace {
+        let lost: Int = unready.count
+        if lost == nodeCount { return .withdrawn }
+        guard lost > 2, Double(lost) >= Double(nodeCount) * Self.unhealthyShare else {
+            return .normal
         }
+        return nodeCount > Self.largeClusterNodes ? .slow : .paused
     }
 
     private static func heartbeat(of node: Object) -> JSON? {
@@ -169,15 +199,10 @@ public struct NodeLifecycleController: Reconciler {
     private mutating func mayEvict(
         _ isMarked: Bool, _ context: ReconcileContext, _ plan: inout Plan
     ) -> Bool {
-        let nodes = context.view.all(.node)
-        let lost = nodes.count { Self.readiness(of: $0) != "True" }
-        if lost == nodes.count { return false }
+        if pace == .withdrawn { return false }
         if isMarked { return true }
-        var pause = Self.evictionPauseSeconds
-        if lost > 2, Double(lost) >= Double(nodes.count) * Self.unhealthyShare {
-            guard nodes.count > Self.largeClusterNodes else { return false }
-            pause *= 10
-        }
+        if pace == .paused { return false }
+        let pause: Int64 = Self.evictionPauseSeconds * (pace == .slow ? 10 : 1)
         if let last = lastEviction, last.adding(seconds: pause) > context.now {
             plan.requeue(at: last.adding(seconds: pause), now: context.now)
             return false

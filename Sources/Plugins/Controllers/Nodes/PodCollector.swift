@@ -2,7 +2,8 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+import ObjectCache
+public import Objects
 
 /// Removes pods that nothing else will: of nodes that are gone, and terminating ones that no node
 /// has or whose node is out of service.
@@ -15,6 +16,8 @@ public struct PodCollector: Reconciler {
     private var missingSince: [String: WallTime] = [:]
 
     public init() {}
+
+    public var observedKinds: [ResourceKind]? { [.node, .pod] }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
@@ -35,7 +38,9 @@ public struct PodCollector: Reconciler {
             if pod.isBeingDeleted {
                 dirty.mark(pod)
             } else if !pod.podNode.isEmpty, change.old?.podNode != pod.podNode {
-                if view.object(.node, "", pod.podNode) == nil { dirty.mark(pod) }
+                if view.entry(ObjectReference(.node, namespace: "", name: pod.podNode)) == nil {
+                    dirty.mark(pod)
+                }
             }
         default: break
         }

@@ -2,7 +2,7 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+public import Objects
 
 /// Deletes pods from nodes whose NoExecute taints they do not tolerate, or no longer.
 public struct TaintEvictionController: Reconciler {
@@ -11,6 +11,8 @@ public struct TaintEvictionController: Reconciler {
     private var firstSeen: [String: [JSON: WallTime]] = [:]
 
     public init() {}
+
+    public var observedKinds: [ResourceKind]? { [.node, .pod] }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
@@ -29,10 +31,10 @@ public struct TaintEvictionController: Reconciler {
             else { return }
             for pod in view.pods(onNode: node.name) { dirty.mark(pod) }
         case .pod:
-            guard let pod = change.new, pod.podIsActive, !pod.podNode.isEmpty,
+            guard !firstSeen.isEmpty, let pod = change.new, firstSeen[pod.podNode] != nil,
+                pod.podIsActive,
                 change.old?.podNode != pod.podNode
-                    || change.old?.spec["tolerations"] != pod.spec["tolerations"],
-                let node = view.object(.node, "", pod.podNode), !Self.taints(of: node).isEmpty
+                    || change.old?.spec["tolerations"] != pod.spec["tolerations"]
             else { return }
             dirty.mark(pod)
         default: break

@@ -3,7 +3,8 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+import ObjectCache
+public import Objects
 
 /// Recounts `status.used` of ResourceQuotas. Admission adds usage; this releases it.
 ///
@@ -13,6 +14,10 @@ public struct ResourceQuotaController: Reconciler {
     public let component = "resourcequota-controller"
 
     public init() {}
+
+    public func observes(_ kind: ResourceKind) -> Bool {
+        kind == .customResourceDefinition || (kind.isNamespaced && kind != .event)
+    }
 
     public func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
@@ -24,7 +29,9 @@ public struct ResourceQuotaController: Reconciler {
                 dirty.mark(quota)
             }
         }
-        guard change.kind.isNamespaced, change.kind != .event else { return }
+        guard change.kind.isNamespaced, change.kind != .event, view.count(.resourceQuota) > 0 else {
+            return
+        }
         for object in view.all(.resourceQuota, in: change.reference.namespace) {
             let quota = Quota(object)
             if quota.usage(of: change.old) != quota.usage(of: change.new) { dirty.mark(object) }
@@ -36,7 +43,9 @@ public struct ResourceQuotaController: Reconciler {
         guard let object = context.view[key] else { return plan }
         var quota = Quota(object)
         for kind in quota.kinds where context.view.holds(kind) {
-            quota.recount(kind, context.view.all(kind, in: key.namespace))
+            let objects = context.view.entries(kind, index: .namespace, key: key.namespace)
+                .sorted { $0.name < $1.name }
+            quota.recount(kind, objects.lazy.compactMap { $0.object })
         }
         plan.update(object, to: quota.json)
         return plan

@@ -3,36 +3,43 @@ import Objects
 
 /// Which pods a shrinking ReplicaSet gives up first: those whose loss costs least.
 struct DeletionOrder {
-    private struct Rank {
-        var pod: Object
-        var isAssigned: Bool
-        var phase: Int
-        var isReady: Bool
-        var cost: Int64
-        /// Ready pods of the same owner on the node.
-        var siblings: Int
-        var readySince: WallTime?
-        var restarts: Int64
-        var created: WallTime
+    /// What the order reads of a pod.
+    final class Rank: Sendable {
+        let name: String
+        let uid: String
+        let node: String
+        let phase: Int
+        let isReady: Bool
+        let cost: Int64
+        let readySince: WallTime?
+        let restarts: Int64
+        let created: WallTime
+
+        init(_ pod: Object) {
+            (name, uid, node) = (pod.name, pod.uid, pod.podNode)
+            phase = DeletionOrder.phaseRank(pod.podPhase)
+            cost =
+                pod.annotation("controller.kubernetes.io/pod-deletion-cost").flatMap { Int64($0) }
+                ?? 0
+            (isReady, readySince, restarts) = (pod.podIsReady, pod.podReadySince, pod.podRestarts)
+            created = pod.creationTimestamp ?? WallTime(microseconds: 0)
+        }
     }
 
     let now: WallTime
 
+    func sorted(_ pods: [Object]) -> [Object] {
+        positions(of: pods.map(Rank.init), related: []).map { pods[$0] }
+    }
+
     /// - Parameter related: active pods of every ReplicaSet of the same owner.
-    func sorted(_ pods: [Object], related: [Object]) -> [Object] {
+    func positions(of pods: [Rank], related: [Rank]) -> [Int] {
         var readyOnNode: [String: Int] = [:]
-        for pod in related where pod.podIsReady { readyOnNode[pod.podNode, default: 0] += 1 }
-        let ranks = pods.map { pod in
-            Rank(
-                pod: pod, isAssigned: !pod.podNode.isEmpty,
-                phase: Self.phaseRank(pod.podPhase), isReady: pod.podIsReady,
-                cost: pod.annotation("controller.kubernetes.io/pod-deletion-cost")
-                    .flatMap { Int64($0) } ?? 0,
-                siblings: readyOnNode[pod.podNode] ?? 0, readySince: pod.podReadySince,
-                restarts: pod.podRestarts,
-                created: pod.creationTimestamp ?? WallTime(microseconds: 0))
+        for pod in related where pod.isReady { readyOnNode[pod.node, default: 0] += 1 }
+        let siblings: [Int] = pods.map { readyOnNode[$0.node] ?? 0 }
+        return pods.indices.sorted {
+            goesBefore(pods[$0], pods[$1], extraSiblings: siblings[$0] - siblings[$1])
         }
-        return ranks.sorted(by: goesBefore).map(\.pod)
     }
 
     private static func phaseRank(_ phase: String) -> Int {
@@ -43,27 +50,27 @@ struct DeletionOrder {
         }
     }
 
-    private func goesBefore(_ left: Rank, _ right: Rank) -> Bool {
-        if left.isAssigned != right.isAssigned { return !left.isAssigned }
+    private func goesBefore(_ left: Rank, _ right: Rank, extraSiblings: Int) -> Bool {
+        if left.node.isEmpty != right.node.isEmpty { return left.node.isEmpty }
         if left.phase != right.phase { return left.phase < right.phase }
         if left.isReady != right.isReady { return !left.isReady }
         if left.cost != right.cost { return left.cost < right.cost }
-        if left.siblings != right.siblings { return left.siblings > right.siblings }
+        if extraSiblings != 0 { return extraSiblings > 0 }
         if left.isReady, left.readySince != right.readySince {
             guard let leftTime = left.readySince else { return true }
             guard let rightTime = right.readySince else { return false }
-            return isYounger(left.pod, leftTime, right.pod, rightTime)
+            return isYounger(left, leftTime, right, rightTime)
         }
         if left.restarts != right.restarts { return left.restarts > right.restarts }
         if left.created != right.created {
-            return isYounger(left.pod, left.created, right.pod, right.created)
+            return isYounger(left, left.created, right, right.created)
         }
-        return left.pod.uid < right.pod.uid
+        return left.uid < right.uid
     }
 
     /// Ages count by powers of two, so that among pods of about the same age chance decides.
     private func isYounger(
-        _ left: Object, _ leftTime: WallTime, _ right: Object, _ rightTime: WallTime
+        _ left: Rank, _ leftTime: WallTime, _ right: Rank, _ rightTime: WallTime
     ) -> Bool {
         let leftAge = logarithm(since: leftTime)
         let rightAge = logarithm(since: rightTime)

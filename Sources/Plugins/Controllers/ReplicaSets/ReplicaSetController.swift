@@ -2,13 +2,19 @@ public import Basics
 import Documents
 public import Informers
 import Kinds
-import Objects
+public import ObjectCache
+public import Objects
 
 /// Keeps as many pods of a template as a ReplicaSet or ReplicationController asks for.
 ///
 /// Pods and the status that counts them change in one commit, so the status is true at every
 /// revision.
 public struct ReplicaSetController: Reconciler {
+    private struct Owner: Hashable {
+        let namespace: String
+        let uid: String
+    }
+
     /// Pods made or deleted by one plan.
     static let burst = 500
     /// Bytes of new pods in one plan, about: the entry must fit into the log with others.
@@ -16,6 +22,9 @@ public struct ReplicaSetController: Reconciler {
 
     public let component: String
     private let kind: ResourceKind
+    private var censuses: [Owner: PodCensus] = [:]
+    /// The active pods, by name, of each set that has taken part in a scale-down.
+    private var ranks: [Owner: [String: DeletionOrder.Rank]] = [:]
 
     public init() { self.init(.replicaSet, component: "replicaset-controller") }
 
@@ -24,11 +33,41 @@ public struct ReplicaSetController: Reconciler {
         self.component = component
     }
 
+    public var observedKinds: [ResourceKind]? { [kind, .pod] }
+
+    public var indexes: [ResourceKind: [ObjectIndex]] { ClusterView.adoptionIndexes(kind) }
+
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         if change.kind == kind, change.new != nil { dirty.mark(change.reference) }
-        if change.kind == .pod { dirty.markOwners(kind, of: change, in: view) }
+        guard change.kind == .pod else { return }
+        let (old, new) = (member(change.old), member(change.new))
+        if let old, !ranks.isEmpty { ranks[old.owner]?[change.latest.name] = nil }
+        if let new, new.entry.isActive, ranks[new.owner] != nil, let pod: Object = change.new {
+            ranks[new.owner]?[pod.name] = DeletionOrder.Rank(pod)
+        }
+        if let old, let new, old == new { return }
+        if let new { censuses[new.owner, default: PodCensus()].add(new.entry) }
+        if let old {
+            censuses[old.owner]?.add(old.entry, -1)
+            if censuses[old.owner]?.total == 0 {
+                censuses[old.owner] = nil
+                ranks[old.owner] = nil
+            }
+        }
+        dirty.markOwners(kind, of: change, in: view)
+    }
+
+    private func member(_ pod: Object?) -> (owner: Owner, entry: PodCensus.Entry)? {
+        guard let pod, let owner = pod.controllerOwner, owner.kind == kind.kind else { return nil }
+        return (Owner(namespace: pod.namespace, uid: owner.uid), PodCensus.Entry(pod))
+    }
+
+    /// Nil if some pod that names the set's UID was not counted for it.
+    private func census(of set: Object, _ view: ClusterView) -> PodCensus? {
+        let census = censuses[Owner(namespace: set.namespace, uid: set.uid)] ?? PodCensus()
+        return census.total == view.count(.pod, index: .controller, key: set.uid) ? census : nil
     }
 
     public mutating func reconcile(
@@ -38,43 +77,39 @@ public struct ReplicaSetController: Reconciler {
         var plan = Plan()
         let selector = LabelMatcher(set.workloadSelector)
         if selector.matchesEverything { return plan }
+        // The set's pods are read only if one has to be released.
+        let known: PodCensus? = census(of: set, context.view).flatMap {
+            $0.allMatch(selector) ? $0 : nil
+        }
         let claims = Claims(
             owner: set, selector: selector,
-            controlled: context.view.controlled(.pod, by: set),
-            orphans: context.view.orphans(.pod, in: set.namespace))
-        var active = claims.owned.filter(\.podIsActive)
-        var terminating = claims.owned.filter(\.podIsTerminating)
+            controlled: known == nil ? context.view.controlled(.pod, by: set) : [],
+            orphans: context.view.orphans(.pod, selectedBy: set))
+        var pods: PodCensus = known ?? PodCensus()
+        for pod in claims.owned { pods.add(PodCensus.Entry(pod)) }
         var failure: Condition?
         var deleted: Set<ObjectReference> = []
-        if !set.isBeingDeleted {
-            let wanted = Int(set.spec["replicas"]?.intValue ?? 1)
-            if active.count < wanted {
-                let budget = PodBudget(
-                    template: set.spec["template"] ?? [:], existing: claims.owned.count,
-                    wanted: wanted - active.count, view: context.view)
-                active += create(budget.allowed, for: set, &context, &plan, &failure)
-                if budget.allowed == 0, let refusal = budget.refusal {
-                    failure = report(refusal, for: set, &plan)
-                }
-            } else if active.count > wanted {
-                let order = DeletionOrder(now: context.now)
-                let sorted = order.sorted(active, related: related(to: set, active, context.view))
-                let surplus = Array(sorted.prefix(min(active.count - wanted, Self.burst)))
-                if active.count - wanted > surplus.count { plan.requeue(afterMilliseconds: 1) }
-                for pod in surplus where plan.byteCount < 4 * Self.burstBytesMax {
-                    deleted.insert(ObjectReference(pod))
-                    plan.delete(claims.stored(pod), now: context.now)
-                    plan.record(
-                        EventRecord(
-                            .normal, "SuccessfulDelete", "Deleted pod: \(pod.name)", about: set))
-                    if !pod.podNode.isEmpty { terminating.append(pod) }
-                }
-                active.removeAll { deleted.contains(ObjectReference($0)) }
+        let wanted = set.isBeingDeleted ? pods.active : Int(set.spec["replicas"]?.intValue ?? 1)
+        if pods.active < wanted {
+            let budget = PodBudget(
+                template: set.spec["template"] ?? [:], existing: pods.total,
+                wanted: wanted - pods.active, view: context.view)
+            let made: [Object] = create(budget.allowed, for: set, &context, &plan, &failure)
+            if let first: Object = made.first { pods.add(PodCensus.Entry(first), made.count) }
+            if budget.allowed == 0, let refusal = budget.refusal {
+                failure = report(refusal, for: set, &plan)
+            }
+        } else if pods.active > wanted {
+            var active = claims.owned.filter(\.podIsActive).map(DeletionOrder.Rank.init)
+            if known != nil { active += activePods(of: set, context.view) }
+            for pod in delete(pods.active - wanted, of: active, from: set, context, &plan) {
+                deleted.insert(ObjectReference(pod))
+                pods.add(PodCensus.Entry(pod), -1)
+                if !pod.podNode.isEmpty { pods.terminating += 1 }
             }
         }
         claims.write(to: &plan, except: deleted)
-        let counts = ReplicaSetStatus(
-            set: set, active: active, terminating: terminating, now: context.now)
+        let counts = ReplicaSetStatus(set: set, pods: pods, now: context.now)
         if let next = counts.nextAvailable { plan.requeue(at: next, now: context.now) }
         var changed = set.json
         changed["status"] = counts.json(failure: failure, now: context.now)
@@ -109,7 +144,11 @@ public struct ReplicaSetController: Reconciler {
         while made.count < min(count, Self.burst), plan.byteCount < Self.burstBytesMax {
             let pod: Object
             do throws(APIError) {
-                pod = try context.make(.pod, template, namespace: set.namespace)
+                if let first: Object = made.first {
+                    pod = try context.copy(first)
+                } else {
+                    pod = try context.make(.pod, template, namespace: set.namespace)
+                }
             } catch {
                 failure = Condition(
                     type: "ReplicaFailure", status: "True", reason: "FailedCreate",
@@ -125,20 +164,53 @@ public struct ReplicaSetController: Reconciler {
                 continue
             }
             plan.create(pod)
+            made.append(pod)
+            guard plan.reportsProgress else { continue }
             plan.record(
                 EventRecord(.normal, "SuccessfulCreate", "Created pod: \(pod.name)", about: set))
-            made.append(pod)
         }
         if made.count < count { plan.requeue(afterMilliseconds: 1) }
         return made
     }
 
-    /// Active pods of every ReplicaSet that has the same controller.
-    private func related(to set: Object, _ own: [Object], _ view: ClusterView) -> [Object] {
-        guard let owner = set.controllerOwner else { return own }
-        return view.controlled(kind, byUID: owner.uid)
-            .filter { $0.namespace == set.namespace }
-            .flatMap { view.controlled(.pod, by: $0) }
-            .filter(\.podIsActive)
+    /// Returns the pods that the plan deletes.
+    private mutating func delete(
+        _ count: Int, of active: [DeletionOrder.Rank], from set: Object,
+        _ context: ReconcileContext, _ plan: inout Plan
+    ) -> [Object] {
+        let view: ClusterView = context.view
+        let pods: [DeletionOrder.Rank] = active.sorted { $0.name < $1.name }
+        var related: [DeletionOrder.Rank] = pods
+        if let owner = set.controllerOwner {
+            related = view.controlled(kind, byUID: owner.uid)
+                .filter { $0.namespace == set.namespace }.flatMap { activePods(of: $0, view) }
+        }
+        if count > Self.burst { plan.requeue(afterMilliseconds: 1) }
+        let order: [Int] = DeletionOrder(now: context.now).positions(of: pods, related: related)
+        var deleted: [Object] = []
+        for position in order.prefix(min(count, Self.burst))
+        where plan.byteCount < 4 * Self.burstBytesMax {
+            guard let pod = view.object(.pod, set.namespace, pods[position].name) else { continue }
+            plan.delete(pod, now: context.now)
+            deleted.append(pod)
+            guard plan.reportsProgress else { continue }
+            plan.record(
+                EventRecord(.normal, "SuccessfulDelete", "Deleted pod: \(pod.name)", about: set))
+        }
+        return deleted
+    }
+
+    private mutating func activePods(of set: Object, _ view: ClusterView) -> [DeletionOrder.Rank] {
+        let owner = Owner(namespace: set.namespace, uid: set.uid)
+        let isFollowed: Bool = census(of: set, view) != nil
+        if isFollowed, let known = ranks[owner] { return Array(known.values) }
+        var found: [String: DeletionOrder.Rank] = [:]
+        for cached in view.entries(.pod, index: .controller, key: owner.uid) {
+            guard cached.namespace == owner.namespace, let pod = cached.object, pod.podIsActive
+            else { continue }
+            found[pod.name] = DeletionOrder.Rank(pod)
+        }
+        ranks[owner] = isFollowed && !found.isEmpty ? found : nil
+        return Array(found.values)
     }
 }

@@ -15,27 +15,27 @@ struct ReplicaSetStatus {
     /// When the next ready pod has been so for long enough.
     private(set) var nextAvailable: WallTime?
 
-    init(set: Object, active: [Object], terminating: [Object], now: WallTime) {
+    init(set: Object, pods: PodCensus, now: WallTime) {
         self.set = set
-        self.terminating = terminating.count
-        replicas = active.count
+        (replicas, ready, terminating) = (pods.active, pods.ready, pods.terminating)
         let template = LabelMatcher([
             "matchLabels": set.spec.path("template", "metadata", "labels") ?? [:]
         ])
-        fullyLabeled = active.count { template.matches($0) }
+        fullyLabeled = pods.activeCount(matching: template)
         let minimum = set.spec["minReadySeconds"]?.intValue ?? 0
-        var ready = 0
+        guard minimum != 0 else {
+            self.available = pods.ready
+            return
+        }
         var available = 0
-        for pod in active where pod.podIsReady {
-            ready += 1
-            guard let time = pod.podAvailableAt(minReadySeconds: minimum) else { continue }
+        for (since, count) in pods.readySince {
+            let time: WallTime = since.adding(seconds: minimum)
             if time <= now {
-                available += 1
+                available += count
             } else {
                 nextAvailable = min(nextAvailable ?? time, time)
             }
         }
-        self.ready = ready
         self.available = available
     }
 

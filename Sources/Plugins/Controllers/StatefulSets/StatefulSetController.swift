@@ -2,12 +2,19 @@ import Basics
 import Documents
 import Informers
 import Kinds
+import ObjectCache
 import Objects
 import Views
 
 /// Keeps one pod with a stable name, host name and volume claims for each ordinal.
 struct StatefulSetController: Reconciler {
     let component: String = "statefulset-controller"
+
+    var observedKinds: [ResourceKind]? {
+        [.statefulSet, .controllerRevision, .pod, .persistentVolumeClaim]
+    }
+
+    var indexes: [ResourceKind: [ObjectIndex]] { ClusterView.adoptionIndexes(.statefulSet) }
 
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

@@ -32,6 +32,10 @@ struct ClaimBinder: Reconciler {
         return marked.min { created($0) > created($1) }?.name
     }
 
+    var observedKinds: [ResourceKind]? {
+        [.persistentVolume, .persistentVolumeClaim, .storageClass]
+    }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

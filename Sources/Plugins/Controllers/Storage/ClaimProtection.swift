@@ -10,7 +10,8 @@ struct ClaimProtection: Reconciler {
     /// Pods by the `namespace/name` of their claims.
     private static let byClaim: ObjectIndex = ObjectIndex { cached in
         guard let pod: Object = cached.object else { return [] }
-        return Array(Set(VolumeRules.claims(of: pod).map { "\(pod.namespace)/\($0.name)" }))
+        let keys: [String] = VolumeRules.claims(of: pod).map { "\(pod.namespace)/\($0.name)" }
+        return keys.count > 1 ? Array(Set(keys)) : keys
     }
 
     let component: String = "pvc-protection-controller"
@@ -21,11 +22,15 @@ struct ClaimProtection: Reconciler {
         view.all(.pod, index: byClaim, key: "\(claim.namespace)/\(claim.name)")
     }
 
+    var observedKinds: [ResourceKind]? { [.persistentVolumeClaim, .pod] }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         if change.kind == .persistentVolumeClaim { dirty.mark(change.reference) }
-        guard change.kind == .pod, let pod: Object = change.old else { return }
+        guard change.kind == .pod, view.count(.persistentVolumeClaim) > 0,
+            let pod: Object = change.old
+        else { return }
         for claim in VolumeRules.claims(of: pod) {
             dirty.mark(
                 ObjectReference(.persistentVolumeClaim, namespace: pod.namespace, name: claim.name))

@@ -9,6 +9,8 @@ import Views
 struct EphemeralVolumes: Reconciler {
     let component: String = "ephemeral-volume-controller"
 
+    var observedKinds: [ResourceKind]? { [.persistentVolumeClaim, .pod] }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

@@ -14,6 +14,8 @@ struct LocalProvisioner: Reconciler {
         [ObjectReference(.storageClass, namespace: "", name: "local-path")]
     }
 
+    var observedKinds: [ResourceKind]? { [.persistentVolumeClaim, .storageClass] }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {

@@ -15,6 +15,8 @@ struct VolumeLifecycle: Reconciler {
 
     var indexes: [ResourceKind: [ObjectIndex]] { [.persistentVolume: [VolumeRules.volumeIndex]] }
 
+    var observedKinds: [ResourceKind]? { [.persistentVolume, .persistentVolumeClaim] }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
