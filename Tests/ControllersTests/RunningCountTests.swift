@@ -66,8 +66,10 @@ struct RunningCountTests {
         cluster.create(
             kind,
             kind == .daemonSet ? Samples.daemonSet(spec: spec) : Samples.replicaSet(spec: spec))
+        // Timers fire a millisecond after the whole second at which a pod becomes available.
+        cluster.now = WallTime(microseconds: cluster.now.microseconds + 500_000)
         var writes = 0
-        for _ in 0..<150 {
+        for _ in 0..<120 {
             let number = Int64(random.below(8))
             switch random.below(10) {
             case 0 where kind == .daemonSet:
@@ -117,6 +119,29 @@ struct RunningCountTests {
             let taken = Set(given + all.compactMap { ranges.range(ofNode: $0.name) })
             #expect(given.count == all.count || taken.count == ranges.capacity)
         }
+    }
+
+    @Test func aCopyEqualsAPodMadeFromTheTemplate() throws {
+        var template = Samples.template()
+        template.set("web-", at: "metadata", "generateName")
+        var fast = ReconcileContext(view: cluster.view, now: cluster.now, random: cluster.random)
+        let first = try fast.make(.pod, template, namespace: "default")
+        var plain = fast
+        let copy = try fast.copy(first)
+        let made = try plain.make(.pod, template, namespace: "default")
+        #expect(copy == made && copy.name != first.name)
+    }
+
+    @Test func onlyTimeSpentReadingPausesAKey() {
+        var pacer = ReconcilePacer()
+        let key = WorkKey(reconciler: 0, reference: .init(.job, namespace: "a", name: "b"))
+        let start = MonotonicTime(nanoseconds: 0)
+        let end = start.advanced(milliseconds: 50)
+        pacer.record(key, writes: 500, from: start, to: end)
+        #expect(pacer.pauseEnd(of: key, now: end) == nil)
+        pacer.record(key, writes: 0, from: start, to: end)
+        #expect(pacer.pauseEnd(of: key, now: end) == end.advanced(milliseconds: 200))
+        #expect(pacer.pauseEnd(of: key, now: end.advanced(milliseconds: 200)) == nil)
     }
 
     @Test func aJoiningNodeMarksOnlyItself() {

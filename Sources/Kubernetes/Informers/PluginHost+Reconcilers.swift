@@ -32,7 +32,11 @@ extension PluginHost {
                 crashGuard.leave()
                 for reference in dirty.keys {
                     let key = WorkKey(reconciler: index, reference: reference)
-                    queue.add(key)
+                    if let end: MonotonicTime = pacer.pauseEnd(of: key, now: .now()) {
+                        queue.add(key, at: end)
+                    } else {
+                        queue.add(key)
+                    }
                     if !parked.entries.isEmpty { parked.entries[key]?.isDirty = true }
                 }
             }
@@ -61,7 +65,12 @@ extension PluginHost {
     }
 
     func reconcile(_ key: WorkKey, _ context: inout ReconcileContext) -> Plan {
-        reconcilers[key.reconciler].reconcile(key.reference, &context)
+        let start: MonotonicTime = .now()
+        let plan: Plan = reconcilers[key.reconciler].reconcile(key.reference, &context)
+        if configuration.pacesCostlyKeys {
+            pacer.record(key, writes: plan.writes.count, from: start, to: .now())
+        }
+        return plan
     }
 }
 

@@ -23,6 +23,8 @@ public final class PluginHost {
         public var environment = PluginEnvironment()
         public var leaseSeconds: Int64 = 3
         public var eventTTLSeconds: Int64 = 3600
+        /// Whether changes to a key wait for a while after a slow reconcile of it.
+        public var pacesCostlyKeys: Bool = false
         /// Plans in one commit.
         public var batchPlansMax = 256
         /// Bytes of values in one commit, about.
@@ -50,6 +52,7 @@ public final class PluginHost {
     var observers: [ResourceKind: [(index: Int, component: String)]] = [:]
     var view: ClusterView
     var queue = WorkQueue<WorkKey>()
+    var pacer: ReconcilePacer = ReconcilePacer()
     var recorder = EventRecorder()
     var random: SeededRandom
     /// The lease that new events hang on, and until when it is used.

@@ -89,4 +89,15 @@ public struct ReconcileContext: Sendable {
         if let rejection = rejections[ObjectReference(object)] { throw rejection }
         return object
     }
+
+    /// A pod from `make` under another generated name and UID, without validating it again.
+    public mutating func copy(_ pod: Object) throws(APIError) -> Object {
+        var object: Object = pod
+        let prefix: String = pod.metadata["generateName"]?.stringValue ?? ""
+        object.json.set(.string(uid()), at: "metadata", "uid")
+        let name: String = Names.generated(prefix, suffix: nameSuffix())
+        object.json.set(.string(name), at: "metadata", "name")
+        if let rejection = rejections[ObjectReference(object)] { throw rejection }
+        return object
+    }
 }

@@ -43,6 +43,7 @@ public struct ControllerService: Sendable {
         var host = PluginHost.Configuration(
             plugin: "controllers", kinds: Kinds.all.filter { $0.custom == nil })
         host.namesOnly = [.event]
+        host.pacesCostlyKeys = true
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
         host.log = configuration.log

@@ -39,7 +39,7 @@ public struct Quota: Sendable {
     }
 
     /// Computes the usage of one kind from all its objects in the namespace.
-    public mutating func recount(_ kind: ResourceKind, _ objects: [Object]) {
+    public mutating func recount(_ kind: ResourceKind, _ objects: some Sequence<Object>) {
         for name in hard.keys where QuotaUsage.kind(using: name) == kind { used[name] = .zero }
         for object in objects { used.merge(usage(of: object)) { $0 + $1 } }
     }

@@ -45,9 +45,14 @@ public struct ResourceQuotaController: Reconciler {
         for kind in quota.kinds where context.view.holds(kind) {
             let objects = context.view.entries(kind, index: .namespace, key: key.namespace)
                 .sorted { $0.name < $1.name }
-            quota.recount(kind, objects.lazy.compactMap { $0.object })
+            quota.recount(kind, Self.decoding(objects))
         }
         plan.update(object, to: quota.json)
         return plan
+    }
+
+    /// One at a time, because a namespace's decoded pods may not fit in memory together.
+    private static func decoding(_ entries: [CachedObject]) -> some Sequence<Object> {
+        entries.lazy.compactMap { $0.object }
     }
 }
