@@ -19,12 +19,31 @@ import Testing
             json: Golden.readFile(path + ".json"), protobuf: Golden.readFile(path + ".pb"))
     }
 
+    @Test(arguments: [
+        #"{"metadata":{"labels":{"a\n":"<é>","b":null},"name":null,"other":[1,{}]},"spec":{}}"#,
+        #"{"spec":{"volumes":[{"name":"v"},null,{"volumeSource":{"emptyDir":{}}}],"priority":-1}}"#,
+        #"{"spec":{"containers":{"a":1},"overhead":{"cpu":1.5},"nodeSelector":[1]},"status":"a"}"#,
+    ]) func textAndDocumentEncodeAlike(source: String) throws {
+        var json = try JSON.parse(source)
+        json["apiVersion"] = "v1"
+        json["kind"] = "Pod"
+        let text: Bytes = json.bytes()
+        let direct = try #require(ProtobufEncoder(text: text, kind: .pod))
+        #expect(direct.bytes == ProtobufEncoder(json)?.bytes)
+        let list = try #require(ProtobufEncoder(["apiVersion": "v1", "kind": "PodList"]))
+        #expect(list.encode(itemText: text) == list.encode(item: json))
+        for end in text.indices { #expect(list.encode(itemText: Bytes(text[..<end])) == nil) }
+    }
+
     private func roundTrip(json: Bytes, protobuf: Bytes) throws {
         let expected = try JSON.parse(json)
         let isIdentical: Bool = ProtobufEncoder(expected)?.bytes == protobuf
         #expect(isIdentical)
         let apiVersion = try #require(expected["apiVersion"]?.stringValue)
         let kind = try #require(expected["kind"]?.stringValue)
+        if let served = Kinds.find(apiVersion: apiVersion, kind: kind) {
+            #expect(ProtobufEncoder(text: expected.bytes(), kind: served)?.bytes == protobuf)
+        }
         let fromJSON = try RequestBody.decode(
             contentType: "application/json", json,
             apiVersion: apiVersion, kind: kind, fieldValidation: .strict)

@@ -17,6 +17,25 @@ public struct ProtobufEncoder {
         content.fields(json, found)
     }
 
+    /// The same for the compact text of an object, but much faster. Nil if the text must be parsed.
+    public init?(text: Bytes, kind: ResourceKind) {
+        guard let index: Int = Schema.indexByName[kind.message],
+            let bytes: Bytes = ProtobufTranscoder.encode(text, message: index)
+        else { return nil }
+        apiVersion = kind.apiVersion
+        self.kind = kind.kind
+        message = Schema.messages[index]
+        content.bytes = bytes
+    }
+
+    /// Like `encode(item:)`. Nil if the text must be parsed.
+    public func encode(itemText: Bytes) -> Bytes? {
+        guard let field = message.property("items"), case .message(let index) = field.type else {
+            return nil
+        }
+        return ProtobufTranscoder.encode(itemText, message: index, number: field.number)
+    }
+
     /// One item of this list, to send inside `frame`.
     public func encode(item: JSON) -> Bytes {
         var writer: ProtobufWriter = ProtobufWriter()
@@ -56,6 +75,7 @@ public struct ProtobufEncoder {
     /// Appends the object as a frame of a watch: a big-endian length and a `WatchEvent`.
     public func appendEvent(_ type: String, to out: inout Bytes) {
         var event: ProtobufWriter = ProtobufWriter()
+        event.bytes.reserveCapacity(content.bytes.count + 160)
         event.string(1, type)
         event.message(2) { $0.data(1, bytes) }
         for shift in [24, 16, 8, 0] {
@@ -90,7 +110,7 @@ extension ProtobufWriter {
         }
     }
 
-    fileprivate mutating func value(_ number: Int, _ json: JSON, _ type: SchemaType) {
+    mutating func value(_ number: Int, _ json: JSON, _ type: SchemaType) {
         switch type {
         case .string: string(number, json.stringValue ?? "")
         case .int32, .int64: integer(number, json.intValue ?? 0)

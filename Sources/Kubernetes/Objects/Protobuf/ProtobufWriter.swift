@@ -26,13 +26,24 @@ struct ProtobufWriter {
 
     /// Writes a nested message in place. Most are short enough for the one length byte reserved.
     mutating func message(_ number: Int, _ body: (inout ProtobufWriter) -> Void) {
-        varint(UInt64(number) << 3 | 2)
-        let place: Int = bytes.count
-        bytes.append(0)
+        let place: Int = beginMessage(number)
         body(&self)
+        endMessage(at: place)
+    }
+
+    mutating func beginMessage(_ number: Int) -> Int {
+        varint(UInt64(number) << 3 | 2)
+        bytes.append(0)
+        return bytes.count - 1
+    }
+
+    mutating func endMessage(at place: Int) {
         let length: Int = bytes.count - place - 1
         if length < 0x80 {
             bytes[place] = UInt8(length)
+        } else if length < 0x4000 {
+            bytes[place] = UInt8(length >> 7)
+            bytes.insert(UInt8(truncatingIfNeeded: length) | 0x80, at: place)
         } else {
             var prefix: ProtobufWriter = ProtobufWriter()
             prefix.varint(UInt64(length))

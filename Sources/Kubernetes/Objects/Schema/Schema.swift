@@ -5,7 +5,7 @@ public enum Schema {
     /// Every message that the kinds reach, ordered by name.
     public static let messages: [SchemaMessage] = SchemaParser.parse(schemaData)
 
-    private static let indexByName: [String: Int] = {
+    static let indexByName: [String: Int] = {
         var result: [String: Int] = [:]
         for (index, message) in messages.enumerated() { result[message.name] = index }
         return result

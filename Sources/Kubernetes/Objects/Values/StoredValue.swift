@@ -90,7 +90,7 @@ public struct StoredValue: Sendable {
     public func decode() throws(StoredValueError) -> JSON {
         guard !isSealed else { throw .sealed }
         do {
-            return try JSON.parse(Bytes(body))
+            return try JSON.parse(body)
         } catch {
             throw .damaged(error.message)
         }

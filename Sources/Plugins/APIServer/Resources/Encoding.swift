@@ -18,6 +18,7 @@ extension Representation {
     }
 
     func body(_ item: StoredItem) throws(APIError) -> Bytes {
+        if media == .protobuf { return try protobuf(item).bytes }
         guard media == .json else { return try encode(try document(item)) }
         var out = Bytes()
         out.reserveCapacity(item.stored.value.count + 64)
@@ -55,7 +56,7 @@ extension Representation {
     func appendEvent(_ type: String, _ item: StoredItem, to out: inout Bytes, withHeaders: Bool)
         throws(APIError)
     {
-        if media == .protobuf { return try appendEvent(type, json: try document(item), to: &out) }
+        if media == .protobuf { return try protobuf(item).appendEvent(type, to: &out) }
         if out.isEmpty { out.reserveCapacity(item.stored.value.count + 96) }
         out += "{\"type\":\"".utf8
         out += type.utf8
@@ -69,6 +70,23 @@ extension Representation {
         let event: JSON = ["type": .string(type), "object": json]
         event.write(to: &out)
         out.append(0x0a)
+    }
+
+    /// The stored JSON, if it has the form that the client wants.
+    func storedText(_ item: StoredItem) -> Bytes? {
+        guard form == .full, item.kind.storageKind == item.kind, item.revision > 0,
+            !item.stored.isSealed
+        else { return nil }
+        return item.stored.wireBytes(revision: item.revision)
+    }
+
+    private func protobuf(_ item: StoredItem) throws(APIError) -> ProtobufEncoder {
+        if let text: Bytes = storedText(item),
+            let encoder = ProtobufEncoder(text: text, kind: item.kind)
+        {
+            return encoder
+        }
+        return try Self.protobuf(try document(item))
     }
 
     static func protobuf(_ json: JSON) throws(APIError) -> ProtobufEncoder {

@@ -81,7 +81,14 @@ struct ListRemainder: Sendable {
         out.reserveCapacity(items.reduce(8) { $0 + $1.stored.value.count + 48 })
         if representation.media == .protobuf {
             let list: ProtobufEncoder = try Representation.protobuf(shell)
-            for item in items { out += list.encode(item: try representation.document(item)) }
+            for item in items {
+                let direct: Bytes? = representation.storedText(item).flatMap(list.encode(itemText:))
+                if let direct {
+                    out += direct
+                } else {
+                    out += list.encode(item: try representation.document(item))
+                }
+            }
             return out
         }
         for item in items {
