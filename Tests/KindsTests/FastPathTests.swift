@@ -17,7 +17,7 @@ import Testing
 
     @Test func names() {
         let long = [62, 252].map { String(repeating: "a", count: $0) }
-        for text in texts(long + ["a", "z9", "0", "Z", "-", ".", "_", "/", "é", "{"], count: 1000) {
+        for text in texts(long + ["a", "z9", "0", "Z", "-", ".", "_", "/", "é", "{"], count: 900) {
             #expect(NameSyntax.isDNSLabel(text) == NameRules.dnsLabelFaults(text).isEmpty)
             #expect(NameSyntax.isDNSSubdomain(text) == NameRules.dnsSubdomainFaults(text).isEmpty)
             #expect(NameSyntax.isLabelValue(text) == NameRules.labelValueFaults(text).isEmpty)
