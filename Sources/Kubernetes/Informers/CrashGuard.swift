@@ -85,7 +85,11 @@ public final class CrashGuard: Sendable {
     }
 
     func enter(_ component: String, _ subject: String) {
-        if file >= 0 { unsafe martlet_guard_enter(file, component, subject) }
+        guard file >= 0 else { return }
+        // Passing a String directly would copy it to the heap.
+        unsafe component.withCString { component in
+            unsafe subject.withCString { unsafe martlet_guard_enter(file, component, $0) }
+        }
     }
 
     func leave() {

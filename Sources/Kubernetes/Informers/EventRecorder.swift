@@ -15,17 +15,21 @@ public struct EventRecorder: Sendable {
     private struct Key: Hashable {
         var component: String
         var record: EventRecord
+
+        func hash(into hasher: inout Hasher) {
+            hasher.combine(record.uid)
+            hasher.combine(record.message)
+        }
     }
     private struct Known {
         var name: String
         var count: Int64
         var first: WallTime
         var last: WallTime
-        var order: UInt64
     }
 
     private var known: [Key: Known] = [:]
-    private var order: UInt64 = 0
+    private var older: [Key: Known] = [:]
 
     public init() {}
 
@@ -36,24 +40,16 @@ public struct EventRecorder: Sendable {
         var normalized = record
         normalized.revision = 0
         let key = Key(component: component, record: normalized)
-        order += 1
-        var state =
-            known[key]
-            ?? Known(
-                name: record.regarding.name + "." + suffix, count: 0, first: now, last: now,
-                order: order)
-        if now.seconds - state.last.seconds > Self.repeatSecondsMax {
-            state = Known(
-                name: record.regarding.name + "." + suffix, count: 0, first: now, last: now,
-                order: order)
-        }
+        let fresh = Known(
+            name: record.regarding.name + "." + suffix, count: 0, first: now, last: now)
+        var state: Known = known[key] ?? older[key] ?? fresh
+        if now.seconds - state.last.seconds > Self.repeatSecondsMax { state = fresh }
         state.count += 1
         state.last = now
-        state.order = order
         known[key] = state
-        if known.count > Self.rememberedMax {
-            let cut = order - UInt64(Self.rememberedMax / 2)
-            known = known.filter { $0.value.order > cut }
+        if known.count >= Self.rememberedMax / 2 {
+            swap(&known, &older)
+            known.removeAll(keepingCapacity: true)
         }
         return object(record, component, state, uid)
     }
@@ -61,6 +57,7 @@ public struct EventRecorder: Sendable {
     private func object(
         _ record: EventRecord, _ component: String, _ state: Known, _ uid: String
     ) -> Object {
+        let first: JSON = .string(state.first.rfc3339)
         var involved: JSON = [
             "kind": .string(record.regarding.kind.kind),
             "name": .string(record.regarding.name),
@@ -80,14 +77,14 @@ public struct EventRecorder: Sendable {
                     "name": .string(state.name),
                     "namespace": .string(record.namespace),
                     "uid": .string(uid),
-                    "creationTimestamp": .string(state.first.rfc3339),
+                    "creationTimestamp": first,
                 ],
                 "involvedObject": involved,
                 "reason": .string(record.reason),
                 "message": .string(record.message),
                 "source": ["component": .string(component)],
-                "firstTimestamp": .string(state.first.rfc3339),
-                "lastTimestamp": .string(state.last.rfc3339),
+                "firstTimestamp": first,
+                "lastTimestamp": state.count == 1 ? first : .string(state.last.rfc3339),
                 "count": .integer(state.count),
                 "type": .string(record.kind.rawValue),
                 "eventTime": .null,

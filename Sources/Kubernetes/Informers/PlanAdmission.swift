@@ -83,8 +83,14 @@ struct PlanAdmission {
         }
         if let warning = outcome.warning { events.insert(warning, at: 0) }
         var commit: CommitRequest = session.commit(admitted)
-        var present: Set<CommitRequest.Guard> = Set(commit.guards)
-        for condition in plan.guards where present.insert(condition).inserted {
+        // Admission usually repeats the plan's guards in their order.
+        var repeated: Int = 0
+        for one in commit.guards where repeated < plan.guards.count {
+            if one == plan.guards[repeated] { repeated += 1 }
+        }
+        let rest: ArraySlice<CommitRequest.Guard> = plan.guards[repeated...]
+        var present: Set<CommitRequest.Guard> = rest.isEmpty ? [] : Set(commit.guards)
+        for condition in rest where present.insert(condition).inserted {
             if case .modRevision(let key, _) = condition, key != ownKey, omitted.contains(key) {
                 continue
             }

@@ -149,7 +149,7 @@ public final class PluginHost {
         jobs = BackgroundJobs(wakeup: renewal.wakeup)
         for reconciler in reconcilers { view.register(reconciler.indexes) }
         // A shared cache may not show the last commits of the previous leader or attempt yet.
-        try await cache.synchronize(configuration.kinds, .current)
+        try await synchronize(renewal)
         try await advance(to: 1, updates, renewal)
         for index in reconcilers.indices {
             for key in reconcilers[index].startKeys {
@@ -173,6 +173,19 @@ public final class PluginHost {
     }
 
     // MARK: View
+
+    /// Listing a large cluster can take longer than the cache lets a reader wait.
+    private func synchronize(_ renewal: LeaseRenewal) async throws {
+        while !renewal.isLost {
+            do throws(StoreError) {
+                return try await cache.synchronize(configuration.kinds, .current)
+            } catch {
+                guard error == .timeout, !Task.isCancelled else { throw error }
+                log("still listing the cluster's objects")
+            }
+        }
+        throw LeadershipLost()
+    }
 
     private func catchUp(_ updates: CacheSubscription, _ renewal: LeaseRenewal) throws {
         try Task.checkCancellation()
@@ -201,6 +214,8 @@ public final class PluginHost {
     private func advance(
         to revision: Int64, _ updates: CacheSubscription, _ renewal: LeaseRenewal
     ) async throws {
+        updates.followProgress()
+        defer { updates.ignoreProgress() }
         var pause: UInt64 = 20
         var until = MonotonicTime.now().advanced(milliseconds: pause)
         try catchUp(updates, renewal)

@@ -60,6 +60,11 @@ public final class CacheSubscription: Sendable {
         for (feed, inbox) in sources { feed.withState { _ in inbox.followsRevision = false } }
     }
 
+    /// Undoes `ignoreProgress`.
+    public func followProgress() {
+        for (feed, inbox) in sources { feed.withState { _ in inbox.followsRevision = true } }
+    }
+
     /// Asks for an update with the store's revision, even if no object changed.
     public func requestProgress() {
         for source in sources { source.feed.requestProgress() }

@@ -17,6 +17,15 @@ extension Feed {
             return state.failures.count
         }
         defer { withState { $0.waiters[ObjectIdentifier(wakeup)] = nil } }
+        // A local watch always answers or fails, so the usual short wait needs no timer.
+        if let newest: Int64 = store.newestRevision, target <= newest {
+            for _ in 0..<2 {
+                if let value: Value = attempt(kind, target, body) { return value }
+                guard !Task.isCancelled, requestProgress() else { break }
+                await wakeup.wait()
+            }
+            if let value: Value = attempt(kind, target, body) { return value }
+        }
         let deadline: MonotonicTime = .now().advanced(milliseconds: Self.patienceMilliseconds)
         var pause: UInt64 = 10
         while MonotonicTime.now() < deadline {

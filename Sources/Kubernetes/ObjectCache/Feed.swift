@@ -40,8 +40,12 @@ final class Feed: Sendable {
         return value
     }
 
-    func requestProgress() {
-        stream.withLock { $0 }?.requestProgress()
+    /// Returns whether there is a store watch to ask.
+    @discardableResult
+    func requestProgress() -> Bool {
+        let open: (any WatchStream)? = stream.withLock { $0 }
+        open?.requestProgress()
+        return open != nil
     }
 
     /// Runs until cancelled. It lists again after every failure, because the store may have been
@@ -90,9 +94,7 @@ final class Feed: Sendable {
         watch.next(bytesMax: 1 << 20, deliver)
         var nextSweep: MonotonicTime = .now().advanced(milliseconds: limits.sweepMilliseconds)
         while !Task.isCancelled, withState({ !$0.kinds.isEmpty }) {
-            let missing: [ResourceKind] = withState { state in
-                state.kinds.compactMap { $0.value.isLoaded ? nil : $0.key }
-            }
+            let missing: [ResourceKind] = withState { $0.missing }
             if !missing.isEmpty { _ = try await load(missing, at: revision) }
             if let result: Result<WatchBatch, StoreError> = answer.withLock({ $0.take() }) {
                 let batch: CacheBatch = decode(try result.get())

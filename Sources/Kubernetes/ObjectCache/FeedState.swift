@@ -5,7 +5,9 @@ import Objects
 /// The cached kinds of one store watch, all at one revision. It does no IO.
 struct FeedState: Sendable {
     let limits: ObjectCache.Limits
-    var kinds: [ResourceKind: CachedKind] = [:]
+    var kinds: KindMap = KindMap()
+    /// The kinds that are requested and not listed yet.
+    private(set) var missing: [ResourceKind] = []
     var subscriptions: [Inbox: Set<ResourceKind>] = [:]
     private(set) var revision: Int64 = 0
     /// False while the store watch is broken. The tables then keep their last state.
@@ -36,9 +38,21 @@ struct FeedState: Sendable {
         if let known: CachedKind = kinds[kind] { return known }
         let cached: CachedKind = CachedKind()
         kinds[kind] = cached
+        missing.append(kind)
         prefixes[BytesKey(kind.prefix().start), default: []].append(kind)
         needsTask = true
         return cached
+    }
+
+    /// The sum of the kinds' versions; nil until all are loaded.
+    mutating func version(of wanted: [ResourceKind]) -> UInt64? {
+        var sum: UInt64 = 0
+        for kind in wanted {
+            let one: UInt64 = use(kind).version
+            guard one > 0 else { return nil }
+            sum &+= one
+        }
+        return sum
     }
 
     /// The requested kind whose prefix the key has.
@@ -55,9 +69,10 @@ struct FeedState: Sendable {
     }
 
     mutating func dropUnused() {
-        for (kind, cached) in kinds where cached.sweepsLeft == 0 && cached.watches.isEmpty {
+        for (kind, cached) in kinds.all where cached.sweepsLeft == 0 && cached.watches.isEmpty {
             if subscriptions.values.contains(where: { $0.contains(kind) }) { continue }
             kinds[kind] = nil
+            missing.removeAll { $0 == kind }
             let prefix: BytesKey = BytesKey(kind.prefix().start)
             prefixes[prefix]?.removeAll { $0 == kind }
             if prefixes[prefix]?.isEmpty == true { prefixes[prefix] = nil }
@@ -75,6 +90,7 @@ struct FeedState: Sendable {
             cached.confirmed = 0
             cached.version = version
         }
+        missing.removeAll { tables[$0] != nil }
         revision = listed
         isLive = true
         woken += waiters.values

@@ -84,6 +84,7 @@ public final class ObjectCache: Sendable {
         let kind: ResourceKind = selector.kind
         let target: Int64 = try await revision(freshness, kind)
         var list: CachedList = try await feed(kind).read(kind, atLeast: target) { cached, at in
+            if cached.table.count == 0 { return CachedList(objects: [], revision: at) }
             var smallest: (index: ObjectIndex, key: String, count: Int)?
             for (index, key) in selector.buckets {
                 cached.table.register(index)
@@ -93,6 +94,7 @@ public final class ObjectCache: Sendable {
             let found: [CachedObject]? = smallest.map { cached.table.find($0.index, $0.key) }
             return CachedList(objects: found ?? cached.table.objects, revision: at)
         }
+        if list.objects.isEmpty { return list }
         list.objects.removeAll { !selector.matches($0) }
         return list.sorted()
     }
@@ -121,6 +123,9 @@ public final class ObjectCache: Sendable {
     /// A number that grows whenever an object of these kinds changes; nil until all are loaded.
     /// To memoize a result, read it before the objects.
     public func version(of kinds: [ResourceKind]) -> UInt64? {
+        if scope == .registry, let first: ResourceKind = kinds.first {
+            return feed(first).withState { $0.version(of: kinds) }
+        }
         var sum: UInt64 = 0
         for kind in kinds {
             let version: UInt64 = feed(kind).withState { $0.use(kind).version }
@@ -160,6 +165,7 @@ public final class ObjectCache: Sendable {
     func feed(_ kind: ResourceKind) -> Feed {
         let key: ResourceKind? = scope == .perKind ? kind : nil
         return feeds.withLock { feeds in
+            if key == nil, let only: Running = feeds.values.first { return only.feed }
             if let running: Running = feeds[key] { return running.feed }
             let feed: Feed = Feed(
                 store: store, range: key?.prefix() ?? .prefix(Bytes("/registry/".utf8)),
