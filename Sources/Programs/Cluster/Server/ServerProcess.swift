@@ -76,6 +76,8 @@ package struct ServerProcess {
         configuration.isArchived = snapshots.archives
         configuration.budget = budget
         configuration.entryBytesInMemoryMax = MemoryLimit.entryBytes
+        // Applied entries serve only followers. One that joins later can read the log's files.
+        if !layout.isStoreOnly, layout.members.count == 1 { configuration.entriesInMemoryMax = 500 }
         configuration.peerListener = options.peerListener
         if let heartbeat = options.heartbeatMilliseconds {
             configuration.heartbeatMilliseconds = heartbeat
