@@ -110,14 +110,14 @@ class OnAnyStore:
                      "-n flat create rolebinding eve --clusterrole=cluster-admin --user=eve"]:
             self.kubectl(line)
         wait_for("the binding", lambda: self.kubectl("-n flat get secrets --as eve"))
-        flags = " -n flat --show-secrets -o json"
-        for line in ["history secret/key", "history ns/flat", f"diff --from {old}",
+        flags = " -n flat --show-secrets"
+        for line in ["history secret/key --diff", "history ns/flat --diff", f"diff --from {old}",
                      f"diff --from 1 --to {old}"]:
             self.assertIn("former", self.martlet(line + flags).out)
             self.assertNotIn("former", self.martlet(line + flags + " --as eve").out)
-        for line in ["history secret/key", "diff --from 1"]:
+        for line in ["history secret/key --diff", "diff --from 1"]:
             self.assertIn("present", self.martlet(line + flags + " --as eve").out)
-        for line in ["history secret/former", "undo secret/former --dry-run",
+        for line in ["history secret/former --diff", "undo secret/former --dry-run",
                      f"undo secret/key --dry-run --to-revision {old}"]:
             self.assertIn("former", self.martlet(line + flags).out)
             self.refused(line + flags + " --as eve", "cluster-wide")

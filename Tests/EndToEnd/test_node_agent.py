@@ -38,6 +38,14 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
         self.assertEqual(self.output("limited"), "ran\n")
         self.event("limited", r"UnsupportedField: spec.containers\[0\].resources.limits.memory")
 
+    @unittest.skipIf("MALLOC_CONF" in os.environ, "the allocator is configured already")
+    def test_the_allocator_settings_reach_the_agent_and_no_pod(self):
+        self.create(pod("plain", container("env")))
+        self.assertNotIn("MALLOC_CONF", self.output("plain"))
+        variables = pathlib.Path(f"/proc/{self.cluster.pid('node-1')}/environ").read_bytes()
+        self.assertIn(b"\0MALLOC_CONF=narenas:1,", variables)
+        self.assertNotIn("<jemalloc>", self.cluster.logs())
+
     def test_bad_runtime_flags(self):
         directory = self.cluster.scratch + "/other"
         for flags, message in [
