@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import signal
+import subprocess
 import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
@@ -96,6 +97,20 @@ class Containerd(SharedPodTests, unittest.TestCase):
         self.create(pod("hanging", container(image="slow:1")))
         self.event("hanging", "Pulling")
         self.assertIn("deleted", self.cluster.kubectl("delete", "pod", "hanging").out)
+
+    def test_a_process_unknown_to_containerd_ends_with_its_pod(self):
+        self.create(pod("littered", container(IDLE)))
+        self.ready("littered")
+        uid = self.cluster.get_json("pod", "littered")["metadata"]["uid"]
+        [folder] = run(["find", "/sys/fs/cgroup", "-regex", f".*/pod{uid}/cpu.\\(shares\\|weight\\)",
+                        "-printf", "%h\n"], check=False).out.split()
+        stray = self.enterContext(subprocess.Popen(["sleep", "600"]))
+        self.addCleanup(stray.kill)
+        os.mkdir(folder + "/lost")
+        pathlib.Path(folder, "lost/cgroup.procs").write_text(str(stray.pid))
+        self.cluster.kubectl("delete", "pod", "littered")
+        self.assertEqual(stray.wait(60), -signal.SIGKILL)
+        self.assertFalse(os.path.exists(folder))
 
     def test_limits_and_failures(self):
         quota = "cat /sys/fs/cgroup/cpu.max /sys/fs/cgroup/cpu/cpu.cfs_quota_us 2>/dev/null; exit 3"

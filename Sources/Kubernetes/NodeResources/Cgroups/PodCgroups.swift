@@ -80,10 +80,29 @@ public struct PodCgroups: Sendable {
         }
     }
 
+    /// Also kills what the runtime lost track of, as when it died while creating a container.
     public func remove(pod uid: String) {
         guard let node else { return }
-        for name in Self.classes { node.child("\(name)/pod\(uid)").remove() }
+        for name in Self.classes {
+            let pod: Cgroup = node.child("\(name)/pod\(uid)")
+            if let directory = pod.directories[pod.isV2 ? "" : "cpu"] {
+                for _ in 0..<100 {
+                    let left: [Int32] = Self.processes(below: directory)
+                    if left.isEmpty { break }
+                    for pid in left { kill(pid, SIGKILL) }
+                    usleep(10_000)
+                }
+            }
+            pod.remove()
+        }
         weighClasses(in: node)
+    }
+
+    private static func processes(below directory: String) -> [Int32] {
+        guard let text: String = Files.readText(directory + "/cgroup.procs") else { return [] }
+        // A process of another PID namespace is listed as 0.
+        let own: [Int32] = text.split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 1 }
+        return own + Files.list(directory).flatMap { processes(below: directory + "/" + $0) }
     }
 
     public func removeAll() { node?.remove() }

@@ -1,4 +1,5 @@
 import CRI
+import Glibc
 import NodeResources
 import Views
 
@@ -87,6 +88,21 @@ extension CRIRuntime {
         state.update { state in
             state.sandboxes[uid] = nil
             state.containers = state.containers.filter { $0.value.sandbox != uid }
+        }
+        try? await endAbandonedShims()
+    }
+
+    /// After a crash in the middle of starting a task, containerd forgets the task's shim.
+    private func endAbandonedShims() async throws {
+        guard let daemon else { return }
+        let suspects: [String: Int32] = try await host.blocking { daemon.shimsWithoutBundle() }
+        guard !suspects.isEmpty else { return }
+        let known: [String] = try await client.sandboxes(labels: [:]).map(\.id)
+        try await host.blocking {
+            for (id, pid) in daemon.shimsWithoutBundle()
+            where suspects[id] == pid && !known.contains(id) {
+                kill(pid, SIGKILL)
+            }
         }
     }
 

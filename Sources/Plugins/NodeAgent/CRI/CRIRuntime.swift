@@ -46,7 +46,7 @@ public final class CRIRuntime: ContainerRuntime {
     let state: Watched<State>
     let log: @Sendable (String) -> Void
     private let network: PodNetwork
-    private let daemon: Containerd?
+    let daemon: Containerd?
 
     /// Connects to the runtime and adopts what an earlier agent left in it.
     public init(
