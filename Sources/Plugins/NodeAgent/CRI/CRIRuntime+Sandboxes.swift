@@ -89,17 +89,17 @@ extension CRIRuntime {
             state.sandboxes[uid] = nil
             state.containers = state.containers.filter { $0.value.sandbox != uid }
         }
-        try? await endAbandonedShims()
+        try? await endAbandonedShims(after: uid)
     }
 
     /// After a crash in the middle of starting a task, containerd forgets the task's shim.
-    private func endAbandonedShims() async throws {
+    private func endAbandonedShims(after uid: String) async throws {
         guard let daemon else { return }
-        let suspects: [String: Int32] = try await host.blocking { daemon.shimsWithoutBundle() }
+        let suspects: [String: Int32] = try await host.blocking { daemon.leftoverShims(after: uid) }
         guard !suspects.isEmpty else { return }
         let known: [String] = try await client.sandboxes(labels: [:]).map(\.id)
         try await host.blocking {
-            for (id, pid) in daemon.shimsWithoutBundle()
+            for (id, pid) in daemon.leftoverShims(after: uid)
             where suspects[id] == pid && !known.contains(id) {
                 kill(pid, SIGKILL)
             }

@@ -76,14 +76,15 @@ public final class Containerd: Sendable {
         Files.remove(files.socketLink)
     }
 
-    /// The shims of this containerd whose bundle it has deleted, by sandbox id. Blocking.
-    func shimsWithoutBundle() -> [String: Int32] {
+    /// The shims of this containerd whose bundle is deleted or is that pod's, by sandbox id.
+    func leftoverShims(after uid: String) -> [String: Int32] {
         var found: [String: Int32] = [:]
         for pid in Files.list("/proc").compactMap({ Int32($0) })
         where Files.readText("/proc/\(pid)/comm") == "containerd-shim\n" {
             let line: String = Files.readText("/proc/\(pid)/cmdline") ?? ""
             let words: [String] = line.split(separator: "\0").map(String.init)
-            guard words.contains(files.socket), !Files.exists("/proc/\(pid)/cwd/config.json"),
+            guard words.contains(files.socket),
+                Files.readText("/proc/\(pid)/cwd/config.json")?.contains("/pod\(uid)/") != false,
                 let id: String = words.drop(while: { $0 != "-id" }).dropFirst().first
             else { continue }
             found[id] = pid
