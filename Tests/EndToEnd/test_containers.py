@@ -102,8 +102,9 @@ class Containerd(SharedPodTests, unittest.TestCase):
         self.create(pod("littered", container(IDLE)))
         self.ready("littered")
         uid = self.cluster.get_json("pod", "littered")["metadata"]["uid"]
-        [folder] = run(["find", "/sys/fs/cgroup", "-regex", f".*/pod{uid}/cpu.\\(shares\\|weight\\)",
-                        "-printf", "%h\n"], check=False).out.split()
+        weight = rf".*/pod{uid}/cpu.\(shares\|weight\)"
+        [folder] = run(["find", "/sys/fs/cgroup", "-regex", weight, "-printf", "%h\n"],
+                       check=False).out.split()
         stray = self.enterContext(subprocess.Popen(["sleep", "600"]))
         self.addCleanup(stray.kill)
         os.mkdir(folder + "/lost")
