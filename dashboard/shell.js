@@ -71,6 +71,7 @@ function goTo() {
     ];
     const found = new Set([
       ...targets.filter(one => one.names.includes(word)),
+      ...targets.filter(one => one.title.toLowerCase().startsWith(word)),
       ...targets.filter(one => `${one.title} ${one.group}`.toLowerCase().includes(word)),
     ]);
     fill(

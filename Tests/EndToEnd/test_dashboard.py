@@ -11,6 +11,7 @@ from unittest import mock
 from api_client import Client
 from browser import chromium, keep_addresses_stable, new_page, playwright, sign_in_link
 from cluster import MARTLET, ROOT, Cluster, run, wait_for
+from pods import IDLE, container, pod, resource
 
 MARKUP = "<img src=x onerror=alert(1)>"
 
@@ -187,7 +188,10 @@ class Dashboard(unittest.TestCase):
 
     def test_lists_are_live_and_linkable(self):
         self.page.locator("main").press("Control+k")
-        self.page.keyboard.type("clusterroles\n")
+        self.page.keyboard.type("roles")
+        self.see("Roles", ".results a:first-child:not(:has-text('Cluster'))")
+        self.fill("Go to a page or kind", "clusterroles")
+        self.page.keyboard.press("Enter")
         self.see("cluster-admin")
         self.page.keyboard.type("/img")
         self.see("No matches")
@@ -212,6 +216,44 @@ class Dashboard(unittest.TestCase):
         self.go("/store")
         self.see("Leader", "tr:has-text('https://')")
         self.see("ConfigMap")
+
+    def test_reasons_from_events_and_nested_fields(self):
+        self.kubectl("create ns tight")
+        self.addCleanup(self.kubectl, "delete ns tight --wait=false")
+        self.kubectl("-n tight create quota small --hard=pods=1")
+        self.kubectl("-n tight create rolebinding look --clusterrole=view --user=ada")
+        main = container(IDLE, readinessProbe={"exec": {"command": ["false"]}, "periodSeconds": 1})
+        self.kubectl("-n tight create -f -", input=json.dumps(pod("unready", main)))
+        labels = {"app": "db"}
+        spec = {"selector": {"matchLabels": labels},
+                "template": {"metadata": {"labels": labels}, "spec": {"containers": [main]}}}
+        claim = {"storageClassName": "fast", "accessModes": ["ReadWriteOnce"],
+                 "resources": {"requests": {"storage": "1Gi"}}}
+        objects = [resource(kind, "db", apiVersion="apps/v1", spec=spec)
+                   for kind in ("StatefulSet", "DaemonSet")]
+        objects += [resource("PersistentVolumeClaim", f"c{n}", spec=claim) for n in range(8)]
+        self.kubectl("-n tight create -f -", input="".join(map(json.dumps, objects)))
+        self.kubectl("-n tight create job once --image=busybox")
+        self.go("/?ns=tight")
+        self.see("12 problems", "h1")
+        self.click("Show more")
+        for name, reason in [("StatefulSet db", "exceeded quota"), ("Job once", "exceeded quota"),
+                             ("DaemonSet db", "exceeded quota"), ("Claim c7", '"fast" not found'),
+                             ("Pod unready", "probe failed")]:
+            self.see(reason, f".card:has-text('Failing now') tr:has-text('{name}')")
+        self.go("/r/resourcequotas/tight/small")
+        self.see("Usedpods=1")
+        self.go("/r/rolebindings.rbac.authorization.k8s.io/tight/look")
+        self.click("view", role="link")
+        self.see("Rules")
+
+    def test_overview_reports_the_store(self):
+        self.page.route("**/dashboard/api/store", lambda route: route.fulfill(json={
+            "members": [{"name": "up", "lag": 0}, {"name": "down"}], "alarms": ["NOSPACE"]}))
+        self.addCleanup(self.page.unroute, "**/dashboard/api/store")
+        self.go("/")
+        self.expect(self.page.locator("tr:has(a[href='#/store']) .prose")).to_have_text(
+            ["Member down does not respond", "NOSPACE"])
 
     def test_read_only_user(self):
         for line in ["sa viewer", "cm fixed",

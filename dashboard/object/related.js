@@ -188,8 +188,9 @@ export function traffic(page, subject) {
 
   /** @param {Json} service */
   function pods(service) {
-    const labelSelector = selectorText(service?.spec.selector);
-    if (!labelSelector) return gap(service?.spec.externalName ?? 'No selector');
+    if (!service) return gap(services.error ? 'Not accessible' : 'No pods');
+    const labelSelector = selectorText(service.spec.selector);
+    if (!labelSelector) return gap(service.spec.externalName ?? 'No selector');
     const list =
       podLists.get(labelSelector) ??
       live(page, { kind: kindOf('pods'), namespace, query: { labelSelector } }, redraw);

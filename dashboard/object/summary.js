@@ -4,7 +4,7 @@ import { isNegative, problemOf } from '../core/health.js';
 import { selectorText } from '../core/kinds.js';
 import { toYAML } from '../core/yaml.js';
 import { age, badge, button, card, notice, objectLink, prose, table } from '../widgets/basics.js';
-import { eventsCard } from '../widgets/events.js';
+import { eventsCard, referenceLink } from '../widgets/events.js';
 import { usageCharts } from '../widgets/usage.js';
 import { dependents, owners, traffic } from './related.js';
 
@@ -86,9 +86,43 @@ function simpleFields({ apiVersion, kind, metadata, spec, status, ...rest }) {
   return pairs.slice(0, 9);
 }
 
+/** @param {Json} spec */
+const podSpec = spec => (spec?.jobTemplate?.spec ?? spec)?.template?.spec ?? spec;
+
+/** @param {string} key @param {Json} value @param {string} [namespace] */
+function nestedValue(key, value, namespace) {
+  const isFlat = isMap(value) && Object.values(value).every(one => typeof one !== 'object');
+  if (!isFlat) return h('pre', '', toYAML(value));
+  if (!key.endsWith('Ref') || !value.kind || !value.name) return chips(value);
+  const apiVersion = `${value.apiVersion ?? `${value.apiGroup ?? ''}/`}`;
+  return referenceLink({ ...value, apiVersion }, value.namespace ?? namespace);
+}
+
+/**
+ * The maps and lists of records that no other card shows.
+ * @param {Kind} kind @param {Json} object
+ */
+function nestedFields({ id }, { metadata, spec, status, data, binaryData, ...rest }) {
+  // A pod has too many to be of use here.
+  if (id === 'pods') return [];
+  const shown = ['conditions', 'selector', 'ports', 'taints'];
+  if (podSpec(spec)?.containers) shown.push('template', 'jobTemplate');
+  if (id === 'nodes') shown.push('nodeInfo', 'images', 'daemonEndpoints');
+  const own = Object.fromEntries(Object.entries(rest).filter(([, value]) => isMap(value)));
+  return Object.entries({ Specification: { ...own, ...(isMap(spec) && spec) }, Status: status })
+    .map(([title, fields]) => {
+      const pairs = Object.entries(isMap(fields) ? fields : {})
+        .filter(([key]) => !shown.includes(key))
+        .filter(([, value]) => [value].flat().some(one => isMap(one) && Object.keys(one).length))
+        .map(([key, value]) => [label(key), nestedValue(key, value, metadata.namespace)]);
+      return pairs.length > 0 && card(title, facts(pairs));
+    })
+    .filter(Boolean);
+}
+
 /** @param {Json} object */
 function containers({ spec, status }) {
-  const pod = (spec?.jobTemplate?.spec ?? spec)?.template?.spec ?? spec;
+  const pod = podSpec(spec);
   const states = [...items(status?.initContainerStatuses), ...items(status?.containerStatuses)];
   const rows = [...items(pod?.initContainers), ...items(pod?.containers)].map(container => {
     const own = states.find(one => one.name === container.name);
@@ -117,11 +151,17 @@ function containers({ spec, status }) {
   return rows.length > 0 && card('Containers', table(titles, rows));
 }
 
+/** @param {Json} condition @returns {Tone} */
+function conditionTone({ type, status }) {
+  if (/Limited|Suspended|DisruptionTarget/.test(type)) return status === 'True' ? 'warn' : 'plain';
+  return status === (isNegative(type) ? 'False' : 'True') ? 'good' : 'warn';
+}
+
 /** @param {Json} object */
 function conditions({ status }) {
   const rows = items(status?.conditions).map(one => [
     one.type,
-    badge(one.status, one.status === (isNegative(one.type) ? 'False' : 'True') ? 'good' : 'warn'),
+    badge(one.status, conditionTone(one)),
     one.reason ?? '–',
     prose(one.message ?? '–'),
     age(one.lastTransitionTime),
@@ -220,6 +260,7 @@ export function summaryTab(page, subject) {
     refresh(
       bottom,
       containers(object),
+      h('div', 'columns even', nestedFields(kind, object)),
       records(object),
       conditions(object),
       isMap(object.data) &&

@@ -1,12 +1,13 @@
-import { call, pathOf } from '../core/api.js';
+import { call, codeOf, pathOf, poll } from '../core/api.js';
 import { coalesced, h, refresh } from '../core/dom.js';
 import { counted } from '../core/format.js';
-import { condition, problemOf } from '../core/health.js';
+import { condition, problemOf, storeProblems } from '../core/health.js';
 import { kindOf } from '../core/kinds.js';
 import { cellOf, live, objectsOf } from '../core/live.js';
 import { href } from '../core/route.js';
 import {
   badge,
+  button,
   card,
   empty,
   heading,
@@ -20,7 +21,6 @@ import {
 import { eventsCard } from '../widgets/events.js';
 import { usageCharts } from '../widgets/usage.js';
 
-const problemsMax = 10;
 const workloads = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'];
 
 /** @param {Json} workload */
@@ -40,16 +40,45 @@ export function overviewPage(page) {
     ]),
   );
   const { pods } = lists;
+  const events = live(
+    page,
+    { kind: kindOf('events'), namespace, whole: true, query: { fieldSelector: 'type=Warning' } },
+    redraw,
+  );
+  let problemsMax = 10;
+  const more = button(
+    'Show more',
+    () => {
+      problemsMax += 40;
+      draw();
+    },
+    'small',
+  );
+  const remainder = h('footer', 'toolbar');
+
+  /** @type {Json} */
+  let store = {};
+  let readsStore = !namespace && !revision;
+  poll(signal, 5, async () => {
+    if (!readsStore) return;
+    try {
+      store = await call('/dashboard/api/store', { signal });
+      redraw();
+    } catch (error) {
+      readsStore = codeOf(error) !== 403;
+    }
+  });
 
   /**
    * Pods are listed without their status, so only those on screen are read in full.
-   * @type {WeakMap<Row, string | undefined>}
+   * @type {WeakMap<Row, Json>}
    */
-  const messages = new WeakMap();
-  /** @param {Row} row */
-  function podMessage(row) {
-    if (messages.has(row)) return messages.get(row);
-    messages.set(row, '');
+  const wholePods = new WeakMap();
+  /** @param {Row} row @param {Json} warning */
+  function podMessage(row, warning) {
+    const pod = wholePods.get(row);
+    if (wholePods.has(row)) return pod && problemOf('pods', pod, warning)?.message;
+    wholePods.set(row, undefined);
     const { metadata } = row.object;
     const query = {
       fieldSelector: `metadata.name=${metadata.name}`,
@@ -58,10 +87,10 @@ export function overviewPage(page) {
     };
     call(pathOf({ kind: kindOf('pods'), namespace: metadata.namespace }), { query, signal }).then(
       list => {
-        messages.set(row, list.items[0] && problemOf('pods', list.items[0])?.message);
+        wholePods.set(row, list.items[0]);
         redraw();
       },
-      () => messages.delete(row),
+      () => wholePods.delete(row),
     );
     return '';
   }
@@ -116,16 +145,25 @@ export function overviewPage(page) {
       reason,
       prose(message),
     ];
+    const warnings = new Map(
+      objectsOf(events)
+        .sort((a, b) => a.metadata.resourceVersion - b.metadata.resourceVersion)
+        .map(event => [event.involvedObject?.uid, event]),
+    );
     const failing = Object.entries(lists)
       .filter(([id]) => id !== 'pods')
       .flatMap(([id, list]) =>
         objectsOf(list).flatMap(object => {
-          const problem = problemOf(id, object);
+          const problem = problemOf(id, object, warnings.get(object.metadata.uid));
           return problem
             ? [() => line(id, object, badge(problem.reason, 'bad'), problem.message)]
             : [];
         }),
       );
+    for (const { reason, message } of storeProblems(store)) {
+      const link = h('a', { href: href('/store') }, 'Store');
+      failing.unshift(() => [link, '–', badge(reason, 'bad'), prose(message)]);
+    }
     /** @param {Row} row */
     const isWaiting = row => +/Pending|Creating/.test(cellOf(pods, row, 'Status'));
     for (const row of active
@@ -136,11 +174,12 @@ export function overviewPage(page) {
           'pods',
           row.object,
           badge(cellOf(pods, row, 'Status').replace('Running', 'NotReady')),
-          podMessage(row),
+          podMessage(row, warnings.get(row.object.metadata.uid)),
         ),
       );
     }
-    const isKnown = !pods.error && Object.values(lists).every(list => list.state === 'ready');
+    const isKnown =
+      !pods.error && [events, ...Object.values(lists)].every(list => list.state === 'ready');
     refresh(
       verdict,
       failing.length
@@ -157,8 +196,11 @@ export function overviewPage(page) {
         : isKnown
           ? empty('Nothing is failing', '', 'check')
           : pending(pods) || loading(),
-      failing.length > problemsMax &&
-        h('footer', 'muted', `and ${(failing.length - problemsMax).toLocaleString()} more`),
+    );
+    const hidden = failing.length - problemsMax;
+    refresh(
+      remainder,
+      hidden > 0 && [h('span', 'muted grow', `and ${hidden.toLocaleString()} more`), more],
     );
   }
   draw();
@@ -170,7 +212,7 @@ export function overviewPage(page) {
       namespace ? `namespaces/${encodeURIComponent(namespace)}/pods` : 'nodes',
       () => objectsOf(lists.nodes),
     ),
-    card(revision ? 'Failing at that time' : 'Failing now', problems),
+    card(revision ? 'Failing at that time' : 'Failing now', problems, remainder),
     eventsCard(page),
   ];
 }

@@ -18,6 +18,7 @@ import {
 /** @param {Json} store */
 function status(store) {
   const [members, alarms] = [items(store.members), items(store.alarms)];
+  members.sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
   const leader = members.find(member => member.role === 'Leader');
   const responding = members.filter(member => 'lag' in member).length;
   return [

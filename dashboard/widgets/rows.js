@@ -45,6 +45,7 @@ function columnsOf(kind, list, { namespaces, wide }) {
   /** @param {Row} row */
   const namespace = row => row.object.metadata.namespace;
   if (namespaces) columns.push({ name: 'Namespace', key: namespace, cell: namespace });
+  const hasStatus = list.columns.some(one => one.name === 'Status');
   list.columns.forEach(({ name, priority }, index) => {
     if (name === 'Name' || index === subject) return;
     if (priority && !wide && !['Node', 'IP', 'Images'].includes(name)) return;
@@ -61,7 +62,10 @@ function columnsOf(kind, list, { namespaces, wide }) {
       columns.push({
         name,
         key: ({ cells }) => quantity(String(cells[index])) || String(cells[index] ?? ''),
-        cell: row => cell(name, row.cells[index]),
+        cell: ({ cells }) =>
+          name === 'Ready' && !hasStatus && /^\d+\/\d+$/.test(cells[index])
+            ? badge(cells[index], /^(\d+)\/\1$/.test(cells[index]) ? 'good' : 'warn')
+            : cell(name, cells[index]),
       });
     }
   });

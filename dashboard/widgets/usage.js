@@ -102,7 +102,8 @@ export function usageCharts({ signal, revision }, path, nodes) {
         ),
       );
     } catch (error) {
-      if (codeOf(error) !== 0) show(codeOf(error) === 404 ? none : () => failure(error));
+      const keepsChart = codeOf(error) === 0 && bodies.cpu.querySelector('.chart');
+      if (!keepsChart) show(codeOf(error) === 404 ? none : () => failure(error));
     }
   });
   return h('div', 'columns', card('CPU', bodies.cpu), card('Memory', bodies.memory));
