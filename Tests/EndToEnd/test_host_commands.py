@@ -37,8 +37,28 @@ class HostCommands(unittest.TestCase):
                 ("cluster-init: true\nplugin: /tmp", "not an executable")]:
             self.config.write_text(text)
             self.assertIn(message, self.refusal("server", "--config", self.config))
+        self.config.write_text("# empty\n")
+        self.assertIn("must set server", self.refusal("agent", "--config", self.config))
         self.assertIn("missing.yaml", self.refusal("up", "--config=missing.yaml"))
         self.assertFalse(self.host.data.exists())
+
+    def test_configuration_is_read_as_written(self):
+        for value in "010", "0x1f", "1_000", "no", "1.10":
+            text = f"%YAML 1.1\r\n  # mine\r\n \r\n---\r\nlog-level: {value} # why\r\n"
+            for encoding in "utf-8-sig", "utf-16":
+                self.config.write_bytes(text.encode(encoding))
+                self.assertIn(f"not {value}\n", self.refusal("server", "--config", self.config))
+        self.config.write_bytes(b"node-name: \xe9")
+        self.assertIn("not UTF-8", self.refusal("server", "--config", self.config))
+
+    def test_joined_hosts_start_without_the_keys_for_joining(self):
+        self.host.start("server", "--cluster-init", "--runtime=process").ready()
+        agent = self.lan.add("two").join("agent", self.host, "--runtime=process").ready()
+        self.config.write_text("# empty\n")
+        for host, role in (self.host, "server"), (agent, "agent"):
+            host.stop()
+            host.start(role, "--config", self.config).ready()
+            self.assertIn(f"ready: {role} {host.name}", host.output)
 
     def test_configured_host_and_its_reset(self):
         host = self.host

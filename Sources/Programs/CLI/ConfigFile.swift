@@ -21,7 +21,8 @@ enum ConfigFile {
                 String($0.dropFirst(2).prefix { $0 != "=" })
             })
         var result: [String] = arguments
-        for member in try settings(path) {
+        let (members, lines): (JSONObject, [Substring]) = try settings(path)
+        for member in members {
             guard !["config", "help", "version"].contains(member.key),
                 let flag = flags.first(where: { names(of: $0).contains(member.key) })
             else {
@@ -32,11 +33,13 @@ enum ConfigFile {
             let isList: Bool = flag["isRepeating"] == true
             let values: [JSON] = (isList ? member.value.arrayValue : nil) ?? [member.value]
             for value in values where given.isDisjoint(with: names(of: flag)) {
+                var text: String? = value.stringValue
+                if text == nil, !value.isNull {
+                    text = written(member.key, in: lines) ?? value.intValue?.description
+                }
                 if isSwitch, let isOn = value.boolValue {
                     if isOn { result.append("--" + member.key) }
-                } else if !isSwitch, let text = value.stringValue ?? value.intValue?.description,
-                    !text.isEmpty
-                {
+                } else if !isSwitch, let text, !text.isEmpty {
                     result.append("--\(member.key)=\(text)")
                 } else {
                     let wanted: String =
@@ -64,19 +67,41 @@ enum ConfigFile {
         } ?? []
     }
 
-    private static func settings(_ path: String) throws(CommandError) -> JSONObject {
+    /// The value of a key as it is written. YAML would read `010` as 8 and `no` as false.
+    private static func written(_ key: String, in lines: [Substring]) -> String? {
+        let line: Substring? = lines.first { $0.hasPrefix(key + ":") }
+        let word: Substring? = line?.split(whereSeparator: \.isWhitespace).dropFirst().first
+        guard let word, let first = word.first, !"[{*&!#".contains(first) else { return nil }
+        return String(word)
+    }
+
+    /// UTF-8, or the UTF-16 that PowerShell writes, without the byte order mark.
+    private static func decode(_ bytes: Bytes) throws(CommandError) -> String {
+        var text: String? = String(validating: bytes, as: UTF8.self)
+        if bytes.starts(with: [0xff, 0xfe]), bytes.count.isMultiple(of: 2) {
+            let units: [UInt16] = stride(from: 0, to: bytes.count, by: 2).map {
+                UInt16(bytes[$0]) | UInt16(bytes[$0 + 1]) << 8
+            }
+            text = String(validating: units, as: UTF16.self)
+        }
+        guard let text else { throw CommandError("it is not UTF-8 text") }
+        return String(text.trimmingPrefix("\u{feff}"))
+    }
+
+    /// Also returns the lines that are not blank, comments or directives.
+    private static func settings(_ path: String) throws(CommandError) -> (JSONObject, [Substring]) {
         var duplicates: [String] = []
         let json: JSON
+        let lines: [Substring]
         do {
-            let bytes: Bytes = try Host.Files.read(path)
-            let lines: [Substring] = String(decoding: bytes, as: UTF8.self).trimmingPrefix(
-                "\u{feff}"
-            )
-            .split(whereSeparator: \.isNewline).filter { !$0.hasPrefix("#") }
+            let text: String = try decode(try Host.Files.read(path))
+            lines = text.split(whereSeparator: \.isNewline).filter { (line: Substring) -> Bool in
+                !"#%".contains(line.first { !$0.isWhitespace } ?? "#")
+            }
             if lines.dropFirst().dropLast().contains(where: { $0.hasPrefix("---") }) {
                 throw CommandError("it has more than one YAML document")
             }
-            json = try YAML.parse(bytes, duplicates: &duplicates)
+            json = try YAML.parse(Bytes(text.utf8), duplicates: &duplicates)
         } catch {
             throw CommandError("--config \(path): \(CommandError(wrapping: error).message)")
         }
@@ -84,6 +109,6 @@ enum ConfigFile {
         guard let members = json.isNull ? JSONObject() : json.objectValue else {
             throw CommandError("\(path): expected lines of the form \"flag: value\"")
         }
-        return members
+        return (members, lines)
     }
 }

@@ -32,7 +32,11 @@ struct AgentCommand: AsyncParsableCommand {
 
     func run() async throws {
         let home: DataDirectory = DataDirectory(dataDir ?? DataDirectory.hostDefault)
-        if join.given != nil || (node == nil && dataDir != nil && home.isJoinedHost) {
+        let config: String? = kubernetes.process.config
+        if let config, node == nil, dataDir == nil, join.given == nil, !home.isJoinedHost {
+            throw ValidationError("\(config) must set server, and token or token-file")
+        }
+        if join.given != nil || (node == nil && (dataDir ?? config) != nil && home.isJoinedHost) {
             if let flag = join.given, join.server == nil, !home.isJoinedHost {
                 throw ValidationError("\(flag) needs --server")
             }

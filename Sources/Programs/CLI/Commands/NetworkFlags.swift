@@ -20,10 +20,10 @@ struct NetworkFlags: ParsableArguments {
             valueName: "address[:port]"))
     var dnsUpstream: [String] = []
 
-    @Option(help: "Ingress HTTP port on loopback. By default 8080, if it is free.")
+    @Option(help: "Ingress HTTP port. By default 8080 on loopback, or 80 on a joined host.")
     var ingressPort: Int?
 
-    @Option(help: "Ingress HTTPS port on loopback. By default 8443, if it is free.")
+    @Option(help: "Ingress HTTPS port. By default 8443 on loopback, or 443 on a joined host.")
     var ingressTlsPort: Int?
 
     func validate() throws {

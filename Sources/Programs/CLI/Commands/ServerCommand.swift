@@ -91,7 +91,9 @@ struct ServerCommand: AsyncParsableCommand {
     }
 
     private var runsHost: Bool {
-        let isJoined: Bool = dataDir.map { DataDirectory($0).isJoinedHost } ?? false
+        let isConfigured: Bool = kubernetes.process.config != nil
+        let path: String? = dataDir ?? (isConfigured ? DataDirectory.hostDefault : nil)
+        let isJoined: Bool = path.map { DataDirectory($0).isJoinedHost } ?? false
         return replica == nil && (join.given != nil || isJoined)
     }
 
