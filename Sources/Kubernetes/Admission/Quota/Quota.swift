@@ -1,3 +1,4 @@
+public import Basics
 public import Documents
 import Kinds
 public import Objects
@@ -39,9 +40,32 @@ public struct Quota: Sendable {
     }
 
     /// Computes the usage of one kind from all its objects in the namespace.
-    public mutating func recount(_ kind: ResourceKind, _ objects: some Sequence<Object>) {
+    /// Given the time, it releases overdue pods and returns when the next one is overdue.
+    @discardableResult
+    public mutating func recount(
+        _ kind: ResourceKind, _ objects: some Sequence<Object>, now: WallTime? = nil
+    ) -> WallTime? {
         for name in hard.keys where QuotaUsage.kind(using: name) == kind { used[name] = .zero }
-        for object in objects { used.merge(usage(of: object)) { $0 + $1 } }
+        var next: WallTime?
+        for object in objects {
+            var charge: ResourceAmounts = usage(of: object)
+            if let now, let release: WallTime = Self.releaseTime(of: object) {
+                if release <= now {
+                    charge = charge.filter { $0.key == "count/pods" }
+                } else {
+                    next = min(next ?? release, release)
+                }
+            }
+            used.merge(charge) { $0 + $1 }
+        }
+        return next
+    }
+
+    /// When a deleted pod is overdue: one more grace period after its deletion time. A lost node
+    /// never removes its pods, and their usage would block their replacements.
+    public static func releaseTime(of object: Object?) -> WallTime? {
+        guard let object, object.kind == .pod else { return nil }
+        return object.deletionTimestamp?.adding(seconds: object.deletionGracePeriodSeconds ?? 0)
     }
 
     /// What an object uses of the limited resources.

@@ -34,7 +34,11 @@ public struct ResourceQuotaController: Reconciler {
         }
         for object in view.all(.resourceQuota, in: change.reference.namespace) {
             let quota = Quota(object)
-            if quota.usage(of: change.old) != quota.usage(of: change.new) { dirty.mark(object) }
+            if Quota.releaseTime(of: change.old) != Quota.releaseTime(of: change.new)
+                || quota.usage(of: change.old) != quota.usage(of: change.new)
+            {
+                dirty.mark(object)
+            }
         }
     }
 
@@ -45,7 +49,9 @@ public struct ResourceQuotaController: Reconciler {
         for kind in quota.kinds where context.view.holds(kind) {
             let objects = context.view.entries(kind, index: .namespace, key: key.namespace)
                 .sorted { $0.name < $1.name }
-            quota.recount(kind, Self.decoding(objects))
+            if let next: WallTime = quota.recount(kind, Self.decoding(objects), now: context.now) {
+                plan.requeue(at: next, now: context.now)
+            }
         }
         plan.update(object, to: quota.json)
         return plan
