@@ -18,6 +18,9 @@ extension ResourceKind {
         rules.prepareUpdate = recordPhaseChange
         rules.validate = { validate($0["spec"]) }
         rules.validateUpdate = validateUpdate
+        rules.warnings = { volume, old in
+            volume["spec"] == old?["spec"] ? [] : Field.warnings(in: volume) { warn($0["spec"]) }
+        }
         rules.table = TablePrinter(columns)
     }
 }
@@ -62,6 +65,18 @@ private func validate(_ spec: Field) {
     if let name: Field = spec["volumeAttributesClassName"].present {
         name.require(NameRules.dnsSubdomain)
         spec["csi"].requirePresent()
+    }
+}
+
+/// Such a volume binds, but the agent cannot mount or recycle it.
+private func warn(_ spec: Field) {
+    var unimplemented: [Field] = spec.members(
+        Field.volumeTypes.filter { $0 != "hostPath" && $0 != "local" })
+    if spec["mountOptions"].count > 0 { unimplemented.append(spec["mountOptions"]) }
+    for field in unimplemented { field.warn("is not implemented by Martlet") }
+    for (key, value) in [("volumeMode", "Block"), ("persistentVolumeReclaimPolicy", "Recycle")]
+    where spec[key].text == value {
+        spec[key].warn("\(value) is not implemented by Martlet")
     }
 }
 

@@ -9,6 +9,13 @@ extension ResourceKind {
         rules.returnsDeletedObject = true
         rules.prepareCreate = { account, _ in keepOnlySecretNames(&account) }
         rules.prepareUpdate = { account, _ in keepOnlySecretNames(&account) }
+        rules.warnings = { account, _ in
+            Field.warnings(in: account) {
+                let key: String = "kubernetes.io/enforce-mountable-secrets"
+                $0["metadata"]["annotations"][key: key].present?
+                    .warn("is not implemented by Martlet; pods may use any Secret of the namespace")
+            }
+        }
         rules.table = .nameAndAge
     }
 }
