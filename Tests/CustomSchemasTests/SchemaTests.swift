@@ -79,6 +79,23 @@ private func definitionErrors(_ schema: String) throws -> String {
         #expect(try errors(schema, "\(Array(0...1000))").contains("cost limit exceeded"))
     }
 
+    /// kube-apiserver accepts each rule on a list of this many items.
+    @Test(arguments: [
+        ("isURL(self.s)", 1_000_000), ("matches(self.s, '^[a-z]+$')", 1_000_000),
+        ("self.s.split('.').all(x, x.matches('^[a-z]+$'))", 1000),
+        ("[self.s, self.s].all(x, x.contains(x))", 100_000),
+        ("self.s.split('.')[0].matches('^[a-z]+$')", 100_000),
+        ("self.?o.s.hasValue()", 3_000_000), ("self.d.indexOf(1) == 0", 100_000),
+    ]) func estimatesDoNotExceedThoseOfKubernetes(rule: String, count: Int) throws {
+        let schema: String = """
+            type: array, maxItems: \(count), items: {type: object, properties: {
+            s: {type: string, maxLength: 100}, o: {type: object, properties: {s: {type: string}}},
+            d: {type: array, maxItems: 20, items: {x-int-or-string: true}}},
+            x-validations: [{rule: "\(rule)"}]}
+            """
+        #expect(try definitionErrors(schema) == "")
+    }
+
     @Test func transitionRulesFollowListKeys() throws {
         let schema = """
             type: array, x-list-type: map, x-list-map-keys: [k], items: {type: object, properties:

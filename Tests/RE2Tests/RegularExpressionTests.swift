@@ -10,6 +10,16 @@ import Testing
     #expect(!expression.matches(""))
 }
 
-@Test(arguments: ["(", "(?=a)", "a{9999}"]) func invalidPatternsThrow(pattern: String) {
+@Test func groupsCanBeNamedAsInGo() throws {
+    #expect(try RegularExpression("[a](?<n>b)").firstMatch(in: "ab") == [0..<2, 1..<2])
+    for literal in ["[(?<]", "[](?<]", "[[:digit:](?<]", #"\(?<"#, #"\Q(?<\E"#] {
+        let expression: RegularExpression = try RegularExpression("^(?<n>\(literal))+$")
+        #expect(expression.matches(literal.hasSuffix("E") ? "(?<" : "(<"))
+        #expect(!expression.matches("P"))
+    }
+}
+
+@Test(arguments: ["(", "(?=a)", "(?<=a)", "[", "\\", "a{9999}"])
+func invalidPatternsThrow(pattern: String) {
     #expect(throws: RegularExpression.SyntaxError.self) { try RegularExpression(pattern) }
 }

@@ -12,9 +12,49 @@ import CRE2
 
     public init(_ pattern: String) throws(SyntaxError) {
         self.pattern = pattern
-        unsafe compiled = martlet_re2_new(pattern, pattern.utf8.count)
+        let source: String = Self.withPythonGroupNames(pattern)
+        unsafe compiled = martlet_re2_new(source, source.utf8.count)
         let message: String = unsafe String(cString: martlet_re2_error(compiled))
         guard message.isEmpty else { throw SyntaxError(description: message) }
+    }
+
+    /// Go accepts `(?<name>`, which RE2 before 2023 knows only as `(?P<name>`.
+    private static func withPythonGroupNames(_ pattern: String) -> String {
+        var rest: ArraySlice<UInt8> = ArraySlice(pattern.utf8)
+        var result: [UInt8] = []
+        var isInClass: Bool = false
+        var isQuoted: Bool = false
+        func has(_ text: String) -> Bool { rest.starts(with: text.utf8) }
+        func copy(_ count: Int) {
+            result += rest.prefix(count)
+            rest = rest.dropFirst(count)
+        }
+        while !rest.isEmpty {
+            if isQuoted {
+                isQuoted = !has("\\E")
+                copy(1)
+            } else if has("\\") {
+                isQuoted = has("\\Q")
+                copy(2)
+            } else if isInClass, has("[:"),
+                let end: Int = rest.prefix(11).firstIndex(of: UInt8(ascii: "]")),
+                rest[end - 1] == UInt8(ascii: ":")
+            {
+                copy(end + 1 - rest.startIndex)
+            } else if isInClass {
+                isInClass = !has("]")
+                copy(1)
+            } else if has("[") {
+                isInClass = true
+                copy(has("[^]") ? 3 : has("[]") ? 2 : 1)
+            } else if has("(?<"), !has("(?<="), !has("(?<!") {
+                copy(2)
+                result.append(UInt8(ascii: "P"))
+            } else {
+                copy(1)
+            }
+        }
+        return String(decoding: result, as: UTF8.self)
     }
 
     deinit { unsafe martlet_re2_free(compiled) }

@@ -15,6 +15,12 @@ enum SizeBound {
         }
     }
 
+    /// The size, or 0 if the schema declares something other than a string or bytes.
+    var textSize: UInt64 {
+        guard case .schema(let schema) = self else { return size }
+        return schema.celKind == .string || schema.celKind == .bytes ? size : 0
+    }
+
     func member(_ name: String? = nil) -> SizeBound {
         switch self {
         case .unknown, .flat: return .unknown
@@ -37,7 +43,8 @@ enum SizeBound {
     }
 }
 
-/// Computes the worst-case cost of an expression in Kubernetes' units.
+/// Computes the worst-case cost of an expression in Kubernetes' units. Published schemas are tuned
+/// to fit Kubernetes' estimate, so this one is too low wherever that one is.
 struct CostEstimator {
     typealias Estimate = (cost: UInt64, bound: SizeBound)
 
@@ -69,11 +76,17 @@ struct CostEstimator {
         switch node.operation {
         case .list, .constant(.list): return (Cost.list, literal(bounds, count: bounds.count))
         case .map: return (Cost.map, literal(bounds, count: bounds.count / 2))
+        case .constant(.string(let text)): return (0, .flat(UInt64(text.unicodeScalars.count)))
         case .constant(let value): return (0, .flat(value.size))
         case .variable(let name): return (1, schemas[name].map { .schema($0) } ?? .unknown)
         case .local(let slot): return (1, locals[slot])
         case .lookup(.presence), .logical, .conditional, .loop, .failure: return (0, .unknown)
-        case .lookup: return (1, bounds[0].member(node.children[1].constant?.text))
+        case .lookup(let mode):
+            let operand: Node = node.children[0]
+            if case .list = operand.type { return (1, element(of: operand, bounds[0])) }
+            let isFree: Bool =
+                mode == .required && (operand.type == .dyn || operand.type.wrapped != nil)
+            return (isFree ? 0 : 1, bounds[0].member(node.children[1].constant?.text))
         case .fallback: return (1, bounds[0].union(bounds[1]))
         case .call(let overloads):
             var result: Estimate = (0, .flat(0))
@@ -86,13 +99,22 @@ struct CostEstimator {
         }
     }
 
+    /// Kubernetes takes an element of a computed list to be as large as the rule's own value.
+    private func element(of list: Node, _ bound: SizeBound) -> SizeBound {
+        let member: SizeBound = bound.member()
+        guard !list.isPath, let own: UInt64 = schemas["self"]?.celSizeMax, own < member.size
+        else { return member }
+        return .collection(own, of: member.member())
+    }
+
     private func literal(_ entries: [SizeBound], count: Int) -> SizeBound {
         .collection(UInt64(count), of: entries.reduce(SizeBound.flat(0)) { $0.union($1) })
     }
 
     private mutating func loop(_ macro: Macro, variables: Int, _ node: Node) -> Estimate {
         let range: Estimate = estimate(node.children[0])
-        var element: SizeBound = macro.isOverOptional ? range.bound : range.bound.member()
+        var element: SizeBound =
+            macro.isOverOptional ? range.bound : self.element(of: node.children[0], range.bound)
         // A schema cannot limit the length of keys, so Kubernetes counts them as empty.
         if variables == 2 {
             locals.append(.flat(0))

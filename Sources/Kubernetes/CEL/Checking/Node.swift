@@ -35,6 +35,15 @@ final class Node: Sendable {
     }
 
     var constant: CELValue? { if case .constant(let value) = operation { value } else { nil } }
+
+    /// Whether it only reads a variable or a part of one.
+    var isPath: Bool {
+        switch operation {
+        case .variable, .local: true
+        case .lookup: children[0].isPath
+        default: false
+        }
+    }
 }
 
 /// The macros that bind variables.

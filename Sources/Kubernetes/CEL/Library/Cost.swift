@@ -14,6 +14,8 @@ enum Cost: Sendable {
     /// One unit for each element of the result.
     case buildsList
     case concatenatesLists
+    /// Charged when it runs, but estimated as 1, because Kubernetes' estimate does not know it.
+    indirect case unestimated(Cost)
 
     static let list: UInt64 = 10
     static let map: UInt64 = 30
@@ -40,6 +42,7 @@ enum Cost: Sendable {
         case .scanResult: 0
         case .buildsList: Self.list + 1
         case .concatenatesLists: 1
+        case .unestimated(let actual): actual.of(first, second)
         }
     }
 
@@ -62,10 +65,11 @@ enum Cost: Sendable {
     func estimate(_ arguments: [SizeBound], result: SizeBound) -> UInt64 {
         switch self {
         case .fixed(let cost): cost
+        case .unestimated: 1
         case .scanResult: Self.scan(result.size)
         case .buildsList: result.size.saturatingAdd(Self.list + 1)
         case .traversal:
-            arguments[0].size.saturatingMultiply(1 + arguments[0].member().size / 10)
+            arguments[0].size.saturatingMultiply(1 + arguments[0].member().textSize / 10)
         default: of(arguments[0].size, arguments[min(1, arguments.count - 1)].size)
         }
     }

@@ -79,13 +79,13 @@ struct Library: Sendable {
     /// Declares `name(string)` and `test(string)`, which tells whether the former succeeds.
     @_optimize(none)
     mutating func addParser<Value: OpaqueValue>(
-        _ name: String, test: String, size: ResultSize = .unknown,
+        _ name: String, test: String, testCost: Cost = .scanFirst, size: ResultSize = .unknown,
         parse: @escaping @Sendable (String) throws -> Value
     ) {
         add(name, [.string], Value.celType, cost: .scanFirst, size: size) {
             .opaque(try parse($0[0].text))
         }
-        add(test, [.string], .bool, cost: .scanFirst) { .bool((try? parse($0[0].text)) != nil) }
+        add(test, [.string], .bool, cost: testCost) { .bool((try? parse($0[0].text)) != nil) }
     }
 
     /// Declares a function whose only argument has a library type.

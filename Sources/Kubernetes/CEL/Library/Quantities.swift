@@ -7,7 +7,8 @@ private struct Amount: OpaqueValue, Comparable {
 
     var integer: Int64? {
         let (whole, fraction) = quantity.nanos.quotientAndRemainder(dividingBy: 1_000_000_000)
-        return fraction == 0 ? Int64(exactly: whole) : nil
+        // Parsing caps larger amounts at this one.
+        return fraction == 0 && whole.magnitude < Int64.max ? Int64(whole) : nil
     }
 
     static func < (left: Amount, right: Amount) -> Bool { left.quantity < right.quantity }

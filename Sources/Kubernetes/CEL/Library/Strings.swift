@@ -91,8 +91,13 @@ extension Library {
 
     mutating func addRegularExpressions() {
         let pair: [CELType] = [.string, .string]
-        for name in ["matches", ".matches"] {
-            addSearch(name, pair, .bool, size: .unknown) { .bool($0.matches($1[0].text)) }
+        let costs: [String: Cost] = [
+            "matches": .unestimated(.regularExpression), ".matches": .regularExpression,
+        ]
+        for (name, cost) in costs {
+            addSearch(name, pair, .bool, cost: cost, size: .unknown) {
+                .bool($0.matches($1[0].text))
+            }
         }
         addSearch(".find", pair, .string, size: .first) {
             .string($0.findAll($1[0].text, limit: 1).first ?? "")
@@ -105,7 +110,8 @@ extension Library {
     }
 
     private mutating func addSearch(
-        _ name: String, _ parameters: [CELType], _ result: CELType, size: ResultSize,
+        _ name: String, _ parameters: [CELType], _ result: CELType,
+        cost: Cost = .regularExpression, size: ResultSize,
         search: @escaping @Sendable (RegularExpression, [CELValue]) -> CELValue
     ) {
         let precompile: Overload.Specializer = { (constants: [CELValue?]) in
@@ -114,7 +120,7 @@ extension Library {
             return { @Sendable arguments in search(compiled, arguments) }
         }
         add(
-            name, parameters, result, cost: .regularExpression, size: size, specializer: precompile,
+            name, parameters, result, cost: cost, size: size, specializer: precompile,
             body: { search(try RegularExpression($0[1].text), $0) })
     }
 

@@ -15,8 +15,9 @@ struct RequestURL: OpaqueValue, Equatable {
     init(_ text: String) throws {
         self.text = text
         if text.utf8.contains(where: { $0 < 32 || $0 == 127 }) { throw invalid("character") }
-        let (location, parameters) = text.cut("#").head.cut("?")
-        query = Self.parameters(parameters ?? "")
+        query = Self.parameters(text.cut("#").head.cut("?").1 ?? "")
+        // A request has no fragment, so one before the query must be valid as a part of the path.
+        let location: String = text.cut("?").head
         var path: String = location
         if !location.hasPrefix("/"), location != "*" {
             let (name, rest) = location.cut(":")
@@ -28,11 +29,13 @@ struct RequestURL: OpaqueValue, Equatable {
         }
         if path.hasPrefix("//") {
             let (authority, rest) = String(path.dropFirst(2)).cut("/")
-            try setHost(authority.parts("@").last ?? "")
+            let parts: [String] = authority.parts("@")
+            guard parts.dropLast().allSatisfy(Self.isUserInfo) else { throw invalid("userinfo") }
+            try setHost(parts.last ?? "")
             path = rest.map { "/" + $0 } ?? ""
         }
         guard Self.unescape(path) != nil else { throw invalid("URL escape") }
-        for byte in path.utf8 {
+        for byte in path.cut("#").head.utf8 {
             let scalar: Unicode.Scalar = Unicode.Scalar(byte)
             let isPlain: Bool = byte < 128 && !scalar.isAny(of: " \"<>\\^`{|}")
             escapedPath += isPlain ? String(scalar) : "%" + String(byte, radix: 16, uppercase: true)
@@ -54,9 +57,21 @@ struct RequestURL: OpaqueValue, Equatable {
             guard hostname.hasSuffix("]") else { throw invalid("host") }
             hostname = String(hostname.dropFirst().dropLast())
         }
-        if text.unicodeScalars.contains(where: { $0.isAny(of: " \\^`{|}") }) {
+        if text.unicodeScalars.contains(where: { $0.isAny(of: " #\\^`{|}") }) {
             throw invalid("host")
         }
+        // Only the zone of an IPv6 address and bytes beyond ASCII are escaped in a host.
+        for piece in text.parts("%").dropFirst() where !piece.hasPrefix("25") {
+            let byte: UInt8? = UInt8(String(utf8: piece.utf8.prefix(2)), radix: 16)
+            guard byte ?? 0 >= 128 else { throw invalid("URL escape") }
+        }
+    }
+
+    private static func isUserInfo(_ text: String) -> Bool {
+        unescape(text) != nil
+            && text.unicodeScalars.allSatisfy {
+                $0.isLetter || $0.isDigit || $0.isAny(of: "-._:~!$&'()*+,;=%")
+            }
     }
 
     private static func unescape(_ text: String) -> String? {
@@ -87,7 +102,9 @@ struct RequestURL: OpaqueValue, Equatable {
 
 extension Library {
     mutating func addURLs() {
-        addParser("url", test: "isURL", size: .first) { try RequestURL($0) }
+        addParser("url", test: "isURL", testCost: .unestimated(.scanFirst), size: .first) {
+            try RequestURL($0)
+        }
         let url: RequestURL.Type = RequestURL.self
         addGetter(".getScheme", of: url, .string, size: .first) { .string($0.scheme) }
         addGetter(".getHost", of: url, .string, size: .first) { .string($0.host) }
