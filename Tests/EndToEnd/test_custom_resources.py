@@ -152,6 +152,8 @@ class CustomResources(unittest.TestCase):
         shown = self.read(path + "/p/scale")
         self.assertEqual((shown["spec"], shown["status"]),
                          ({"replicas": 4}, {"replicas": 2, "selector": "a=b"}))
+        self.assertRegex(self.cluster.kubectl("get", "pool/p", "--subresource=scale").out,
+                         r"NAME +DESIRED +AVAILABLE +AGE\np +4 +2 ")
 
     def test_server_side_apply(self):
         ports = {"type": "array", "x-kubernetes-list-type": "map",

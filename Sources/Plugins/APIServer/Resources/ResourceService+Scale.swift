@@ -1,4 +1,5 @@
 import Admission
+import Basics
 import Documents
 import Kinds
 import Objects
@@ -9,7 +10,8 @@ extension ResourceService {
         let (kind, info) = (context.kind, context.info)
         if info.verb == "get" {
             let item = try await readExisting(kind, namespace: info.namespace, name: info.name)
-            return APIResponse(json: try item.object().scale)
+            let scale: JSON = try item.object().scale
+            return APIResponse(json: context.representation.document(scale: scale))
         }
         let options: WriteOptions = try context.writeOptions()
         let version: String = "autoscaling/v1"
@@ -50,5 +52,32 @@ extension ResourceService {
         }
         return APIResponse(json: try context.item(result).object().scale)
             .warning(scale.warnings + result.warnings)
+    }
+}
+
+extension Representation {
+    private static let scaleColumns: [TableColumn] = [
+        .name, TableColumn("Desired", "Replicas that are wanted.", type: "integer"),
+        TableColumn("Available", "Replicas that exist.", type: "integer"), .age,
+    ]
+
+    /// The Scale, or its table if the client asked for one.
+    fileprivate func document(scale: JSON) -> JSON {
+        guard form == .table else { return scale }
+        let created: String = scale.path("metadata", "creationTimestamp")?.stringValue ?? ""
+        let cells: [JSON] = [
+            scale.path("metadata", "name") ?? "", scale.path("spec", "replicas") ?? 0,
+            scale.path("status", "replicas") ?? 0,
+            .string(HumanDuration.since(created, now: .now())),
+        ]
+        var row: JSON = ["cells": .array(cells), "object": .null]
+        if includedObject != .none {
+            row["object"] = includedObject == .object ? scale : metadataJSON(scale)
+        }
+        return [
+            "kind": "Table", "apiVersion": .string("meta.k8s.io/" + metaVersion),
+            "metadata": ["resourceVersion": scale.path("metadata", "resourceVersion") ?? ""],
+            "columnDefinitions": .array(Self.scaleColumns.map(\.json)), "rows": [row],
+        ]
     }
 }
