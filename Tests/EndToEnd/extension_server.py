@@ -40,8 +40,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         if self.path.count("/") == 3:
-            return self.reply({"kind": "APIResourceList", "resources": [
-                {"name": "echoes", "kind": "Echo", "namespaced": True, "verbs": ["list", 7]}]})
+            return self.reply(self.server.discovery)
         return self.reply({"peer": self.connection.getpeercert(), "headers": self.headers.items()})
 
     def log_message(self, *_):
@@ -54,6 +53,8 @@ class Server(http.server.ThreadingHTTPServer):
     def __init__(self, pair, address=("127.0.0.1", 0)):
         super().__init__(address, Handler)
         self.hooks, self.seen = {}, []
+        self.discovery = {"kind": "APIResourceList", "resources": [
+            {"name": "echoes", "kind": "Echo", "namespaced": True, "verbs": ["list", 7]}]}
         self.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.tls.load_cert_chain(pair)
         self.socket = self.tls.wrap_socket(

@@ -304,6 +304,8 @@ class Extensions(PodTools, unittest.TestCase):
             self.assertNotRegex(str(echo["headers"]), "masters|Bearer")
         self.assertEqual(user.ask("POST", echoes, {"a": 1}), (200, {"a": 1}))
         self.assertEqual(user.get(base + "/echoes"), 403)
+        self.server.discovery = b"[1]"
+        wait_for("its status", lambda: "no JSON object" in str(self.read(f"{SERVICES}/{name}")))
         self.api.ask("DELETE", f"{SERVICES}/{name}")
         wait_for("the built-in API", lambda: "PodMetrics" in str(self.read(base)))
 
@@ -339,3 +341,24 @@ class Extensions(PodTools, unittest.TestCase):
             self.assertEqual([one.result() for one in [polite, *flood]], [201] * 8)
         self.assertEqual(self.api.ask("DELETE", FLOWS + "flowschemas/catch-all")[0], 200)
         self.api.until(FLOWS + "flowschemas/catch-all", 200)
+
+    def test_a_flood_of_long_lists_gets_429_and_another_client_is_served(self):
+        flooder, other = self.account("flooder"), self.account("other")
+        self.addCleanup(self.api.ask, "DELETE", self.maps)
+        # More than the socket buffers hold, so that a list that is not read stays unfinished.
+        for number in range(600):
+            self.api.create(self.maps, named(f"m{number}", data={"a": "x" * 20_000}))
+        readers = [Client(self.cluster, flooder) for _ in range(32)]
+        unread = []
+        for reader in readers:
+            reader.connection.request("GET", self.maps, headers=reader.headers)
+            unread.append(reader.connection.getresponse())
+            self.addCleanup(unread[-1].close)
+        self.assertEqual({one.status for one in unread}, {200})
+        last = Client(self.cluster, flooder)
+        self.assertEqual(last.get(self.maps), 429)
+        self.assertEqual(last.get(self.maps + "?limit=5"), 200)
+        self.assertEqual(Client(self.cluster, other).get(self.maps), 200)
+        unread[0].close()
+        readers[0].connection.close()
+        last.until(self.maps, 200)

@@ -13,6 +13,7 @@ public final class FlowControl: Sendable {
         /// 0 if it is exempt.
         var ticket: UInt64 = 0
         var arrival: PriorityLevel.Arrival = .seated
+        var flow: UInt64 = 0
 
         public var schemaUID: String { schema.uid }
         public var levelUID: String { schema.levelUID }
@@ -22,6 +23,8 @@ public final class FlowControl: Sendable {
         var levels: [String: PriorityLevel] = [:]
         var waiters: [UInt64: Wakeup] = [:]
         var rejections: [String: Int] = [:]
+        /// How many long lists each flow is being sent.
+        var longLists: [UInt64: Int] = [:]
         var lastTicket: UInt64 = 0
         var shared: MonotonicTime = .now()
 
@@ -41,6 +44,7 @@ public final class FlowControl: Sendable {
 
     private static let seats: Int = 600
     private static let listSeats: Int = 4
+    private static let longListsMax: Int = 32
     private static let waitMilliseconds: UInt64 = 15_000
     private static let shareMilliseconds: UInt64 = 10_000
 
@@ -87,7 +91,10 @@ public final class FlowControl: Sendable {
             let arrival: PriorityLevel.Arrival? = state.levels[schema.level]?
                 .arrive(ticket, flow: flow, width: isWide ? Self.listSeats : 1)
             if arrival == .queued { state.waiters[ticket] = Wakeup() }
-            return (Claim(schema: schema, ticket: ticket, arrival: arrival ?? .seated), started)
+            return (
+                Claim(schema: schema, ticket: ticket, arrival: arrival ?? .seated, flow: flow),
+                started
+            )
         }
         for waiter in started { waiter.signal() }
         return claim
@@ -108,9 +115,34 @@ public final class FlowControl: Sendable {
             }
         case .rejected: break
         }
+        throw rejection(of: claim, "requests")
+    }
+
+    /// A long list is encoded as its client reads. That must not hold a seat, so it counts against
+    /// its flow instead, until `endLongList`. Throws 429 if the flow has too many.
+    public func beginLongList(_ claim: Claim) throws(APIError) {
+        guard claim.ticket != 0 else { return }
+        let hasRoom: Bool = state.withLock { state in
+            guard state.longLists[claim.flow, default: 0] < Self.longListsMax else { return false }
+            state.longLists[claim.flow, default: 0] += 1
+            return true
+        }
+        guard hasRoom else { throw rejection(of: claim, "unfinished lists") }
+    }
+
+    public func endLongList(_ claim: Claim) {
+        guard claim.ticket != 0 else { return }
+        state.withLock { state in
+            let left: Int = state.longLists[claim.flow, default: 1] - 1
+            state.longLists[claim.flow] = left == 0 ? nil : left
+        }
+    }
+
+    private func rejection(of claim: Claim, _ subject: String) -> APIError {
         let level: String = claim.schema.level
         state.withLock { $0.rejections[level, default: 0] += 1 }
-        throw .tooManyRequests("too many requests at priority level \"\(level)\"; try again later")
+        return .tooManyRequests(
+            "too many \(subject) at priority level \"\(level)\"; try again later")
     }
 
     /// May be called more than once.

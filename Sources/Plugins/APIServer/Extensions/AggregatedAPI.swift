@@ -130,8 +130,8 @@ final class AggregatedAPI: Sendable {
         guard (200..<300).contains(response.status) else {
             throw HTTPError(.refused, "GET \(target) returned status \(response.status)")
         }
-        guard let json = try? JSON.parse(response.body) else {
-            throw HTTPError(.refused, "GET \(target) returned no JSON")
+        guard let json = try? JSON.parse(response.body), json.objectValue != nil else {
+            throw HTTPError(.refused, "GET \(target) returned no JSON object")
         }
         return json
     }

@@ -135,6 +135,8 @@ public final class APIServer: Sendable {
         var response: APIResponse?
         var failure: APIError?
         var claim: FlowControl.Claim?
+        var isLongList: Bool = false
+        defer { if isLongList, let claim { flowControl.endLongList(claim) } }
         do {
             let user: UserInfo = try await admit(
                 &request.head, as: given, info.action(query, kind), audit, &claim)
@@ -155,6 +157,10 @@ public final class APIServer: Sendable {
             }
             if audit?.record?.level == AuditPolicy.Level.requestResponse {
                 try await response?.gather()
+            }
+            if response?.remainder != nil, let claim {
+                try flowControl.beginLongList(claim)
+                isLongList = true
             }
         } catch {
             failure = error
