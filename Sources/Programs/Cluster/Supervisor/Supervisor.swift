@@ -6,7 +6,7 @@ import Glibc
 ///
 /// One thread, one `poll`: signals arrive as a descriptor, children speak on their sockets.
 struct Supervisor {
-    /// Everything has to be gone this long after the first signal, unless the agents took longer.
+    /// Servers have to be gone this long after the first signal, unless the agents took longer.
     static let stopMilliseconds: UInt64 = 7_500
     /// Agents end their pods first, while the servers still take their last status.
     var agentStopMilliseconds: UInt64 = 4_500
@@ -219,6 +219,8 @@ struct Supervisor {
         for child in children where child.role != .agent { child.send(SIGTERM) }
         let latest: MonotonicTime = MonotonicTime.now().advanced(milliseconds: 3_000)
         wait(until: max(latest, start.advanced(milliseconds: Self.stopMilliseconds))) { _ in true }
+        // Killed while it removes its packet rules, it would leave them on the host.
+        wait(until: MonotonicTime.now().advanced(milliseconds: 15_000)) { $0.role == .network }
         for child in children where child.pid != nil {
             say("\(child.name) did not stop in time: killed")
             child.send(SIGKILL)
