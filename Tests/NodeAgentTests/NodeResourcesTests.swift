@@ -135,6 +135,32 @@ import Views
         #expect(usage?.workingSetBytes == 70)
     }
 
+    @Test(arguments: [true, false]) func diskTrafficIsReportedByDevice(isV2: Bool) throws {
+        let root: String = "/tmp/martlet-cgroups-\(UInt64.random(in: 0...UInt64.max))"
+        defer { Files.remove(root) }
+        try Files.makeDirectories(root + "/blkio")
+        var files: [String: String] = [
+            "io.stat": "0:9 rbytes=10 wbytes=20 rios=1 wios=2 dbytes=7 dios=7\n0:8\n",
+            "blkio/blkio.throttle.io_service_bytes_recursive":
+                "0:9 Read 10\n0:9 Write 20\n0:9 Total 30\nTotal 30\n",
+            "blkio/blkio.throttle.io_serviced_recursive": "0:9 Read 1\n0:9 Write 2\nTotal 3\n",
+        ]
+        if isV2 { files["cgroup.controllers"] = "" }
+        for (name, text) in files { try Files.write(Bytes(text.utf8), to: root + "/" + name) }
+        var node = NodeUsage(name: "n", time: wall)
+        node.pods = [usage(pod("p", [:]))]
+        node.pods[0].containers[0].diskTraffic =
+            Cgroup(membership: "7:blkio:/\n0::/", root: root).diskTraffic()
+        let samples: [String] = node.cadvisorMetrics.split(separator: "\n")
+            .filter { $0.contains(#"container="c",device="0:9""#) }
+            .map { "\($0.prefix { $0 != "{" }) \($0.split(separator: " ")[1])" }
+        #expect(
+            samples.sorted() == [
+                "container_fs_reads_bytes_total 10", "container_fs_reads_total 1",
+                "container_fs_writes_bytes_total 20", "container_fs_writes_total 2",
+            ])
+    }
+
     @Test func aMirrorPodGivesItsNodeNoAccess() throws {
         let node = Object(kind: .node, json: ["metadata": ["name": "node-1", "uid": "n"]])
         func isAllowed(_ spec: JSON) -> Bool {

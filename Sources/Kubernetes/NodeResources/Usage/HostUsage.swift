@@ -22,7 +22,7 @@ extension NodeUsage {
         processIDs = Supply(capacity: limit, available: limit - compute.threads)
     }
 
-    /// Reads the host's CPU, paging and network counters. Blocking.
+    /// Reads the host's CPU, paging, disk and network counters. Blocking.
     public mutating func readCounters() {
         let statistics = KernelFile("/proc/stat")
         // User, nice, system and the two kinds of interrupts.
@@ -37,6 +37,7 @@ extension NodeUsage {
         compute.pageFaults = paging["pgfault"]
         compute.majorPageFaults = paging["pgmajfault"]
         interfaces = InterfaceUsage.all(process: getpid())
+        diskTraffic = DiskTraffic.ofHost()
     }
 }
 

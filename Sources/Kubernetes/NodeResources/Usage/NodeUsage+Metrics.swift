@@ -67,6 +67,18 @@ private struct Series {
         add("container_fs_inodes_free", "Inodes left.", system.inodes.available)
     }
 
+    mutating func addTraffic(_ devices: [DiskTraffic], labels: [String: String]) {
+        var labels: [String: String] = labels
+        for traffic in devices {
+            labels["device"] = traffic.device
+            label(labels)
+            add("container_fs_reads_bytes_total", "Bytes read.", traffic.readBytes)
+            add("container_fs_writes_bytes_total", "Bytes written.", traffic.writtenBytes)
+            add("container_fs_reads_total", "Completed reads.", traffic.reads)
+            add("container_fs_writes_total", "Completed writes.", traffic.writes)
+        }
+    }
+
     mutating func addNetwork(_ interfaces: [InterfaceUsage], labels: [String: String]) {
         var labels: [String: String] = labels
         for link in interfaces {
@@ -116,6 +128,7 @@ extension NodeUsage {
         series.label(root)
         series.addDetails(compute)
         series.addDisk(fileSystem.used, on: fileSystem)
+        series.addTraffic(diskTraffic, labels: root)
         series.addNetwork(interfaces, labels: root)
         for usage in pods {
             var labels: [String: String] = root
@@ -136,6 +149,7 @@ extension NodeUsage {
                 series.addDisk(container.writableLayer, on: imageFileSystem)
                 series.add(
                     "container_start_time_seconds", "Unix time.", container.startedAt.seconds)
+                series.addTraffic(container.diskTraffic, labels: labels)
             }
         }
         return series.metrics.text

@@ -89,6 +89,7 @@ public struct ContainerUsage: Sendable {
     public var compute: ComputeUsage = ComputeUsage()
     public var writableLayer: DiskUsage = DiskUsage()
     public var logs: DiskUsage = DiskUsage()
+    public var diskTraffic: [DiskTraffic] = []
 
     public init(id: String, name: String, image: String, startedAt: WallTime) {
         self.id = id
@@ -146,6 +147,7 @@ public struct NodeUsage: Sendable {
     public var fileSystem: FileSystemUsage = FileSystemUsage()
     public var imageFileSystem: FileSystemUsage = FileSystemUsage()
     public var interfaces: [InterfaceUsage] = []
+    var diskTraffic: [DiskTraffic] = []
     public var pods: [PodUsage] = []
 
     public init(name: String, time: WallTime) {

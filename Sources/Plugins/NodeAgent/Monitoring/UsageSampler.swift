@@ -66,6 +66,7 @@ final class UsageSampler: Sendable {
                         id: container.id, name: container.name, image: container.image,
                         startedAt: WallTime(rfc3339: container.startedAt) ?? node.time)
                     entry.compute = compute
+                    entry.diskTraffic = process.cgroup?.diskTraffic() ?? []
                     usage.containers.append(entry)
                     if usage.interfaces.isEmpty, isolation != .unprivileged {
                         usage.interfaces = InterfaceUsage.all(process: process.id)
