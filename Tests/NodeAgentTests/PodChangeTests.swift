@@ -116,6 +116,31 @@ import Testing
         #expect(actions.contains(.stopContainer(id: "c0", graceSeconds: 1, preStop: nil)))
     }
 
+    @Test(arguments: ["livenessProbe", "startupProbe"])
+    func aFailedProbeIsAFailureWhateverTheExitCode(field: String) {
+        let probe: JSON = ["exec": [:], "failureThreshold": 1]
+        var driver = running(pod([field: probe], more: ["restartPolicy": "OnFailure"]))
+        _ = driver.lifecycle.probeFinished(
+            "c", id: "c0", kind: field == "startupProbe" ? .startup : .liveness, succeeded: false,
+            output: "", now: driver.now)
+        #expect(driver.exited("c", code: 0).starts == ["c1"])
+        _ = driver.started("c", attempt: 1)
+        _ = driver.exited("c", attempt: 1, code: 0)
+        #expect(driver.lifecycle.phase == "Succeeded")
+    }
+
+    @Test func aMainContainerThatAlwaysRestartsHoldsNoOtherUp() {
+        let containers: JSON = [
+            ["name": "c", "image": "i", "restartPolicy": "Always"], ["name": "d", "image": "i"],
+        ]
+        var driver = Driver(PodBuilder.pod("p", containers: containers))
+        _ = driver.begin()
+        _ = driver.started("d")
+        _ = driver.lifecycle.containerFailed(
+            "c", RuntimeError("ErrImagePull", ""), now: driver.now, wall: driver.wall)
+        #expect(driver.exited("d", code: 1).starts == ["d1"])
+    }
+
     @Test func restartRulesOverrideThePolicy() {
         let rule: JSON = ["action": "Restart", "exitCodes": ["operator": "In", "values": [42]]]
         var driver = running(pod(["restartPolicy": "Never", "restartPolicyRules": [rule]]))

@@ -42,7 +42,8 @@ extension PodLifecycle {
         switch PodDescription.RestartPolicy(rawValue: spec.restartPolicy ?? "") ?? pod.restartPolicy
         {
         case .never: return false
-        case .onFailure: return termination.code != 0
+        // A container that is stopped for a failed probe may well exit with 0.
+        case .onFailure: return termination.code != 0 || record.isUnhealthy
         case .always: return !record.description.isInit || termination.code != 0
         }
     }
@@ -148,7 +149,7 @@ extension PodLifecycle {
                 }
             } else {
                 actions += start(index, now)
-                if record.description.isSidecar {
+                if record.description.isInit {
                     isInitialized = isInitialized && (records[index].isStarted || hasInitialized)
                 }
             }
