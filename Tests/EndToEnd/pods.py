@@ -112,6 +112,24 @@ class SharedPodTests(PodTools):
         self.assertEqual(self.output("files"), "440 4200\nplum\nplum\n/srv/new/place\n")
         self.assertEqual(self.main("files")["state"]["terminated"]["message"], "bye")
 
+    def test_projected_files_are_where_their_user_can_read_them(self):
+        items = [{"key": "k", "path": path, "mode": 0o444} for path in ("./a", "b//c/./d")]
+        sources = [{"configMap": {"name": "paths", "items": items}},
+                   {"serviceAccountToken": {"path": "token"}}]
+        self.create(
+            resource("ConfigMap", "paths", data={"k": "v\n"}),
+            pod("paths", container("cd /p; cat a b/c/d; stat -Lc '%a %u' token",
+                                   volumeMounts=[mount("p", "/p")]),
+                securityContext={"runAsUser": 4100},
+                volumes=[{"name": "p", "projected": {"defaultMode": 0o400, "sources": sources}}]))
+        self.assertEqual(self.output("paths"), "v\nv\n400 4100\n")
+
+    def test_a_followed_log_ends_at_its_byte_limit(self):
+        self.create(pod("talker", container("echo hello; " + IDLE)))
+        self.until("talker", lambda: self.cluster.kubectl("logs", "talker").out)
+        self.assertEqual(self.cluster.kubectl("logs", "-f", "--limit-bytes=3", "talker").out, "hel")
+        self.cluster.kubectl("delete", "pod", "talker")
+
     def test_probes_hooks_and_a_shortened_grace_period(self):
         server = container(
             "trap '' TERM; exec busybox httpd -f -p 80 -h /tmp",
@@ -159,6 +177,15 @@ class SharedPodTests(PodTools):
         self.until("flood", lambda: (logs / "0.log.1").exists() and (logs / "0.log").exists())
         self.cluster.kubectl("delete", "pod", "flood")
         wait_for("the pod's files are removed", lambda: not logs.exists())
+
+    def test_a_log_that_ended_during_a_rotation_is_complete(self):
+        self.create(pod("cut", container("echo line")))
+        self.output("cut")
+        uid = self.cluster.get_json("pod", "cut")["metadata"]["uid"]
+        logs = pathlib.Path(self.cluster.directory) / "node-1/pods" / uid / "logs/main"
+        (logs / "0.log.2").write_text((logs / "0.log").read_text().replace("line", "older"))
+        (logs / "0.log").rename(logs / "0.log.1")
+        self.assertEqual(self.output("cut"), "older\nline\n")
 
     def test_a_projected_token_is_bound_to_its_pod(self):
         source = {"serviceAccountToken": {"path": "token", "audience": "vault"}}

@@ -120,6 +120,9 @@ class NodeCare(PodTools, unittest.TestCase):
         self.until("patient", lambda: "terminated"
                    in self.status("patient")["ephemeralContainerStatuses"][0]["state"])
         self.assertIn("Ready", conditions(self.status("patient")))
+        self.cluster.kubectl("debug", "patient", "--image", BUSYBOX, "--profile=sysadmin", "-c",
+                             "admin", "--", "sh", "-c", "mount -t tmpfs x /tmp && echo mounted")
+        self.logged("patient", "mounted", "-c", "admin")
 
     def test_a_new_image_restarts_the_container(self):
         self.hub.push("library/next:1", Image())
@@ -177,8 +180,11 @@ class NodeCare(PodTools, unittest.TestCase):
         self.create(pod(
             "links", container("true", volumeMounts=[mount("v", "/v", subPath="out/new")]),
             reader("link", "out/env"), reader("pipe", "pipe"),
+            container("true", "whole", env=[{"name": "PART", "value": ""}],
+                      volumeMounts=[mount("v", "/v", subPathExpr="$(PART)")]),
             initContainers=[setup], volumes=[SCRATCH]))
-        for message in ["leaves its volume", "out/env: not a file inside", "pipe: not a file"]:
+        for message in ["leaves its volume", "out/env: not a file inside", "pipe: not a file",
+                        "subPathExpr: missing value for PART"]:
             self.event("links", message)
         self.cluster.kubectl("delete", "pod", "links")
         self.assertEqual(os.listdir(outside), ["env"])
@@ -199,7 +205,14 @@ class NodeCare(PodTools, unittest.TestCase):
                     *refused.values())
         for reason, one in refused.items():
             self.assertEqual(self.finished(one["metadata"]["name"])["reason"], reason)
+            shown = self.cluster.kubectl("get", "pod", one["metadata"]["name"], "--no-headers")
+            self.assertEqual(shown.out.split()[2], reason)
         self.event("users", "spec.hostUsers")
+        self.assertIn("has no log: the pod has ended",
+                      self.cluster.kubectl("logs", "users", check=False).err)
+        self.create(pod("late", container(image="absent:1"), activeDeadlineSeconds=1))
+        self.assertEqual(self.finished("late")["reason"], "DeadlineExceeded")
+        self.assertEqual(self.main("late")["state"]["terminated"]["exitCode"], 137)
         self.ready("holder")
 
     def test_floods_end_their_pods(self):

@@ -95,6 +95,17 @@ import Testing
         #expect(String(decoding: files[0].content, as: UTF8.self) == "a=\"say \\\"x\\\"\"\nb=\"2\"")
     }
 
+    @Test func theLastSourceOfAPathWins() throws {
+        let secret: JSON = ["name": "s", "items": [["key": "p", "path": "./k"]]]
+        let volume: JSON = [
+            "projected": ["sources": [["configMap": ["name": "m"]], ["secret": secret]]]
+        ]
+        let files: [VolumeFile]? = try VolumeFiles.make(
+            volume, facts: PodBuilder.facts(PodBuilder.pod("p")), sources: sources)
+        #expect(files?.map(\.path) == ["a", "k"])
+        #expect(files?.last?.content == Bytes("hello".utf8))
+    }
+
     @Test func pathsStayInTheVolume() {
         #expect(throws: RuntimeError.self) { try VolumeFiles.checked("../x") }
         #expect(throws: RuntimeError.self) { try VolumeFiles.checked("/etc") }

@@ -34,6 +34,17 @@ import Testing
         #expect(text(options) == "end\n")
     }
 
+    @Test func comparesTimesAcrossZones() throws {
+        let log: String = """
+            2026-01-02T12:04:06.5+09:00 stdout F old
+            2026-01-01T19:04:07-08:00 stdout F new
+
+            """
+        var formatter = LogFormatter(
+            try LogOptions(query: "sinceTime=2026-01-02T03:04:07Z", now: WallTime(seconds: 0)))
+        #expect(formatter.take(log.utf8) == Bytes("new\n".utf8))
+    }
+
     @Test func stopsAtTheLimit() throws {
         var formatter = LogFormatter(
             try LogOptions(query: "limitBytes=5", now: WallTime(seconds: 0)))

@@ -106,6 +106,16 @@ import Views
         #expect(more == [pages, "spec.initContainers[0].resources.limits.cpu"])
     }
 
+    @Test(arguments: ["Memory", "memory", "HugePages-2Mi"])
+    func onlyKnownMediaAreAccepted(medium: String) {
+        let volume: JSON = ["name": "v", "emptyDir": ["medium": .string(medium)]]
+        let pod: Object = PodBuilder.pod("p", more: ["volumes": [volume]])
+        let field: [String] = ["spec.volumes[0].emptyDir.medium"]
+        #expect(
+            UnsupportedFields.of(pod, isolation: .containers) == (medium == "Memory" ? [] : field))
+        #expect(UnsupportedFields.of(pod, isolation: .unprivileged) == field)
+    }
+
     @Test func unsafePodsAreRejected() {
         let cases: [String: JSON] = [
             "UnsupportedField": ["hostUsers": false],

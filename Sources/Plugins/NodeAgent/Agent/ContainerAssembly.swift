@@ -97,7 +97,7 @@ struct ContainerAssembly {
             }
             var part = mount["subPath"]?.stringValue ?? ""
             if let expression = mount["subPathExpr"]?.stringValue {
-                part = Expansion.expand(expression) { environment[$0] }
+                part = try expandedSubPath(expression, environment)
             }
             if !part.isEmpty {
                 do throws(RuntimeError) {
@@ -134,6 +134,21 @@ struct ContainerAssembly {
         return mounts
     }
 
+    /// An empty variable would mount more of the volume than the pod asks for.
+    private func expandedSubPath(
+        _ expression: String, _ environment: ContainerEnvironment
+    ) throws(RuntimeError) -> String {
+        var missing: String?
+        let part: String = Expansion.expand(expression) { name in
+            if environment[name]?.isEmpty != false { missing = missing ?? name }
+            return environment[name]
+        }
+        // The process runtime has always started such pods.
+        guard let missing, image != nil else { return part }
+        throw RuntimeError(
+            "CreateContainerConfigError", "subPathExpr: missing value for \(missing)")
+    }
+
     /// The runtime cannot make them in a read-only volume. It reports those that fail here.
     private func makeMountPoints(for mounts: [Mount], in outer: Mount) {
         for inner in mounts where inner.components.starts(with: outer.components) {
@@ -142,8 +157,8 @@ struct ContainerAssembly {
             let path: String = names.joined(separator: "/")
             if Files.exists(path) { continue }
             let isFile: Bool = !Files.isDirectory(inner.hostPath)
-            try? Files.makeDirectories(
-                isFile ? names.dropLast().joined(separator: "/") : path, mode: 0o755)
+            try? VolumeDirectory.makeReadableDirectories(
+                isFile ? names.dropLast().joined(separator: "/") : path)
             if isFile { try? Files.write([], to: path) }
         }
     }

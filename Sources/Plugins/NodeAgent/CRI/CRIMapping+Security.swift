@@ -15,7 +15,10 @@ extension CRIMapping {
     func sandboxSecurity(_ pod: CoreV1.PodSpec) -> CRILinuxSandboxSecurityContext {
         var result = CRILinuxSandboxSecurityContext()
         result.namespaceOptions = namespaces(pod)
-        result.privileged = pod.allContainers.contains { $0.securityContext.privileged == true }
+        // containerd checks this for each new container, so an ephemeral one counts too.
+        result.privileged =
+            pod.allContainers.contains { $0.securityContext.privileged == true }
+            || pod.ephemeralContainers.contains { $0.securityContext.privileged == true }
         result.seccomp = profile("RuntimeDefault", local: "")
         if let options = pod.securityContext.seLinuxOptions.ifPresent {
             result.selinuxOptions = selinux(options)

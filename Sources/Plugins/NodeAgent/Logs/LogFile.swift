@@ -65,8 +65,8 @@ final class LogFile: Sendable {
                 if count > 0 { return Bytes(bytes[..<count]) }
                 if count < 0, errno == EINTR { continue }
                 // At the end of a file that was rotated away, the next one goes on.
-                guard !state.older.isEmpty || Self.inode(path) != state.inode,
-                    Files.exists(path)
+                // A container that ends during a rotation leaves no current file.
+                guard !state.older.isEmpty || ![0, state.inode].contains(Self.inode(path))
                 else { return [] }
                 close(state.descriptor)
                 state.descriptor = -1

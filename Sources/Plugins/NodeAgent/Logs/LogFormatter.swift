@@ -3,7 +3,6 @@ public import Basics
 /// Turns CRI records into what a client reads, line by line as the bytes come. Pure.
 public struct LogFormatter: Sendable {
     private let options: LogOptions
-    private let since: String?
     private var pending = Bytes()
     private var left: Int64?
     /// Streams in the middle of a line, so that its parts get one timestamp.
@@ -11,8 +10,6 @@ public struct LogFormatter: Sendable {
 
     public init(_ options: LogOptions) {
         self.options = options
-        // Both are UTC with fixed digits, so text compares as time does.
-        since = options.since.map { String($0.rfc3339Micro.dropLast()) }
         left = options.limitBytes
     }
 
@@ -36,7 +33,10 @@ public struct LogFormatter: Sendable {
     }
 
     private mutating func append(_ record: CRILogRecord, to output: inout Bytes) {
-        if let since, record.time < since { return }
+        // containerd writes the host's local time.
+        if let since = options.since, let time = WallTime(rfc3339: record.time), time < since {
+            return
+        }
         let isInside = isInsideLine[record.stream] ?? false
         if options.hasTimestamps, !isInside {
             output.append(contentsOf: record.time.utf8)

@@ -56,6 +56,12 @@ extension NodeAgent {
             return last
         }
         guard let current = attempts.last else {
+            let status: JSON = knownPods.withLock { $0[uid]?.status } ?? .null
+            guard !PodLifecycle.isFinal(status["phase"]?.stringValue ?? "") else {
+                throw RuntimeError(
+                    "BadRequest",
+                    "container \"\(name)\" in pod \"\(pod)\" has no log: the pod has ended")
+            }
             let reason = await waitingReason(namespace, pod, name) ?? "ContainerCreating"
             throw RuntimeError(
                 "BadRequest",
@@ -103,8 +109,9 @@ extension NodeAgent {
                 }
                 defer { group.cancelAll() }
                 var isOver = false
-                while !isOver, !formatter.isFull {
+                while !isOver {
                     try await copy(file, &formatter, writer)
+                    if formatter.isFull { return }
                     let wakes = await follower.mailbox.next()
                     if wakes.contains(where: { if case .cancelled = $0 { true } else { false } }) {
                         return

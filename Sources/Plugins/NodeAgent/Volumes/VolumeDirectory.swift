@@ -131,9 +131,8 @@ struct VolumeDirectory: Sendable {
         let exists = Files.exists(path)
         let isDirectory = Files.isDirectory(path)
         switch type {
-        case "DirectoryOrCreate" where !exists: try Files.makeDirectories(path, mode: 0o755)
-        case "" where !exists && isolation == .containers:
-            try Files.makeDirectories(path, mode: 0o755)
+        case "DirectoryOrCreate" where !exists: try Self.makeReadableDirectories(path)
+        case "" where !exists && isolation == .containers: try Self.makeReadableDirectories(path)
         case "FileOrCreate" where !exists: try Files.write([], to: path, mode: 0o644)
         case "Directory" where !isDirectory, "DirectoryOrCreate" where !isDirectory:
             throw RuntimeError(
@@ -161,6 +160,18 @@ struct VolumeDirectory: Sendable {
         }
     }
 
+    /// Makes directories that a container's user can enter, whatever the agent's umask.
+    static func makeReadableDirectories(_ path: String) throws(FileError) {
+        var current: String = path.startsAtRoot ? "" : "."
+        for name in path.pathParts {
+            current += "/" + name
+            if Files.isDirectory(current) { continue }
+            let isNew: Bool = !Files.exists(current)
+            try Files.makeDirectories(current, mode: 0o755)
+            if isNew { Files.setMode(current, 0o755) }
+        }
+    }
+
     static func isBelow(_ path: String, _ parent: String) -> Bool {
         path == parent || parent == "/" || path.hasPrefix(parent + "/")
     }
@@ -178,9 +189,10 @@ struct VolumeDirectory: Sendable {
         for file in files {
             let target = path + "/" + fresh + "/" + file.path
             if let slash = target.lastIndex(of: "/") {
-                try Files.makeDirectories(String(target[..<slash]), mode: 0o755)
+                try Self.makeReadableDirectories(String(target[..<slash]))
             }
             try Files.write(file.content, to: target, mode: file.mode)
+            if let owner = file.owner, canMount { unsafe lchown(target, owner, gid_t.max) }
         }
         if let group { VolumeTree.share(path + "/" + fresh, with: group, isReadOnly: true) }
         Files.remove(path + "/..data_tmp")

@@ -2,13 +2,17 @@ public import Basics
 public import Documents
 import Host
 import Kinds
+import NodeResources
 import Objects
+import Views
 
 /// One file of a volume that is made of API data.
 public struct VolumeFile: Sendable, Hashable {
     public var path: String
     public var content: Bytes
     public var mode: UInt32
+    /// Nil for the agent's user.
+    public var owner: UInt32?
 
     public init(path: String, content: Bytes, mode: UInt32) {
         self.path = path
@@ -47,17 +51,27 @@ public enum VolumeFiles {
             } else if let part = source["downwardAPI"] {
                 files += try downward(part, projected, facts)
             } else if let part = source["serviceAccountToken"], let token = sources.tokens[part] {
-                files.append(
-                    VolumeFile(
-                        path: try checked(part["path"]?.stringValue ?? ""),
-                        content: Bytes(token.utf8),
-                        mode: try checkedMode(projected["defaultMode"], or: defaultMode)))
+                var file = VolumeFile(
+                    path: try checked(part["path"]?.stringValue ?? ""), content: Bytes(token.utf8),
+                    mode: try checkedMode(projected["defaultMode"], or: defaultMode))
+                file.owner = commonUser(of: CoreV1.Pod(facts.pod).spec)
+                files.append(file)
             } else {
                 let kind = source.objectValue?.keys.first ?? "?"
                 throw failure("projected volume source \(kind) is not supported by this node")
             }
         }
-        return files
+        // A later source replaces an earlier one's file.
+        var seen: Set<String> = []
+        return files.reversed().filter { seen.insert($0.path).inserted }.reversed()
+    }
+
+    /// The `runAsUser` of all containers, if they have the same.
+    private static func commonUser(of pod: CoreV1.PodSpec) -> UInt32? {
+        let users: Set<Int64?> = Set(
+            pod.allContainers.map { $0.securityContext.runAsUser ?? pod.securityContext.runAsUser })
+        guard users.count == 1, let user = users.first ?? nil else { return nil }
+        return UInt32(exactly: user)
     }
 
     private static func name(_ source: JSON) -> String { source["name"]?.stringValue ?? "" }
@@ -130,12 +144,12 @@ public enum VolumeFiles {
         return mode
     }
 
-    /// A path inside the volume: relative and without `..`.
+    /// A path inside the volume: relative and without `..`. Returns it without `.` and `//`.
     public static func checked(_ path: String) throws(RuntimeError) -> String {
         let parts = path.pathParts
         guard !path.isEmpty, !path.startsAtRoot, !parts.contains("..") else {
             throw failure("path \"\(path)\" must be relative and not contain '..'")
         }
-        return path
+        return parts.filter { $0 != "." }.joined(separator: "/")
     }
 }

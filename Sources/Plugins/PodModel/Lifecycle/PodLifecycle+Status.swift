@@ -53,6 +53,11 @@ extension PodLifecycle {
         if !ephemeral.isEmpty {
             status["ephemeralContainerStatuses"] = .array(ephemeral.map { containerStatus($0) })
         }
+        if rejection != nil, failure != nil, records.allSatisfy(\.containerID.isEmpty) {
+            // kubectl would show a container's state instead of the pod's reason.
+            status["initContainerStatuses"] = nil
+            status["containerStatuses"] = nil
+        }
         if !actuated.pod.isNull {
             status["resources"] = actuated.pod
             status["allocatedResources"] = allocated.pod["requests"]
@@ -85,6 +90,11 @@ extension PodLifecycle {
         case .running(_, let startedAt): return ["running": ["startedAt": .string(startedAt)]]
         case .terminated(let termination): return terminated(termination)
         case .starting: return waiting(isInitializing ? "PodInitializing" : "ContainerCreating", "")
+        case .waiting where record.description.isMain && !isInitializing && Self.isFinal(phase):
+            let unknown = Termination(
+                code: 137, reason: "ContainerStatusUnknown",
+                message: "The pod ended before the container started", finishedAt: "")
+            return terminated(record.lastTermination ?? unknown)
         case .waiting(let reason, let message):
             let isBlocked =
                 isInitializing && (record.description.isMain || reason == "ContainerCreating")
@@ -110,7 +120,8 @@ extension PodLifecycle {
         ]
         if !termination.message.isEmpty { json["message"] = .string(termination.message) }
         json["startedAt"] = termination.startedAt.isEmpty ? .null : .string(termination.startedAt)
-        json["finishedAt"] = .string(termination.finishedAt)
+        json["finishedAt"] =
+            termination.finishedAt.isEmpty ? .null : .string(termination.finishedAt)
         if !termination.containerID.isEmpty {
             json["containerID"] = .string("\(runtimeName)://\(termination.containerID)")
         }

@@ -8,7 +8,7 @@ public enum UnsupportedFields {
     // the value that matters; without one, any value that is not empty or false does.
     private static let everywhere: [String] = [
         "resourceClaims", "schedulingGroup", "os.name=windows", "hostUsers=false",
-        "securityContext.supplementalGroupsPolicy=Strict", "volumes.emptyDir.medium=HugePages*",
+        "securityContext.supplementalGroupsPolicy=Strict",
         "resources.claims", "resources.limits.hugepages-*", "containers.resources.claims",
         "containers.resources.limits.hugepages-*", "containers.volumeDevices",
         "containers.lifecycle.stopSignal", "containers.volumeMounts.recursiveReadOnly=Enabled",
@@ -52,6 +52,9 @@ public enum UnsupportedFields {
         for (index, volume) in spec.volumes.enumerated() {
             for key in volume.json.objectValue?.keys ?? [] where !volumeMembers.contains(key) {
                 found.append("spec.volumes[\(index)].\(key)")
+            }
+            if isolation != .unprivileged, !["", "Memory"].contains(volume.emptyDir.medium) {
+                found.append("spec.volumes[\(index)].emptyDir.medium")
             }
         }
         for rule in rules {
