@@ -191,6 +191,20 @@ class Extensions(PodTools, unittest.TestCase):
         self.assertLessEqual({"system:kube-scheduler", "system:node:node-1"}, users)
         self.kubectl("delete", "namespace", self.namespace)
 
+    def test_a_webhook_on_updates_of_definitions_does_not_hold_up_their_deletion(self):
+        path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+        self.hook("no", deny, rule("customresourcedefinitions", operations=["UPDATE"]),
+                  kind="validating")
+        self.api.create(path, named("locks.test.dev", spec={
+            "group": "test.dev", "scope": "Cluster", "names": {"kind": "Lock", "plural": "locks"},
+            "versions": [{"name": "v1", "served": True, "storage": True,
+                          "schema": {"openAPIV3Schema": {"type": "object"}}}]}))
+        self.api.until("/apis/test.dev/v1/locks", 200)
+        self.assertIn("not today", self.kubectl("label", "crd/locks.test.dev", "a=b",
+                                                check=False).err)
+        self.api.ask("DELETE", path + "/locks.test.dev")
+        self.api.until(path + "/locks.test.dev", 404)
+
     def test_subresources_and_equivalent_versions(self):
         self.deploy("web", 0)
         self.hook("cap", lambda _: patched(add("/spec/replicas", 1)), rule("deployments/scale"))
