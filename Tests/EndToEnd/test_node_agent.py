@@ -28,7 +28,8 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = Cluster(replicas=1)
         cls.addClassCleanup(cls.cluster.close)
-        cls.greeting = cls.cluster.up()
+        # A strict umask must not hide a volume's files from the pod's user.
+        cls.greeting = cls.cluster.up(prefix=["sh", "-c", 'umask 077; exec "$@"', "sh"])
 
     def test_what_needs_containerd_says_so(self):
         self.assertIn("images need --runtime containerd", self.greeting)

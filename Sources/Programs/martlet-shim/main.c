@@ -700,6 +700,8 @@ int main(int count, char **arguments) {
         return 64;
     }
     if (chdir(arguments[count - 1]) != 0) return fail(arguments[count - 1]);
+    // A container's user must be able to enter the root and the mount points made here.
+    umask(022);
     int ready[2];
     if (pipe2(ready, O_CLOEXEC) != 0) return fail("pipe");
     pid_t child = fork();
