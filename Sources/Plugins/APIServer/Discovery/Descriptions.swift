@@ -123,9 +123,17 @@ enum Descriptions {
         .maxSurge How far the pod count may exceed replicas. Default 25%.
         .maxUnavailable How far the available pods may fall below replicas. Default 25%.
         ReplicaSet Keeps a number of identical pods running. Usually a Deployment manages it.
+        ReplicaSetSpec The pods of a ReplicaSet.
+        .replicas How many pods to run. Default 1.
+        .selector Must match the template's labels. Cannot change.
+        .template The pods to create. A change does not affect existing ones.
         ReplicationController The predecessor of ReplicaSet, with a simpler selector.
         ControllerRevision A saved template that a StatefulSet or DaemonSet can roll back to.
         DaemonSet Runs one pod on each eligible node.
+        DaemonSetSpec The pods of a DaemonSet and how they are updated.
+        .selector Must match the template's labels. Cannot change.
+        .template The pod to run on each node. A change starts a rollout.
+        .updateStrategy RollingUpdate (default), or OnDelete to replace only deleted pods.
         StatefulSet Runs numbered pods that keep their names and volumes when they are replaced.
         StatefulSetSpec The pods and volumes of a StatefulSet.
         .replicas How many pods to run. Default 1.
@@ -146,8 +154,18 @@ enum Descriptions {
         .concurrencyPolicy If the last Job still runs: Allow (default), Forbid or Replace.
         .jobTemplate The Job to create.
         HorizontalPodAutoscaler Asks for a workload's replica count to follow a metric.
+        HorizontalPodAutoscalerSpec What to scale, and by which metrics.
+        .scaleTargetRef The workload to scale. It needs a scale subresource.
+        .minReplicas The lower bound. Default 1.
+        .maxReplicas The upper bound.
+        .metrics The targets to meet. The one that needs the most replicas decides.
+        .behavior Stabilization windows and rate limits for each direction.
         Scale The replica count of a workload.
         PodDisruptionBudget Limits how many pods of a group evictions may take down at once.
+        PodDisruptionBudgetSpec The protected pods. Set minAvailable or maxUnavailable, not both.
+        .selector The pods that the budget covers.
+        .minAvailable A number or percentage of pods that must stay ready.
+        .maxUnavailable A number or percentage of pods that may be down.
         Eviction A request to delete a pod if its disruption budget allows it.
         Binding A scheduler's request to assign a pod to a node.
         CustomResourceDefinition Adds a kind to the API, with its names, versions and schemas.
@@ -159,6 +177,9 @@ enum Descriptions {
         ValidatingAdmissionPolicy CEL expressions that requests must satisfy.
         ValidatingAdmissionPolicyBinding Puts a ValidatingAdmissionPolicy into effect.
         PriorityClass A named pod priority. Higher priorities may preempt lower ones.
+        .value The priority of the pods that name this class. Cannot change.
+        .globalDefault If true, pods that name no class get this one.
+        .preemptionPolicy PreemptLowerPriority (default) or Never.
         RuntimeClass A container runtime configuration that pods can select.
         Service A stable address and DNS name that forward to a set of pods.
         ServiceSpec The backends of a Service and how it is exposed.
@@ -183,6 +204,11 @@ enum Descriptions {
         .defaultBackend Receives the requests that match no rule.
         IngressClass Names a controller that serves Ingresses.
         NetworkPolicy Declares which connections a group of pods should accept and make.
+        NetworkPolicySpec The connections that some pods are allowed. Policies add up.
+        .podSelector The pods that the policy applies to. Empty selects the whole namespace.
+        .policyTypes The restricted directions: Ingress, Egress or both.
+        .ingress Allowed sources and ports.
+        .egress Allowed destinations and ports.
         IPAddress Records which object uses an address.
         ServiceCIDR Declares an address range for Services.
         ConfigMap Settings that pods read as files or environment variables.
@@ -195,33 +221,66 @@ enum Descriptions {
         .type Decides which keys are required. Default Opaque.
         Namespace A scope for names, permissions and quotas. Deleting it deletes its contents.
         Node A machine that runs pods.
+        NodeSpec How a node is used.
+        .unschedulable While true, the scheduler places no new pods here.
+        .taints Keep away the pods that do not tolerate them.
+        .podCIDR The address range of the node's pods.
         Event A short-lived note about something that happened to an object.
         Lease A claim that its holder must keep renewing, for heartbeats and leader election.
         ComponentStatus The health of a control plane component. Deprecated.
         LimitRange Default, minimum and maximum resources for each object in a namespace.
+        LimitRangeSpec Defaults and bounds for a namespace.
+        .limits One entry for each type: Container, Pod or PersistentVolumeClaim.
         ResourceQuota Caps the total resources and object counts of a namespace.
+        ResourceQuotaSpec The limits of a namespace.
+        .hard The maximum of each resource, such as pods or requests.cpu.
+        .scopes Only objects in all of these scopes count.
         PersistentVolume A piece of storage that a claim can bind to.
+        PersistentVolumeSpec A volume's size, location and life cycle.
+        .capacity The size, as storage.
+        .accessModes ReadWriteOnce, ReadWriteOncePod, ReadOnlyMany or ReadWriteMany.
+        .storageClassName Only claims of this class bind to the volume.
+        .persistentVolumeReclaimPolicy After its claim is deleted: Retain (default) or Delete.
+        .claimRef The claim that holds the volume, or that it is reserved for.
+        .nodeAffinity The nodes that can reach the volume.
         PersistentVolumeClaim A request for storage that pods can mount.
         PersistentVolumeClaimSpec The storage that a claim needs.
         .accessModes ReadWriteOnce, ReadWriteOncePod, ReadOnlyMany or ReadWriteMany.
         .resources The size, as requests.storage.
         .storageClassName The class that provides the volume. Omit it for the default class.
         StorageClass Says how volumes are provisioned for claims that name it.
+        .provisioner The program that creates the volumes. Cannot change.
+        .reclaimPolicy For the volumes of deleted claims: Delete (default) or Retain.
+        .volumeBindingMode Immediate (default), or WaitForFirstConsumer to wait for a pod.
+        .allowVolumeExpansion If true, claims of this class may grow.
         VolumeAttachment Asks a storage driver to attach a volume to a node.
         VolumeAttributesClass Driver settings that can change during a volume's life.
         CSIDriver The capabilities of a storage driver.
         CSINode The storage drivers on one node.
         CSIStorageCapacity The space that a storage driver has left in part of the cluster.
         ServiceAccount An identity for pods that call the API.
+        .automountServiceAccountToken Set to false to give its pods no API token by default.
+        .imagePullSecrets Registry credentials for its pods that list none.
         Role Permissions within one namespace.
+        .rules What the role allows. Rules cannot deny.
         ClusterRole Permissions that can be granted cluster-wide or in any namespace.
+        .rules What the role allows. Rules cannot deny.
+        .aggregationRule Fills rules from the ClusterRoles that match these selectors.
         RoleBinding Grants a Role or ClusterRole within one namespace.
+        .roleRef The Role or ClusterRole to grant. Cannot change.
+        .subjects The users, groups and ServiceAccounts that get the role.
         ClusterRoleBinding Grants a ClusterRole everywhere.
+        .roleRef The ClusterRole to grant. Cannot change.
+        .subjects The users, groups and ServiceAccounts that get the role.
         PolicyRule Allows some verbs on some resources. * matches everything.
         .apiGroups The groups of the resources. The core group is the empty string.
         .resources Plural names, such as pods or pods/log.
         .verbs Such as get, list, watch, create, update, patch and delete.
         CertificateSigningRequest Asks a signer for an X.509 certificate.
+        CertificateSigningRequestSpec The certificate to issue. Cannot change.
+        .request A PKCS #10 request in PEM form, encoded as base64.
+        .signerName The signer, such as kubernetes.io/kube-apiserver-client.
+        .usages What the key is for, such as client auth.
         TokenRequest Asks for an expiring token of a ServiceAccount.
         TokenReview Asks which user a token belongs to.
         SelfSubjectReview Asks who the caller is.
