@@ -6,14 +6,17 @@ import pathlib
 import signal
 import socket
 import ssl
+import subprocess
 import unittest
 from socket import SOCK_DGRAM
 
 from cluster import run, wait_for
+from hosts import Lan
 from network import HOST, NetworkCluster, exchange, require_isolated_root, start_neighbour
 from policy_cases import PolicyCases
 
 NODES = ["10.244.1.1", "10.244.2.1"]
+needs_ipvs = unittest.skipUnless(os.path.exists("/proc/net/ip_vs"), "needs IPVS; see tools/in-vm")
 
 
 class Services(PolicyCases, unittest.TestCase):
@@ -209,14 +212,51 @@ class Services(PolicyCases, unittest.TestCase):
         self.c.wait("b", address)
 
 
+class SlowStop(unittest.TestCase):
+    def test_a_slow_network_process_still_removes_its_rules(self):
+        require_isolated_root()
+        cluster = NetworkCluster()
+        self.addCleanup(cluster.close)
+        cluster.up()
+        self.assertIn("10.96.", Services.rules())
+        network = cluster.pid("network")
+        os.kill(network, signal.SIGSTOP)
+        with self.assertRaises(subprocess.TimeoutExpired):
+            cluster.stop(seconds=9)
+        os.kill(network, signal.SIGCONT)
+        cluster.process.wait(timeout=30)
+        self.assertNotIn("10.96.", Services.rules())
+
+
 class Iptables(Services):
     MODE = "iptables"
     LIST = "iptables-save"
     FLUSH = "iptables -t nat -F"
 
 
-@unittest.skipUnless(os.path.exists("/proc/net/ip_vs"), "needs IPVS; see tools/in-vm")
+@needs_ipvs
 class IPVS(Services):
     MODE = "ipvs"
     LIST = "nft list ruleset; ipvsadm -Sn"
     FLUSH = "ipvsadm --clear"
+
+
+@needs_ipvs
+class IPVSAcrossHosts(unittest.TestCase):
+    def test_a_service_reaches_a_pod_on_another_host(self):
+        lan = Lan()
+        self.addCleanup(lan.close)
+        server, agent = lan.add("s1"), lan.add("a1")
+        server.start("server", "--cluster-init", "--proxy-mode=ipvs", "--runtime=process").ready()
+        agent.join("agent", server, "--runtime=process").ready()
+        pod = server.pod("web", "a1")
+        address = server.create("Service", "web", {
+            "type": "NodePort", "selector": {"app": "web"},
+            "ports": [{"port": 80, "targetPort": 8080, "nodePort": 30080}]})["spec"]["clusterIP"]
+        for host in server, agent:
+            host.wait("web", address)
+            HOST.wait("web", host.address, 30080)
+            self.assertIn(f"-t {address}:80 -r {pod}:8080", host.run("ipvsadm", "-Sn").out)
+        agent.stop()
+        agent.run("martlet", "reset")
+        self.assertEqual(agent.run("ipvsadm", "-Sn").out, "")

@@ -67,7 +67,8 @@ public final class IPVSBackend: ProxyBackend {
     private func localRoutes(_ verb: String) -> [String] {
         var targets: [String] = host.nodes.map(\.address).filter(host.clusterRange.contains)
             .map(\.description)
-        if host.ownsServiceRange { targets.append("\(host.serviceRange) src \(host.hostAddress)") }
+        let source: IPAddress = host.sourceAddress ?? host.hostAddress
+        if host.ownsServiceRange { targets.append("\(host.serviceRange) src \(source)") }
         return targets.map { "route \(verb) local \($0) dev \(interface) metric 1" }
     }
 
