@@ -20,7 +20,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "comparisons"))
 
 from cluster import wait_for  # noqa: E402
 from crd import create, family  # noqa: E402
-from kube_compare_servers import Server, missing_peer, start_servers  # noqa: E402
+from kube_compare_servers import Server, missing_peer, peer_versions, start_servers  # noqa: E402
 from ratio_plot import Ratio, plot  # noqa: E402
 
 CORE = "/api/v1/namespaces/bench"
@@ -177,8 +177,7 @@ def main(arguments: list[str]) -> int:
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     with ExitStack() as stack:
         servers = start_servers(stack, for_load=True)
-        version = servers[0].send("GET", "/version").body["gitVersion"]
         print(f"server CPU per request, {options.pods:,} pods, {options.clients} clients, "
-              f"kube-apiserver {version}", flush=True)
+              f"{peer_versions()}", flush=True)
         compare([System(server, options, stack) for server in servers], options)
     return 0

@@ -63,7 +63,7 @@ def main(arguments: list[str]) -> int:
     parser.add_argument("--nodes", type=int, default=5000, help="default: %(default)s")
     parser.add_argument("--pods", type=int, default=5000,
                         help="pods in a rate row (default: %(default)s)")
-    parser.add_argument("--seconds", type=float, default=120,
+    parser.add_argument("--seconds", type=float, default=240,
                         help="time limit of a rate row (default: %(default)s)")
     capacity = parser.add_argument_group("the rows tenth and full")
     capacity.add_argument("--pods-per-node", type=int, default=30, help="default: %(default)s")
@@ -71,7 +71,7 @@ def main(arguments: list[str]) -> int:
                           help="pods asked for and not yet running (default: %(default)s)")
     capacity.add_argument("--pod-traffic", action="store_true",
                           help="also each pod's Pending status, token, reads and Events")
-    capacity.add_argument("--capacity-seconds", type=float, default=300,
+    capacity.add_argument("--capacity-seconds", type=float, default=600,
                           help="time limit of a row (default: %(default)s)")
     capacity.add_argument("--rest", type=float, default=20,
                           help="seconds to go on after the last pod (default: %(default)s)")

@@ -59,6 +59,15 @@ def peer(name: str) -> Path:
     return Path(os.environ.get(PEERS[name], "/usr/bin")) / name
 
 
+def peer_versions() -> str:
+    """Such as "kube-apiserver v1.34.3, etcd 3.5.1"."""
+    def version(name: str) -> str:
+        text = subprocess.check_output([peer(name), "--version"], text=True)
+        return text.splitlines()[0].split()[-1]
+
+    return ", ".join(f"{name} {version(name)}" for name in PEERS)
+
+
 def missing_peer() -> str | None:
     return next((f"{name} is not in ${PEERS[name]}" for name in PEERS if not peer(name).exists()),
                 None)
