@@ -50,6 +50,8 @@ class Outcome:
     passed: int
     failed: int
     skipped: int
+    # The names and tracebacks of the failed tests.
+    details: str
 
     def __str__(self):
         skipped = f", {self.skipped} skipped" if self.skipped else ""
@@ -78,11 +80,18 @@ def select(part):
     return parallel, alone
 
 
+def shorten(text):
+    return text if len(text) <= 2000 else f"{text[:1400]}\n[...]\n{text[-600:]}"
+
+
 def work(module, report, part):
     runner = unittest.TextTestRunner(verbosity=2, resultclass=CountingResult)
     result = runner.run(load(module, part))
-    failed = len(result.failures) + len(result.errors) + len(result.unexpectedSuccesses)
-    pathlib.Path(report).write_text(json.dumps([result.passed, failed, len(result.skipped)]))
+    failures = [f"FAILED {test}\n{shorten(trace)}"
+                for test, trace in result.failures + result.errors]
+    failures += [f"FAILED {test}: unexpected success\n" for test in result.unexpectedSuccesses]
+    pathlib.Path(report).write_text(
+        json.dumps([result.passed, len(failures), len(result.skipped), "".join(failures)]))
 
 
 def run_isolated(module, arguments):
@@ -99,11 +108,12 @@ def run_isolated(module, arguments):
         except subprocess.TimeoutExpired:
             problem = f"timed out after {timeout:g} s"
         counts = report.read()
-        outcome = Outcome(module, time.monotonic() - start,
-                          *(json.loads(counts) if counts and not problem else (0, 1, 0)))
         log.seek(0)
-        print(f"-- {module}\n{log.read().decode(errors='replace')}{problem}", flush=True)
-    return outcome
+        output = log.read().decode(errors="replace") + problem
+    print(f"-- {module}\n{output}", flush=True)
+    unfinished = (0, 1, 0, f"FAILED {module}\n{output[-600:]}\n")
+    return Outcome(module, time.monotonic() - start,
+                   *(json.loads(counts) if counts and not problem else unfinished))
 
 
 def main():
@@ -127,6 +137,8 @@ def main():
     outcomes += [run_isolated(module, arguments) for module in alone]
     for outcome in sorted(outcomes, key=lambda outcome: (outcome.failed, outcome.seconds)):
         print(outcome)
+    # Repeated here because a CI log may keep only its end.
+    print("".join(outcome.details for outcome in outcomes), end="")
     failed = sum(outcome.failed for outcome in outcomes)
     print(f"{sum(outcome.passed for outcome in outcomes)} passed, {failed} failed")
     return 1 if failed or not (outcomes or arguments.allow_empty) else 0
