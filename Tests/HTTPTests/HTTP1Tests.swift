@@ -1,4 +1,5 @@
 import Basics
+import Dispatch
 import HTTP
 import NIOCore
 import Testing
@@ -60,6 +61,32 @@ struct HTTP1Tests {
                     + String(repeating: "x", count: 300_000), port: server.port)
         }
         #expect(answer.hasSuffix("/a"))
+    }
+
+    @Test func `What is sent from another thread precedes later work on the loop`() async throws {
+        let hopping = handler { _, writer in
+            guard let loop: any WorkQueue = LoopExecutor.currentQueue else { return }
+            let gate = DispatchSemaphore(value: 0)
+            writer.start(status: 200, headers: ["content-length": "4"])
+            await withTaskExecutorPreference(globalConcurrentExecutor) {
+                // The loop is busy, and other work is already waiting for it.
+                await withCheckedContinuation { (entered: CheckedContinuation<Void, Never>) in
+                    loop.run {
+                        entered.resume()
+                        gate.wait()
+                    }
+                }
+                loop.run {}
+                try? await writer.write(Bytes("body".utf8))
+                loop.run { writer.finish() }
+                gate.signal()
+            }
+        }
+        let answer = try await withServer(hopping.onEventLoop()) { server, _ in
+            try await ask(
+                "GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n", port: server.port)
+        }
+        #expect(answer.hasSuffix("\r\n\r\nbody"))
     }
 
     @Test func `A streamed answer is chunked`() async throws {

@@ -40,8 +40,10 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
         buffered.wrappingAdd(count, ordering: .relaxed)
     }
 
+    /// A task returns to the loop through the mailbox. On another queue, what it sent while it was
+    /// away could be overtaken by what it sends afterwards.
     private func onLoop(_ body: @escaping @Sendable () -> Void) {
-        if eventLoop.inEventLoop { body() } else { eventLoop.execute(body) }
+        if eventLoop.inEventLoop { body() } else { handler.mailbox.run(body) }
     }
 
     func sendHead(status: Int, headers: HTTPHeaders) {
