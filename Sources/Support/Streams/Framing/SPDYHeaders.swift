@@ -1,6 +1,6 @@
 import CZlib
 import HTTP
-import NIOCore
+package import NIOCore
 
 /// Decompresses the header blocks of one SPDY connection, which form one zlib stream.
 @safe final class SPDYHeaderDecoder: @unchecked Sendable {
@@ -88,7 +88,7 @@ import NIOCore
 
 extension ByteBuffer {
     /// Writes a few short headers as a stored deflate block, which needs no compressor.
-    mutating func writeSPDYHeaders(_ headers: [String: String], isFirst: Bool) {
+    package mutating func writeSPDYHeaders(_ headers: [String: String], isFirst: Bool) {
         var plain: ByteBuffer = ByteBuffer(integer: UInt32(headers.count))
         for (name, value) in headers {
             plain.writeCounted(name)

@@ -47,7 +47,7 @@ public struct PortForwardSession: Sendable {
 
     /// Each connection is a pair of streams with one request id: one for errors, one for data.
     private func serve(_ client: SPDYConnection) async throws {
-        let open: Locked<[UInt32: any RuntimeChannels]> = Locked([:])
+        let open: Locked<[UInt32: ForwardedConnection]> = Locked([:])
         try await withThrowingDiscardingTaskGroup { tasks in
             defer { tasks.cancelAll() }
             var unpaired: [String: UInt32] = [:]
@@ -65,17 +65,21 @@ public struct PortForwardSession: Sendable {
                     }
                     let (data, errors) = headers["streamtype"] == "data" ? (id, other) : (other, id)
                     let pod: any RuntimeChannels = await dial(UInt16(headers["port"] ?? "") ?? 0)
-                    open.withLock { $0[data] = pod }
+                    open.withLock { $0[data] = ForwardedConnection(pod: pod) }
                     tasks.addTask {
-                        await copy(from: pod) { try await client.send($1, on: $0 ? errors : data) }
+                        await copy(from: pod) { isError, bytes in
+                            if !isError, bytes == nil {
+                                open.withLock { $0[data]?.hasOutputEnded = true }
+                            }
+                            try await client.send(bytes, on: isError ? errors : data)
+                        }
                         open.withLock { $0[data] = nil }
                     }
                 case .data(let id, let bytes):
-                    try? await open.withLock { $0[id] }?.send(
+                    try? await open.withLock { $0[id] }?.pod.send(
                         ChannelMessage(ChannelID.input, bytes))
-                case .ended(let id):
-                    try? await open.withLock { $0[id] }?.send(ChannelMessage(ChannelID.input, nil))
-                case .reset(let id): open.withLock { $0[id] }?.close()
+                case .ended(let id): await open.withLock { $0[id] }?.endInput()
+                case .reset(let id): await open.withLock { $0[id] }?.reset()
                 case .accepted: break
                 }
             }
@@ -147,6 +151,19 @@ public struct PortForwardSession: Sendable {
         } catch {
             return FailedPort("error forwarding port \(port): \(error)")
         }
+    }
+}
+
+private struct ForwardedConnection: Sendable {
+    let pod: any RuntimeChannels
+    var hasOutputEnded: Bool = false
+
+    func endInput() async { try? await pod.send(ChannelMessage(ChannelID.input, nil)) }
+
+    /// kubectl resets a data stream that has ended, and containerd reports an error only after
+    /// that end. Closing the connection then would lose the error.
+    func reset() async {
+        if hasOutputEnded { await endInput() } else { pod.close() }
     }
 }
 
