@@ -22,7 +22,8 @@ public struct Martlet: AsyncParsableCommand {
     public static func start() async {
         martlet_survive_file_limit()
         do {
-            await main(try ConfigFile.expand(Array(CommandLine.arguments.dropFirst())))
+            let arguments: [String] = LeadingFlags.reorder(Array(CommandLine.arguments.dropFirst()))
+            await main(try ConfigFile.expand(arguments))
         } catch {
             reportError(error)
             exit(withError: ExitCode.validationFailure)

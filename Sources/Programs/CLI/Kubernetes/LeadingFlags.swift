@@ -1,0 +1,21 @@
+/// Accepts `martlet -n shop history …`, the order that kubectl users are used to.
+package enum LeadingFlags {
+    private static let names: Set<Substring> = [
+        "--kubeconfig", "--context", "-n", "--namespace", "--token", "--as", "--as-group",
+    ]
+    private static let commands: Set<String> = ["history", "diff", "undo", "apply", "dashboard"]
+
+    /// Moves a subcommand in front of the connection flags that precede it.
+    package static func reorder(_ arguments: [String]) -> [String] {
+        var index: Int = 0
+        while index < arguments.count {
+            let word: String = arguments[index]
+            if commands.contains(word) {
+                return [word] + arguments[..<index] + arguments[(index + 1)...]
+            }
+            guard word.hasPrefix("-n") || names.contains(word.prefix { $0 != "=" }) else { break }
+            index += names.contains(word[...]) ? 2 : 1
+        }
+        return arguments
+    }
+}
