@@ -57,6 +57,23 @@ struct AutoscalerTests {
         cluster.settle()
     }
 
+    @Test func boundsApplyToATargetWithoutASelector() {
+        var cluster = TestCluster([Autoscaler { _, _ in .success([:]) }])
+        let metadata: JSON = ["name": "web", "namespace": "default"]
+        let target: JSON = ["metadata": metadata, "spec": ["replicas": 1]]
+        cluster.put(Object(kind: .replicaSet, json: target))
+        let spec: JSON = [
+            "minReplicas": 3, "maxReplicas": 5,
+            "scaleTargetRef": ["apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web"],
+        ]
+        cluster.create(.horizontalPodAutoscaler, ["metadata": metadata, "spec": spec])
+        cluster.settle()
+        cluster.wait(seconds: 16)
+        #expect(cluster.get(.replicaSet, "web")?.spec["replicas"] == 3)
+        let reason = cluster.reason(.horizontalPodAutoscaler, "web", "ScalingActive")
+        #expect(reason == "InvalidSelector")
+    }
+
     static let cases: [([Int], Int)] = [
         ([120, 120, 120, 120], 6), ([87, 87, 87, 87], 4), ([40, 40, 40, 40], 2), ([0, 0, 0, 0], 1),
         ([900, 900, 900, 900], 8), ([120, 120], 4), ([0, 0], 3), ([], 4),

@@ -34,9 +34,14 @@ struct ScalingRound {
             set("ScalingActive", false, "ScalingDisabled", "the target is scaled to zero")
             return 0
         }
-        guard let selector: LabelSelector = ownSelector(target, &work) else { return 0 }
+        guard isOnlyAutoscaler(&work) else { return 0 }
         var desired: Int64 = bounded(current)
         if desired == current {
+            guard let selector: LabelSelector = target.selector else {
+                let message: String = "the target's scale has no valid selector"
+                fail("ScalingActive", "InvalidSelector", message, &work)
+                return 0
+            }
             guard let list = metrics(selector.description) else { return nil }
             let pods: [Object] = work.view.pods(in: work.owner.namespace, matching: selector)
             guard let recommended: Int64 = recommend(current, pods, list, &work) else { return 0 }
@@ -67,10 +72,7 @@ struct ScalingRound {
         return nil
     }
 
-    /// Nil unless the target has a selector and no other autoscaler.
-    private mutating func ownSelector(
-        _ target: ScaleTarget, _ work: inout WorkloadPlan
-    ) -> LabelSelector? {
+    private mutating func isOnlyAutoscaler(_ work: inout WorkloadPlan) -> Bool {
         let names: [String] = work.view.all(
             .horizontalPodAutoscaler, index: Autoscaler.byTarget,
             key: Autoscaler.targetKey(work.owner)
@@ -78,11 +80,9 @@ struct ScalingRound {
         guard names.count <= 1 else {
             let message: String = "autoscalers \(names[0]) and \(names[1]) have the same target"
             fail("ScalingActive", "AmbiguousSelector", message, &work)
-            return nil
+            return false
         }
-        if let selector: LabelSelector = target.selector { return selector }
-        fail("ScalingActive", "InvalidSelector", "the target's scale has no valid selector", &work)
-        return nil
+        return true
     }
 
     /// The highest recommendation. A metric that cannot be read prevents scaling down.
