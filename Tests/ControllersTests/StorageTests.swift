@@ -48,6 +48,29 @@ extension TestCluster {
 }
 
 struct StorageTests {
+    @Test func `An attributes class is kept until no volume or claim names it`() {
+        var cluster = TestCluster.storage(local: false)
+        let attributes: JSON = [
+            "metadata": ["name": "fast"], "driverName": "d", "parameters": ["iops": "9"],
+        ]
+        cluster.create(.volumeAttributesClass, attributes, in: "")
+        let spec: JSON = [
+            "capacity": ["storage": "1Gi"], "accessModes": ["ReadWriteOnce"],
+            "csi": ["driver": "d", "volumeHandle": "h"], "volumeAttributesClassName": "fast",
+        ]
+        cluster.create(.persistentVolume, ["metadata": ["name": "a"], "spec": spec], in: "")
+        cluster.addClaim("one", ["volumeAttributesClassName": "fast"])
+        cluster.settle()
+        cluster.delete(.volumeAttributesClass, "fast", in: "")
+        cluster.delete(.persistentVolume, "a", in: "")
+        cluster.settle()
+        #expect(cluster.all(.persistentVolume).isEmpty)
+        #expect(cluster.all(.volumeAttributesClass).map(\.isBeingDeleted) == [true])
+        cluster.delete(.persistentVolumeClaim, "one")
+        cluster.settle()
+        #expect(cluster.all(.volumeAttributesClass).isEmpty)
+    }
+
     @Test func `The smallest volume that fits is bound, protected and never reused`() {
         var cluster = TestCluster.storage(local: false)
         cluster.addVolume("a", "1Gi")

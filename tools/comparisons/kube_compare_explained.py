@@ -9,11 +9,6 @@ EXPLAINED = [
      r" (events.k8s.io/v1 Event|autoscaling/v1 Horiz)", r"managedFields|conflict"),
     ("an apply of an Event ignores an empty reporter",
      r' Event/.*: apply /reporting\w+=""', r"^upstream 4\d\d, Martlet 200"),
-    ("a VolumeAttributesClass gets no protection finalizer",
-     r"", r"kubernetes\.io/vac-protection"),
-    ("without that finalizer, it is deleted at once",
-     r" VolumeAttributesClass/.*: delete",
-     r"^\.metadata\.deletion\w+: .*Martlet null"),
     ("the user of a client certificate has no credential-id",
      r" CertificateSigningRequest/", r"^\.spec\.extra: .*X509SHA256"),
     # Deliberate.

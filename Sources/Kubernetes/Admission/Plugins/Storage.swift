@@ -3,15 +3,18 @@ import Kinds
 import Objects
 import Views
 
-/// Adds the finalizer that keeps a volume or claim while it is in use.
+/// Adds the finalizer that keeps a volume, claim or attributes class while it is in use.
 struct StorageProtection: MutatingAdmission {
-    func handles(_ request: AdmissionRequest) -> Bool {
-        request.creates(.persistentVolumeClaim) || request.creates(.persistentVolume)
+    private func finalizer(for request: AdmissionRequest) -> String? {
+        if request.creates(.persistentVolumeClaim) { return "kubernetes.io/pvc-protection" }
+        if request.creates(.persistentVolume) { return "kubernetes.io/pv-protection" }
+        return request.creates(.volumeAttributesClass) ? "kubernetes.io/vac-protection" : nil
     }
 
+    func handles(_ request: AdmissionRequest) -> Bool { finalizer(for: request) != nil }
+
     func mutate(_ request: inout AdmissionRequest, _ session: AdmissionSession) {
-        let isVolume: Bool = request.kind == .persistentVolume
-        let finalizer = isVolume ? "kubernetes.io/pv-protection" : "kubernetes.io/pvc-protection"
+        guard let finalizer: String = finalizer(for: request) else { return }
         var object = Object(kind: request.kind, json: request.object)
         if !object.finalizers.contains(finalizer) { object.finalizers.append(finalizer) }
         request.object = object.json
