@@ -200,16 +200,17 @@ class NodeCare(PodTools, unittest.TestCase):
             "OutOfcpu": pod("large", container(IDLE, resources={"requests": {"cpu": "9000"}})),
             "NodePorts": pod("port", container(IDLE, ports=ports)),
             "NodeAffinity": pod("picky", container(IDLE), nodeSelector={"disk": "fast"}),
-            "UnsupportedField": pod("users", container(IDLE), hostUsers=False)}
+            "UnsupportedField": pod("remote", container(IDLE), volumes=[
+                {"name": "v", "nfs": {"server": "localhost", "path": "/"}}])}
         self.create(pod("holder", container(IDLE, resources=dongle, ports=ports)),
                     *refused.values())
         for reason, one in refused.items():
             self.assertEqual(self.finished(one["metadata"]["name"])["reason"], reason)
             shown = self.cluster.kubectl("get", "pod", one["metadata"]["name"], "--no-headers")
             self.assertEqual(shown.out.split()[2], reason)
-        self.event("users", "spec.hostUsers")
+        self.event("remote", r"spec.volumes\[0\].nfs")
         self.assertIn("has no log: the pod has ended",
-                      self.cluster.kubectl("logs", "users", check=False).err)
+                      self.cluster.kubectl("logs", "remote", check=False).err)
         self.create(pod("late", container(image="absent:1"), activeDeadlineSeconds=1))
         self.assertEqual(self.finished("late")["reason"], "DeadlineExceeded")
         self.assertEqual(self.main("late")["state"]["terminated"]["exitCode"], 137)

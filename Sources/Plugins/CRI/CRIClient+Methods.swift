@@ -5,9 +5,8 @@ extension CRIClient {
         try await call("Version", CRIIdentifier("0.1.0"), seconds: 10)
     }
 
-    public func conditions() async throws(CRIError) -> [CRIRuntimeCondition] {
-        let response: CRIStatusResponse = try await call("Status", CRIIdentifier(), seconds: 10)
-        return response.status.conditions
+    public func status() async throws(CRIError) -> CRIStatusResponse {
+        try await call("Status", CRIIdentifier(), seconds: 10)
     }
 
     public func setPodRange(_ cidr: String) async throws(CRIError) {

@@ -146,6 +146,40 @@ public nonisolated enum CRINamespaceMode: SwiftProtobuf.Enum, Swift.CaseIterable
 
 }
 
+public nonisolated enum CRISupplementalGroupsPolicy: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+  case merge // = 0
+  case strict // = 1
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .merge
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .merge
+    case 1: self = .strict
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .merge: return 0
+    case .strict: return 1
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [CRISupplementalGroupsPolicy] = [
+    .merge,
+    .strict,
+  ]
+
+}
+
 public nonisolated enum CRIPodSandboxState: SwiftProtobuf.Enum, Swift.CaseIterable {
   public typealias RawValue = Int
   case sandboxReady // = 0
@@ -263,11 +297,72 @@ public nonisolated struct CRIStatusResponse: Sendable {
   /// Clears the value of `status`. Subsequent reads from it will return its default value.
   public mutating func clearStatus() {self._status = nil}
 
+  public var runtimeHandlers: [CRIRuntimeHandler] = []
+
+  public var features: CRIRuntimeFeatures {
+    get {_features ?? CRIRuntimeFeatures()}
+    set {_features = newValue}
+  }
+  /// Returns true if `features` has been explicitly set.
+  public var hasFeatures: Bool {self._features != nil}
+  /// Clears the value of `features`. Subsequent reads from it will return its default value.
+  public mutating func clearFeatures() {self._features = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _status: CRIRuntimeStatus? = nil
+  fileprivate var _features: CRIRuntimeFeatures? = nil
+}
+
+public nonisolated struct CRIRuntimeHandler: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var name: String = String()
+
+  public var features: CRIRuntimeHandlerFeatures {
+    get {_features ?? CRIRuntimeHandlerFeatures()}
+    set {_features = newValue}
+  }
+  /// Returns true if `features` has been explicitly set.
+  public var hasFeatures: Bool {self._features != nil}
+  /// Clears the value of `features`. Subsequent reads from it will return its default value.
+  public mutating func clearFeatures() {self._features = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _features: CRIRuntimeHandlerFeatures? = nil
+}
+
+public nonisolated struct CRIRuntimeHandlerFeatures: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var recursiveReadOnlyMounts: Bool = false
+
+  public var userNamespaces: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct CRIRuntimeFeatures: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var supplementalGroupsPolicy: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 public nonisolated struct CRIRuntimeStatus: Sendable {
@@ -347,6 +442,28 @@ public nonisolated struct CRIMount: Sendable {
 
   public var propagation: CRIMountPropagation = .propagationPrivate
 
+  public var uidMappings: [CRIIDMapping] = []
+
+  public var gidMappings: [CRIIDMapping] = []
+
+  public var recursiveReadOnly: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct CRIIDMapping: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var hostID: UInt32 = 0
+
+  public var containerID: UInt32 = 0
+
+  public var length: UInt32 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -364,6 +481,33 @@ public nonisolated struct CRINamespaceOption: Sendable {
   public var ipc: CRINamespaceMode = .pod
 
   public var targetID: String = String()
+
+  public var usernsOptions: CRIUserNamespace {
+    get {_usernsOptions ?? CRIUserNamespace()}
+    set {_usernsOptions = newValue}
+  }
+  /// Returns true if `usernsOptions` has been explicitly set.
+  public var hasUsernsOptions: Bool {self._usernsOptions != nil}
+  /// Clears the value of `usernsOptions`. Subsequent reads from it will return its default value.
+  public mutating func clearUsernsOptions() {self._usernsOptions = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _usernsOptions: CRIUserNamespace? = nil
+}
+
+public nonisolated struct CRIUserNamespace: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var mode: CRINamespaceMode = .pod
+
+  public var uids: [CRIIDMapping] = []
+
+  public var gids: [CRIIDMapping] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -911,6 +1055,11 @@ public nonisolated struct CRILinuxContainerSecurityContext: @unchecked Sendable 
   public var hasApparmor: Bool {_storage._apparmor != nil}
   /// Clears the value of `apparmor`. Subsequent reads from it will return its default value.
   public mutating func clearApparmor() {_uniqueStorage()._apparmor = nil}
+
+  public var supplementalGroupsPolicy: CRISupplementalGroupsPolicy {
+    get {_storage._supplementalGroupsPolicy}
+    set {_uniqueStorage()._supplementalGroupsPolicy = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1629,6 +1778,10 @@ nonisolated extension CRINamespaceMode: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0POD\0\u{1}CONTAINER\0\u{1}NODE\0\u{1}TARGET\0")
 }
 
+nonisolated extension CRISupplementalGroupsPolicy: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0Merge\0\u{1}Strict\0")
+}
+
 nonisolated extension CRIPodSandboxState: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SANDBOX_READY\0\u{1}SANDBOX_NOTREADY\0")
 }
@@ -1704,7 +1857,7 @@ nonisolated extension CRIVersionResponse: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension CRIStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StatusResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}status\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}status\0\u{4}\u{2}runtime_handlers\0\u{1}features\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1713,6 +1866,8 @@ nonisolated extension CRIStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._M
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._status) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.runtimeHandlers) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._features) }()
       default: break
       }
     }
@@ -1726,11 +1881,123 @@ nonisolated extension CRIStatusResponse: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._status {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if !self.runtimeHandlers.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.runtimeHandlers, fieldNumber: 3)
+    }
+    try { if let v = self._features {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: CRIStatusResponse, rhs: CRIStatusResponse) -> Bool {
     if lhs._status != rhs._status {return false}
+    if lhs.runtimeHandlers != rhs.runtimeHandlers {return false}
+    if lhs._features != rhs._features {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRIRuntimeHandler: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RuntimeHandler"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}features\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._features) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try { if let v = self._features {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRIRuntimeHandler, rhs: CRIRuntimeHandler) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs._features != rhs._features {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRIRuntimeHandlerFeatures: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RuntimeHandlerFeatures"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}recursive_read_only_mounts\0\u{3}user_namespaces\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.recursiveReadOnlyMounts) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.userNamespaces) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.recursiveReadOnlyMounts != false {
+      try visitor.visitSingularBoolField(value: self.recursiveReadOnlyMounts, fieldNumber: 1)
+    }
+    if self.userNamespaces != false {
+      try visitor.visitSingularBoolField(value: self.userNamespaces, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRIRuntimeHandlerFeatures, rhs: CRIRuntimeHandlerFeatures) -> Bool {
+    if lhs.recursiveReadOnlyMounts != rhs.recursiveReadOnlyMounts {return false}
+    if lhs.userNamespaces != rhs.userNamespaces {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRIRuntimeFeatures: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RuntimeFeatures"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}supplemental_groups_policy\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBoolField(value: &self.supplementalGroupsPolicy) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.supplementalGroupsPolicy != false {
+      try visitor.visitSingularBoolField(value: self.supplementalGroupsPolicy, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRIRuntimeFeatures, rhs: CRIRuntimeFeatures) -> Bool {
+    if lhs.supplementalGroupsPolicy != rhs.supplementalGroupsPolicy {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1898,7 +2165,7 @@ nonisolated extension CRIPortMapping: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension CRIMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Mount"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}container_path\0\u{3}host_path\0\u{1}readonly\0\u{2}\u{2}propagation\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}container_path\0\u{3}host_path\0\u{1}readonly\0\u{2}\u{2}propagation\0\u{3}uid_mappings\0\u{3}gid_mappings\0\u{3}recursive_read_only\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1910,6 +2177,9 @@ nonisolated extension CRIMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 2: try { try decoder.decodeSingularStringField(value: &self.hostPath) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.readonly) }()
       case 5: try { try decoder.decodeSingularEnumField(value: &self.propagation) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.uidMappings) }()
+      case 7: try { try decoder.decodeRepeatedMessageField(value: &self.gidMappings) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.recursiveReadOnly) }()
       default: break
       }
     }
@@ -1928,6 +2198,15 @@ nonisolated extension CRIMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if self.propagation != .propagationPrivate {
       try visitor.visitSingularEnumField(value: self.propagation, fieldNumber: 5)
     }
+    if !self.uidMappings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.uidMappings, fieldNumber: 6)
+    }
+    if !self.gidMappings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.gidMappings, fieldNumber: 7)
+    }
+    if self.recursiveReadOnly != false {
+      try visitor.visitSingularBoolField(value: self.recursiveReadOnly, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1936,6 +2215,49 @@ nonisolated extension CRIMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs.hostPath != rhs.hostPath {return false}
     if lhs.readonly != rhs.readonly {return false}
     if lhs.propagation != rhs.propagation {return false}
+    if lhs.uidMappings != rhs.uidMappings {return false}
+    if lhs.gidMappings != rhs.gidMappings {return false}
+    if lhs.recursiveReadOnly != rhs.recursiveReadOnly {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRIIDMapping: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".IDMapping"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}host_id\0\u{3}container_id\0\u{1}length\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.hostID) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.containerID) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.length) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.hostID != 0 {
+      try visitor.visitSingularUInt32Field(value: self.hostID, fieldNumber: 1)
+    }
+    if self.containerID != 0 {
+      try visitor.visitSingularUInt32Field(value: self.containerID, fieldNumber: 2)
+    }
+    if self.length != 0 {
+      try visitor.visitSingularUInt32Field(value: self.length, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRIIDMapping, rhs: CRIIDMapping) -> Bool {
+    if lhs.hostID != rhs.hostID {return false}
+    if lhs.containerID != rhs.containerID {return false}
+    if lhs.length != rhs.length {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1943,7 +2265,7 @@ nonisolated extension CRIMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension CRINamespaceOption: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".NamespaceOption"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}network\0\u{1}pid\0\u{1}ipc\0\u{3}target_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}network\0\u{1}pid\0\u{1}ipc\0\u{3}target_id\0\u{3}userns_options\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1955,12 +2277,17 @@ nonisolated extension CRINamespaceOption: SwiftProtobuf.Message, SwiftProtobuf._
       case 2: try { try decoder.decodeSingularEnumField(value: &self.pid) }()
       case 3: try { try decoder.decodeSingularEnumField(value: &self.ipc) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.targetID) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._usernsOptions) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if self.network != .pod {
       try visitor.visitSingularEnumField(value: self.network, fieldNumber: 1)
     }
@@ -1973,6 +2300,9 @@ nonisolated extension CRINamespaceOption: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.targetID.isEmpty {
       try visitor.visitSingularStringField(value: self.targetID, fieldNumber: 4)
     }
+    try { if let v = self._usernsOptions {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1981,6 +2311,47 @@ nonisolated extension CRINamespaceOption: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.pid != rhs.pid {return false}
     if lhs.ipc != rhs.ipc {return false}
     if lhs.targetID != rhs.targetID {return false}
+    if lhs._usernsOptions != rhs._usernsOptions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRIUserNamespace: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".UserNamespace"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}mode\0\u{1}uids\0\u{1}gids\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.mode) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.uids) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.gids) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.mode != .pod {
+      try visitor.visitSingularEnumField(value: self.mode, fieldNumber: 1)
+    }
+    if !self.uids.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.uids, fieldNumber: 2)
+    }
+    if !self.gids.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.gids, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRIUserNamespace, rhs: CRIUserNamespace) -> Bool {
+    if lhs.mode != rhs.mode {return false}
+    if lhs.uids != rhs.uids {return false}
+    if lhs.gids != rhs.gids {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2784,7 +3155,7 @@ nonisolated extension CRICapability: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".LinuxContainerSecurityContext"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}capabilities\0\u{1}privileged\0\u{3}namespace_options\0\u{3}selinux_options\0\u{3}run_as_user\0\u{3}run_as_username\0\u{3}readonly_rootfs\0\u{3}supplemental_groups\0\u{4}\u{3}no_new_privs\0\u{3}run_as_group\0\u{3}masked_paths\0\u{3}readonly_paths\0\u{1}seccomp\0\u{1}apparmor\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}capabilities\0\u{1}privileged\0\u{3}namespace_options\0\u{3}selinux_options\0\u{3}run_as_user\0\u{3}run_as_username\0\u{3}readonly_rootfs\0\u{3}supplemental_groups\0\u{4}\u{3}no_new_privs\0\u{3}run_as_group\0\u{3}masked_paths\0\u{3}readonly_paths\0\u{1}seccomp\0\u{1}apparmor\0\u{3}supplemental_groups_policy\0")
 
   fileprivate class _StorageClass {
     var _capabilities: CRICapability? = nil
@@ -2801,6 +3172,7 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
     var _readonlyPaths: [String] = []
     var _seccomp: CRISecurityProfile? = nil
     var _apparmor: CRISecurityProfile? = nil
+    var _supplementalGroupsPolicy: CRISupplementalGroupsPolicy = .merge
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2825,6 +3197,7 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
       _readonlyPaths = source._readonlyPaths
       _seccomp = source._seccomp
       _apparmor = source._apparmor
+      _supplementalGroupsPolicy = source._supplementalGroupsPolicy
     }
   }
 
@@ -2857,6 +3230,7 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
         case 14: try { try decoder.decodeRepeatedStringField(value: &_storage._readonlyPaths) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._seccomp) }()
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._apparmor) }()
+        case 17: try { try decoder.decodeSingularEnumField(value: &_storage._supplementalGroupsPolicy) }()
         default: break
         }
       }
@@ -2911,6 +3285,9 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
       try { if let v = _storage._apparmor {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
       } }()
+      if _storage._supplementalGroupsPolicy != .merge {
+        try visitor.visitSingularEnumField(value: _storage._supplementalGroupsPolicy, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2934,6 +3311,7 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
         if _storage._readonlyPaths != rhs_storage._readonlyPaths {return false}
         if _storage._seccomp != rhs_storage._seccomp {return false}
         if _storage._apparmor != rhs_storage._apparmor {return false}
+        if _storage._supplementalGroupsPolicy != rhs_storage._supplementalGroupsPolicy {return false}
         return true
       }
       if !storagesAreEqual {return false}

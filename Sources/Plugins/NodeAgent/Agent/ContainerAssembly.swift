@@ -14,6 +14,7 @@ struct ContainerAssembly {
     let image: RuntimeImage?
     /// Where subPaths are mounted until the container has started.
     let pins: String
+    let features: RuntimeFeatures
 
     private static let tokenPath: String = "/var/run/secrets/kubernetes.io/serviceaccount"
 
@@ -127,6 +128,7 @@ struct ContainerAssembly {
                 || CoreV1.Volume(volume).image.exists
             var result = Mount(hostPath: source, containerPath: target, isReadOnly: isReadOnly)
             result.propagation = CoreV1.VolumeMount(mount).mountPropagation
+            result.isRecursivelyReadOnly = features.isRecursivelyReadOnly(CoreV1.VolumeMount(mount))
             mounts.append(result)
             if VolumeFiles.isAPIData(volume) { generated.append(result) }
         }

@@ -247,7 +247,7 @@ extension NodeAgent {
             let assembly = ContainerAssembly(
                 facts: self.podFacts(object, podIP: podIP), sources: sources,
                 volumes: self.volumeDirectory(object.uid), sandbox: self.sandbox(object),
-                image: image, pins: pins)
+                image: image, pins: pins, features: self.runtime.features)
             return try assembly.configuration(container.json, attempt: attempt)
         }
         // The current attempt and the one before keep their logs.

@@ -159,9 +159,10 @@ extension NodeAgent {
                 PodDescription(object), sandbox: sandbox, containers: containers,
                 status: object.status, now: .now(), wall: .now())
             lifecycle.runtimeName = String(runtime.version.prefix { $0 != ":" })
+            lifecycle.features = runtime.features
             if sandbox == nil, rejection == nil {
                 rejection = PodAdmission.rejection(
-                    object, isolation: runtime.host.isolation,
+                    object, isolation: runtime.host.isolation, features: runtime.features,
                     unsafeSysctls: configuration.settings.unsafeSysctls)
             }
             if isNew, rejection == nil { warnOfUnsupportedFields(object, since: nil) }
@@ -204,7 +205,8 @@ extension NodeAgent {
 
     private func warnOfUnsupportedFields(_ pod: Object, since known: PodEntry?) {
         func fields(_ object: Object) -> [String] {
-            UnsupportedFields.of(object, isolation: runtime.host.isolation)
+            UnsupportedFields.of(
+                object, isolation: runtime.host.isolation, features: runtime.features)
         }
         let told: [String] = known.map { fields($0.object) } ?? []
         let place: String = runtime.images == nil ? "the process runtime" : "this node"

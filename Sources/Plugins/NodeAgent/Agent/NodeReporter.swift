@@ -102,6 +102,7 @@ struct NodeReporter: Sendable {
         }
         return conditions(stored) == conditions(wanted)
             && amounts(stored.allocatable) == amounts(wanted.allocatable)
+            && stored.runtimeHandlers.map(\.json) == wanted.runtimeHandlers.map(\.json)
     }
 
     /// The 50 largest, for the scheduler's image locality. Nil if the runtime does not answer.
@@ -175,7 +176,9 @@ struct NodeReporter: Sendable {
             "operatingSystem": "linux", "architecture": .string(facts.architecture),
         ]
         status["conditions"] = .array(conditions(stored["conditions"]?.elements ?? [], wall))
-        return status
+        var result = CoreV1.NodeStatus(status)
+        runtime.features.report(in: &result)
+        return result.json
     }
 
     private func conditions(_ old: [JSON], _ wall: WallTime) -> [JSON] {

@@ -12,9 +12,10 @@ extension CRIMapping {
         "/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger",
     ]
 
-    func sandboxSecurity(_ pod: CoreV1.PodSpec) -> CRILinuxSandboxSecurityContext {
+    func sandboxSecurity(_ sandbox: SandboxConfiguration) -> CRILinuxSandboxSecurityContext {
+        let pod: CoreV1.PodSpec = CoreV1.Pod(sandbox.pod).spec
         var result = CRILinuxSandboxSecurityContext()
-        result.namespaceOptions = namespaces(pod)
+        result.namespaceOptions = namespaces(sandbox)
         // containerd checks this for each new container, so an ephemeral one counts too.
         result.privileged =
             pod.allContainers.contains { $0.securityContext.privileged == true }
@@ -27,18 +28,19 @@ extension CRIMapping {
     }
 
     func containerSecurity(
-        _ container: ContainerConfiguration, in pod: CoreV1.PodSpec
+        _ container: ContainerConfiguration, in sandbox: SandboxConfiguration
     ) -> CRILinuxContainerSecurityContext {
         let own: CoreV1.SecurityContext = CoreV1.Container(container.spec).securityContext
-        let shared: CoreV1.PodSecurityContext = pod.securityContext
+        let shared: CoreV1.PodSecurityContext = CoreV1.Pod(sandbox.pod).spec.securityContext
         var result = CRILinuxContainerSecurityContext()
-        result.namespaceOptions = namespaces(pod)
+        result.namespaceOptions = namespaces(sandbox)
         result.privileged = own.privileged ?? false
         result.noNewPrivs = own.allowPrivilegeEscalation == false
         result.readonlyRootfs = container.isRootReadOnly
         result.capabilities.addCapabilities = container.addedCapabilities
         result.capabilities.dropCapabilities = container.droppedCapabilities
         result.supplementalGroups = container.supplementalGroups.map { Int64($0) }
+        if shared.supplementalGroupsPolicy == "Strict" { result.supplementalGroupsPolicy = .strict }
         if let group = container.group { result.runAsGroup.value = Int64(group) }
         if let user = container.user {
             result.runAsUser.value = Int64(user)
@@ -64,12 +66,27 @@ extension CRIMapping {
         return result
     }
 
-    private func namespaces(_ pod: CoreV1.PodSpec) -> CRINamespaceOption {
+    /// Empty for a pod without a user namespace.
+    static func idMappings(_ sandbox: SandboxConfiguration) -> [CRIIDMapping] {
+        guard let first: UInt32 = sandbox.firstHostID else { return [] }
+        var mapping = CRIIDMapping()
+        mapping.hostID = first
+        mapping.length = HostIDRanges.length
+        return [mapping]
+    }
+
+    private func namespaces(_ sandbox: SandboxConfiguration) -> CRINamespaceOption {
+        let pod: CoreV1.PodSpec = CoreV1.Pod(sandbox.pod).spec
         var result = CRINamespaceOption()
         result.network = pod.hostNetwork ? .node : .pod
         result.ipc = pod.hostIPC ? .node : .pod
         result.pid = pod.shareProcessNamespace == true ? .pod : .container
         if pod.hostPID { result.pid = .node }
+        if sandbox.firstHostID != nil {
+            result.usernsOptions.mode = .pod
+            result.usernsOptions.uids = Self.idMappings(sandbox)
+            result.usernsOptions.gids = Self.idMappings(sandbox)
+        }
         return result
     }
 

@@ -54,7 +54,7 @@ public struct CRIMapping: Sendable {
         config.dnsConfig.searches = sandbox.resolver.searches
         config.dnsConfig.options = sandbox.resolver.options
         config.linux.cgroupParent = cgroups.parent(of: pod)
-        config.linux.securityContext = sandboxSecurity(pod.spec)
+        config.linux.securityContext = sandboxSecurity(sandbox)
         for sysctl in pod.spec.securityContext.sysctls {
             config.linux.sysctls[sysctl.dottedName] = sysctl.value
         }
@@ -97,17 +97,20 @@ public struct CRIMapping: Sendable {
             variable.value = value
             config.envs.append(variable)
         }
-        config.mounts = directory(sandbox).mounts(of: container).map { Self.mount($0) }
+        config.mounts = directory(sandbox).mounts(of: container).map { Self.mount($0, in: sandbox) }
         config.linux.resources = resources(spec, in: pod)
-        config.linux.securityContext = containerSecurity(container, in: pod.spec)
+        config.linux.securityContext = containerSecurity(container, in: sandbox)
         return config
     }
 
-    private static func mount(_ mount: Mount) -> CRIMount {
+    private static func mount(_ mount: Mount, in sandbox: SandboxConfiguration) -> CRIMount {
         var result = CRIMount()
         result.hostPath = mount.hostPath
         result.containerPath = mount.containerPath
         result.readonly = mount.isReadOnly
+        result.recursiveReadOnly = mount.isRecursivelyReadOnly
+        result.uidMappings = idMappings(sandbox)
+        result.gidMappings = result.uidMappings
         if mount.propagation == "HostToContainer" {
             result.propagation = .propagationHostToContainer
         } else if mount.propagation == "Bidirectional" {

@@ -6,9 +6,10 @@ extension CRIRuntime {
     public func createContainer(
         sandbox uid: String, _ container: ContainerConfiguration
     ) async throws(RuntimeError) -> String {
-        guard let sandbox = state.value.sandboxes[uid], let pod = container.sandbox,
+        guard let sandbox = state.value.sandboxes[uid], let given = container.sandbox,
             sandbox.pod.isReady, !state.value.isStopping
         else { throw RuntimeError("CreateContainerError", "the pod has no running sandbox") }
+        let pod: SandboxConfiguration = try await withUserNamespace(given)
         var request = CRICreateContainerRequest()
         request.podSandboxID = sandbox.runtimeID
         request.sandboxConfig = mapping.sandbox(pod, attempt: sandbox.attempt)

@@ -77,7 +77,7 @@ extension CRIRuntime {
         var lastAnswer = MonotonicTime.now()
         while !Task.isCancelled {
             do throws(CRIError) {
-                let failed: CRIRuntimeCondition? = try await client.conditions().first {
+                let failed: CRIRuntimeCondition? = try await readStatus().conditions.first {
                     !$0.status && ["RuntimeReady", "NetworkReady"].contains($0.type)
                 }
                 let problem: String? = failed.map { "\($0.type) is false: \($0.message)" }

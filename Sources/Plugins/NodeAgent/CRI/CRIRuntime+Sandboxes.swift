@@ -7,7 +7,7 @@ extension CRIRuntime {
     public func runPodSandbox(
         _ configuration: SandboxConfiguration
     ) async throws(RuntimeError) -> PodSandbox {
-        let sandbox: PodSandbox = try await startSandbox(configuration)
+        let sandbox: PodSandbox = try await startSandbox(withUserNamespace(configuration))
         try await host.blocking("CreatePodSandboxError") { [mapping] in
             try mapping.cgroups.limit(CoreV1.Pod(configuration.pod))
         }
@@ -73,7 +73,10 @@ extension CRIRuntime {
                 try await client.stopSandbox(sandbox.id)
             }
             if let images { await host.pod(uid).unmountImages(images) }
-            try await host.blocking { [mapping] in mapping.cgroups.remove(pod: uid) }
+            try await host.blocking { [mapping, host] in
+                mapping.cgroups.remove(pod: uid)
+                HostIDRanges().release(host.pod(uid).path)
+            }
         }
     }
 
@@ -83,7 +86,10 @@ extension CRIRuntime {
             for sandbox in try await client.retrying.sandboxes(labels: mapping.selector(pod: uid)) {
                 try await client.removeSandbox(sandbox.id)
             }
-            try await host.blocking { directory.remove() }
+            try await host.blocking {
+                HostIDRanges().release(directory.path)
+                directory.remove()
+            }
         }
         state.update { state in
             state.sandboxes[uid] = nil

@@ -34,6 +34,7 @@ public final class CRIRuntime: ContainerRuntime {
         var isStopping: Bool = false
         var hasStoppedEverything: Bool = false
         var problem: String?
+        var features: RuntimeFeatures = RuntimeFeatures()
         var handler: @Sendable (RuntimeEvent) -> Void = { _ in }
     }
 
@@ -111,6 +112,7 @@ public final class CRIRuntime: ContainerRuntime {
 
     private func prepare() async throws {
         try await adopt()
+        _ = try await readStatus()
         let imageDirectory: String? = try? await client.imageDirectory()
         state.update { $0.imageDirectory = imageDirectory }
         guard let daemon, let images else {

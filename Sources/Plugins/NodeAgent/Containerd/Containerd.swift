@@ -71,6 +71,9 @@ public final class Containerd: Sendable {
 
     /// Removes the run directory, unless a container's file system is still mounted in it.
     func removeState() {
+        // containerd 2 leaves this mount behind when a sandbox dies by itself.
+        let sandboxes: String = files.run + "/state/io.containerd.grpc.v1.cri/sandboxes"
+        for id in Files.list(sandboxes) { _ = unsafe martlet_unmount("\(sandboxes)/\(id)/shm") }
         guard Files.readText("/proc/self/mounts")?.contains(files.run) == false else { return }
         Files.remove(files.run)
         Files.remove(files.socketLink)

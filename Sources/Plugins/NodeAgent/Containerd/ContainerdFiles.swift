@@ -36,6 +36,8 @@ struct ContainerdFiles: Sendable {
     func write(network: PodNetwork, plugins: String, mirrors: [RegistryMirror]) throws(FileError) {
         try Files.makeDirectories(root)
         try Files.makeDirectories(run + "/cni")
+        // Root in a user namespace has to reach its container's root file system below these.
+        for folder in ["/run/martlet", run] { Files.setMode(folder, 0o711) }
         try Files.replace(run + "/cni/10-martlet.conflist", with: cni(network).bytes())
         let folders = network.node.cni ?? (configuration: run + "/cni", plugins: plugins)
         let text: String = toml(plugins: folders.plugins, networks: folders.configuration)

@@ -14,6 +14,7 @@ public protocol ContainerRuntime: StreamingRuntime {
     var images: ImageStore? { get }
     /// Why the node cannot run pods, or nil.
     var problem: String? { get }
+    var features: RuntimeFeatures { get }
     /// A directory on the file system that holds images and writable layers.
     var imageDirectory: String { get }
 
@@ -84,6 +85,8 @@ public struct SandboxConfiguration: Sendable, Hashable {
     public var resolver: ResolverConfiguration = ResolverConfiguration()
     /// From the pod's RuntimeClass; empty for the default.
     public var handler: String = ""
+    /// The host id of root in the pod's user namespace. The runtime sets it.
+    public var firstHostID: UInt32?
 
     public init(uid: String, namespace: String, name: String, usesHostNetwork: Bool) {
         self.uid = uid
@@ -99,6 +102,7 @@ public struct Mount: Sendable, Hashable {
     public var isReadOnly: Bool
     /// The `mountPropagation` of the volume mount.
     public var propagation: String?
+    public var isRecursivelyReadOnly: Bool = false
 
     var components: [Substring] { containerPath.pathParts }
 

@@ -68,6 +68,7 @@ public final class ProcessRuntime: ContainerRuntime {
     public let host: RuntimeHost
     public let images: ImageStore? = nil
     public let problem: String? = nil
+    public let features: RuntimeFeatures = RuntimeFeatures()
 
     /// Adopts the pods that an earlier agent left running and removes networks without a pod.
     public init(

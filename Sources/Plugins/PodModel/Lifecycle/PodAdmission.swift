@@ -16,7 +16,8 @@ public enum PodAdmission {
 
     /// Why the pod fails without starting, or nil. The process runtime only warns.
     public static func rejection(
-        _ pod: Object, isolation: RuntimeIsolation, unsafeSysctls: [String] = []
+        _ pod: Object, isolation: RuntimeIsolation, features: RuntimeFeatures = RuntimeFeatures(),
+        unsafeSysctls: [String] = []
     ) -> RuntimeError? {
         guard isolation == .containers else { return nil }
         let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
@@ -28,10 +29,13 @@ public enum PodAdmission {
             guard isShared || !(isAllowed || safeSysctls.contains(name)) else { continue }
             return RuntimeError("SysctlForbidden", "The sysctl \(name) could affect other pods")
         }
-        let fields: [String] = UnsupportedFields.of(pod, isolation: isolation)
+        let fields: [String] = UnsupportedFields.of(pod, isolation: isolation, features: features)
         guard !fields.isEmpty else { return nil }
-        return RuntimeError(
-            "UnsupportedField", "\(fields.joined(separator: ", ")): not supported by this node")
+        var message: String = "\(fields.joined(separator: ", ")): not supported by this node"
+        if UnsupportedFields.of(pod, isolation: isolation, features: .all).count < fields.count {
+            message += "; its container runtime lacks the feature (containerd has it from 2.0)"
+        }
+        return RuntimeError("UnsupportedField", message)
     }
 }
 

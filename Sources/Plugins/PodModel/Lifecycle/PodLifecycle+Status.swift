@@ -2,6 +2,7 @@ public import Basics
 public import Documents
 import NodeResources
 import Objects
+import Views
 
 extension PodLifecycle {
     public var phase: String {
@@ -81,7 +82,19 @@ extension PodLifecycle {
         json["started"] = .bool(isStarted)
         json["resources"] = actuated.containers[record.name]
         json["allocatedResources"] = allocated.containers[record.name]?["requests"]
+        let mounts: [JSON] = CoreV1.Container(record.description.json).volumeMounts.map(mountStatus)
+        if !mounts.isEmpty { json["volumeMounts"] = .array(mounts) }
         return json
+    }
+
+    private func mountStatus(_ mount: CoreV1.VolumeMount) -> JSON {
+        var status = CoreV1.VolumeMountStatus()
+        status.name = mount.name
+        status.mountPath = mount.mountPath
+        guard mount.readOnly else { return status.json }
+        status.readOnly = true
+        status.recursiveReadOnly = features.isRecursivelyReadOnly(mount) ? "Enabled" : "Disabled"
+        return status.json
     }
 
     private func state(_ record: ContainerRecord) -> JSON {

@@ -51,6 +51,7 @@ public struct PodLifecycle: Sendable {
     var resizeFailure: String?
     /// The scheme of container ids in the status.
     public var runtimeName: String = "martlet"
+    public var features: RuntimeFeatures = RuntimeFeatures()
     /// Failed steps in a row, for their back-off.
     var stepFailures: Int = 0
     var advancedAt: MonotonicTime?

@@ -7,11 +7,10 @@ public enum UnsupportedFields {
     // A rule is a path. Lists on the way are searched, `*` ends a prefix, and `=` names
     // the value that matters; without one, any value that is not empty or false does.
     private static let everywhere: [String] = [
-        "resourceClaims", "schedulingGroup", "os.name=windows", "hostUsers=false",
-        "securityContext.supplementalGroupsPolicy=Strict",
+        "resourceClaims", "schedulingGroup", "os.name=windows",
         "resources.claims", "resources.limits.hugepages-*", "containers.resources.claims",
         "containers.resources.limits.hugepages-*", "containers.volumeDevices",
-        "containers.lifecycle.stopSignal", "containers.volumeMounts.recursiveReadOnly=Enabled",
+        "containers.lifecycle.stopSignal",
         "volumes.projected.sources.clusterTrustBundle", "volumes.projected.sources.podCertificate",
     ]
     private static let volumeMembers: Set<String> = [
@@ -41,10 +40,10 @@ public enum UnsupportedFields {
 
     /// Paths such as `spec.containers[0].tty`.
     public static func of(
-        _ pod: Object, isolation: RuntimeIsolation
+        _ pod: Object, isolation: RuntimeIsolation, features: RuntimeFeatures = RuntimeFeatures()
     ) -> [String] {
         let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
-        var rules: [String] = everywhere
+        var rules: [String] = everywhere + missing(from: features)
         if isolation != .containers { rules += withoutContainers }
         if isolation != .containers, !spec.hostNetwork { rules.append("containers.ports.hostPort") }
         if isolation == .unprivileged { rules += withoutRoot }
@@ -69,6 +68,20 @@ public enum UnsupportedFields {
             }
         }
         return found
+    }
+
+    private static func missing(from features: RuntimeFeatures) -> [String] {
+        var rules: [String] = []
+        if !features.handlers.contains(where: \.hasUserNamespaces) {
+            rules.append("hostUsers=false")
+        }
+        if !features.handlers.contains(where: \.hasRecursiveReadOnly) {
+            rules.append("containers.volumeMounts.recursiveReadOnly=Enabled")
+        }
+        if !features.hasStrictGroups {
+            rules.append("securityContext.supplementalGroupsPolicy=Strict")
+        }
+        return rules
     }
 
     private static func fits(_ text: String, _ pattern: Substring) -> Bool {
