@@ -8,12 +8,15 @@ import Testing
 import Views
 
 struct RuntimeFeatureTests {
-    private static let mount: JSON = ["name": "v", "readOnly": true, "recursiveReadOnly": "Enabled"]
-
-    @Test(arguments: [
+    private static let mount: JSON = [
+        "name": "v", "readOnly": true, "recursiveReadOnly": "Enabled",
+    ]
+    private static let specs: [JSON] = [
         ["hostUsers": false], ["securityContext": ["supplementalGroupsPolicy": "Strict"]],
         ["initContainers": [["volumeMounts": [mount]]]],
-    ] as [JSON])
+    ]
+
+    @Test(arguments: specs)
     func aPodIsAdmittedOnlyIfTheRuntimeHasItsFeature(spec: JSON) {
         let pod: Object = PodBuilder.pod("p", more: spec)
         let rejection = PodAdmission.rejection(pod, isolation: .containers)
