@@ -115,7 +115,8 @@ public final class GatedStore: Store {
 
     public func commit(_ request: CommitRequest, _ done: @escaping Completion<CommitResponse>) {
         let commit = GatedCommit(client: client, pipeline: pipeline, request: request)
-        Task {
+        // Each priority has its own queue, so users' requests do not wait for a burst of statuses.
+        Task(priority: .utility) {
             do throws(StoreError) {
                 done(.success(try await commit.run()))
             } catch {
