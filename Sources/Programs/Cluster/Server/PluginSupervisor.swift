@@ -107,10 +107,13 @@ struct PluginSupervisor: Sendable {
             arguments = [userProgram, "--socket-folder", socket.folder, "--crash-dir", folder]
         }
         if isOnEtcd { arguments.append("--on-etcd") }
+        let allocator: AllocatorProfile = userProgram == nil ? .compact : .standard
         // This is the server's own program even after an upgrade has replaced the file.
         let pid: pid_t = unsafe withCStrings(arguments) { words in
-            unsafe martlet_spawn(
-                userProgram ?? "/proc/self/exe", words, environ, childLink, STDERR_FILENO)
+            unsafe allocator.withEnvironment {
+                unsafe martlet_spawn(
+                    userProgram ?? "/proc/self/exe", words, $0, childLink, STDERR_FILENO)
+            }
         }
         guard pid > 0 else { return "cannot start: \(systemMessage(errno))" }
         let pidPath: String = folder + "/pid"

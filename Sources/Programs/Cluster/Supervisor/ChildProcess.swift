@@ -79,15 +79,12 @@ struct ChildProcess {
             throw Files.failure("cannot open log", logPath)
         }
         defer { close(log) }
+        let allocator: AllocatorProfile = role == .agent ? .idle : .standard
         let child = unsafe withCStrings(
             [program] + arguments
         ) { argv in
-            unsafe withCStrings(addedVariables) { added in
-                var all: [UnsafeMutablePointer<CChar>?] = unsafe []
-                while let inherited = unsafe environ[all.count] { unsafe all.append(inherited) }
-                // With the closing null pointer.
-                for index in 0...addedVariables.count { unsafe all.append(added[index]) }
-                return unsafe martlet_spawn(program, argv, all, ends[1], log)
+            unsafe allocator.withEnvironment {
+                unsafe martlet_spawn(program, argv, $0, ends[1], log)
             }
         }
         guard child > 0 else {
@@ -99,15 +96,6 @@ struct ChildProcess {
         lastWords = nil
         state = .starting(pid: child)
         try Files.write(pidPath, text: "\(child)\n", mode: 0o644)
-    }
-
-    /// An agent is mostly idle, and by default jemalloc keeps an idle thread's free memory.
-    private var addedVariables: [String] {
-        guard role == .agent, unsafe getenv("MALLOC_CONF") == nil else { return [] }
-        return [
-            "MALLOC_CONF=narenas:1,background_thread:true,dirty_decay_ms:1000,tcache_max:1024,"
-                + "tcache_nslots_small_min:2,tcache_nslots_small_max:8"
-        ]
     }
 
     /// Reads what the child has said, without waiting.
