@@ -4,7 +4,7 @@ import Host
 /// Gives each pod with a user namespace its own range of host user and group ids. Blocking.
 ///
 /// A claim is a symbolic link from the range's number to the pod's directory. All agents of a host
-/// share the claims, and a reboot clears them: volumes are ID-mapped, so no file depends on a range.
+/// share the claims, and a reboot clears them: volumes are ID-mapped, so no file depends on one.
 package struct HostIDRanges: Sendable {
     package static let length: UInt32 = 65_536
     /// Above the ids that useradd and systemd hand out, and below 2^31.
