@@ -13,7 +13,7 @@ import Testing
 @Test func groupsCanBeNamedAsInGo() throws {
     #expect(try RegularExpression("[a](?<n>b)").firstMatch(in: "ab") == [0..<2, 1..<2])
     for literal in ["[(?<]", "[](?<]", "[[:digit:](?<]", #"\(?<"#, #"\Q(?<\E"#] {
-        let expression: RegularExpression = try RegularExpression("^(?<n>\(literal))+$")
+        let expression = try RegularExpression("^(?<n>\(literal))+$")
         #expect(expression.matches(literal.hasSuffix("E") ? "(?<" : "(<"))
         #expect(!expression.matches("P"))
     }

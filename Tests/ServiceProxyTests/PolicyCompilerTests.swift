@@ -54,7 +54,7 @@ struct PolicyCompilerTests {
     private let selector: JSON = ["matchLabels": ["app": "a"]]
 
     @Test func `Only changes that can alter the rules compile them`() {
-        var world: World = World()
+        var world = World()
         let steps: [(Object, Bool)] = [
             (pod("a", "local", app: "a", node: 1, last: 2), true),
             (policy("a", peer: ["podSelector": selector]), true),
@@ -71,7 +71,7 @@ struct PolicyCompilerTests {
     }
 
     @Test func `Following changes gives the rules of a fresh compilation`() throws {
-        let script: PolicyScript = PolicyScript(table: "t", host: try Samples().host)
+        let script = PolicyScript(table: "t", host: try Samples().host)
         var seed: UInt64 = 1
         func pick(_ count: Int) -> Int {
             seed = seed &* 6_364_136_223_846_793_005 &+ 1
@@ -82,7 +82,7 @@ struct PolicyCompilerTests {
             ["podSelector": selector], ["namespaceSelector": selector],
             ["namespaceSelector": [:], "podSelector": selector],
         ]
-        var world: World = World()
+        var world = World()
         var seen: Set<[String]> = []
         for _ in 0..<600 {
             let next: Object =
@@ -96,7 +96,7 @@ struct PolicyCompilerTests {
                         phase: pick(6) == 0 ? "Failed" : "Running", port: Int64(80 + pick(2)))
                 }
             _ = world.put(next, exists: pick(6) > 0)
-            var fresh: PolicyCompiler = PolicyCompiler(nodes: ["node-1"])
+            var fresh = PolicyCompiler(nodes: ["node-1"])
             _ = fresh.update(world.view, [])
             let expected: [String] = script.replacement(fresh)
             try #require(script.replacement(world.compiler) == expected)

@@ -56,7 +56,7 @@ public enum ObjectFuzzTarget: String, CaseIterable, Sendable {
         guard let quantity = Quantity(text) else { return }
         precondition(
             Quantity(quantity.canonical) == quantity, "the canonical text has another value")
-        let sign: Int64 = Int64(quantity.nanos.signum())
+        let sign = Int64(quantity.nanos.signum())
         for result in [quantity + quantity, quantity * .max] {
             precondition(result.milliValue.signum() != -sign || sign == 0, "an overflow wraps")
             precondition(!result.canonical.isEmpty)
@@ -64,11 +64,11 @@ public enum ObjectFuzzTarget: String, CaseIterable, Sendable {
     }
 
     private static func cel(_ source: String) {
-        let environment: CELEnvironment = CELEnvironment(variables: ["object": .dyn])
+        let environment = CELEnvironment(variables: ["object": .dyn])
         guard let program = try? environment.compile(source) else { return }
         _ = program.estimatedCost()
         var cost: UInt64 = 0
-        let pod: CELValue = CELValue(PatchProperties.pod)
+        let pod = CELValue(PatchProperties.pod)
         guard let value = try? program.evaluate(cost: &cost, limit: 10_000, variable: { _ in pod })
         else { return }
         precondition(cost <= 10_000, "the cost limit was exceeded")

@@ -25,18 +25,18 @@ struct NodeLoad: AsyncParsableCommand {
     static func start() async { await main() }
 
     func run() async throws {
-        let authority: CertificateAuthority = try CertificateAuthority(
+        let authority = try CertificateAuthority(
             pair: CertificatePair(certificatePEM: read("api-ca.crt"), keyPEM: read("api-ca.key")))
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
-        let executor: LoopExecutor = LoopExecutor(loop)
-        let tally: Tally = Tally()
+        let executor = LoopExecutor(loop)
+        let tally = Tally()
         try await withThrowingDiscardingTaskGroup { tasks in
             var started: Int = 0
             var printed: JSON = .null
             while true {
-                let joined: Int = Int(tally.json["nodes"]?.intValue ?? 0)
+                let joined = Int(tally.json["nodes"]?.intValue ?? 0)
                 while started < min(Int(nodes), joined + Self.concurrentJoins) {
-                    let node: SimulatedNode = SimulatedNode(
+                    let node = SimulatedNode(
                         number: started, port: Int(port), tls: try identity(started, authority),
                         loop: loop, tally: tally, hasPodTraffic: podTraffic)
                     tasks.addTask(executorPreference: executor) { await node.run() }
@@ -58,7 +58,7 @@ struct NodeLoad: AsyncParsableCommand {
     }
 
     private func identity(_ node: Int, _ issuer: CertificateAuthority) throws -> TLSClientOptions {
-        let request: CertificateRequest = CertificateRequest(
+        let request = CertificateRequest(
             commonName: "system:node:node-\(node)", organizations: ["system:nodes"], isClient: true)
         let pair: CertificatePair = try issuer.issue(request, now: .now())
         return TLSClientOptions(
@@ -74,7 +74,7 @@ private final class LoopExecutor: TaskExecutor {
     init(_ loop: any EventLoop) { self.loop = loop }
 
     func enqueue(_ job: consuming ExecutorJob) {
-        let unowned: UnownedJob = UnownedJob(job)
+        let unowned = UnownedJob(job)
         loop.execute { unsafe unowned.runSynchronously(on: self.asUnownedTaskExecutor()) }
     }
 }

@@ -17,7 +17,7 @@ extension SimulatedNode {
                     await self.tally.retry("pod start") { try await self.start(pod, slot: slot) }
                 }
                 if hasPodTraffic {
-                    let namespace: String = String(pod.key.readable.split(separator: "/")[2])
+                    let namespace = String(pod.key.readable.split(separator: "/")[2])
                     tasks.addTask { await self.refreshVolume(in: namespace) }
                 }
             }
@@ -36,7 +36,7 @@ extension SimulatedNode {
 
     private func prepare(_ pod: JSON) async throws {
         let namespace: String = pod.path("metadata", "namespace")?.stringValue ?? ""
-        let request: HTTPClientRequest = HTTPClientRequest(
+        let request = HTTPClientRequest(
             method: "POST", target: "/api/v1/namespaces/\(namespace)/serviceaccounts/default/token",
             headers: ["content-type": "application/json"])
         let response: HTTPClientResponse? = try await channel.currentConnection()?.request(
@@ -45,7 +45,7 @@ extension SimulatedNode {
             throw LoadError(description: "no token: \(response?.body.readable ?? "not connected")")
         }
         _ = try await get(Bytes("/registry/services/specs/default/kubernetes".utf8))
-        let services: Bytes = Bytes("/registry/services/specs/\(namespace)/".utf8)
+        let services = Bytes("/registry/services/specs/\(namespace)/".utf8)
         _ = try await store.range(RangeRequest(.prefix(services)))
         if eventLease.withLock({ $0 }) == 0 {
             let granted: Int64 = try await store.leaseGrant(id: 0, ttlSeconds: 3600).id
@@ -62,7 +62,7 @@ extension SimulatedNode {
     }
 
     private func refreshVolume(in namespace: String) async {
-        let key: Bytes = Bytes("/registry/configmaps/\(namespace)/kube-root-ca.crt".utf8)
+        let key = Bytes("/registry/configmaps/\(namespace)/kube-root-ca.crt".utf8)
         while !Task.isCancelled {
             await tally.retry("volume") { _ = try await get(key) }
             try? await Task.sleep(for: .seconds(60))

@@ -21,7 +21,7 @@ final class SimulatedNode: Sendable {
         number: Int, port: Int, tls: TLSClientOptions, loop: any EventLoop, tally: Tally,
         hasPodTraffic: Bool
     ) {
-        var limits: HTTPLimits = HTTPLimits()
+        var limits = HTTPLimits()
         limits.pingSeconds = 5
         channel = GRPCChannel(
             endpoints: [GRPCChannel.Endpoint(host: "127.0.0.1", port: port)], tls: tls, group: loop,
@@ -62,12 +62,12 @@ final class SimulatedNode: Sendable {
     }
 
     private func heartbeat(withStatus: Bool) async throws {
-        let nodeKey: Bytes = Bytes("/registry/minions/\(documents.name)".utf8)
+        let nodeKey = Bytes("/registry/minions/\(documents.name)".utf8)
         let node: KeyValue? = try await get(nodeKey)
         if withStatus {
             try await update(nodeKey, from: node) { documents.node(over: $0) }
         }
-        let leaseKey: Bytes = Bytes("/registry/leases/kube-node-lease/\(documents.name)".utf8)
+        let leaseKey = Bytes("/registry/leases/kube-node-lease/\(documents.name)".utf8)
         try await update(leaseKey, from: try await get(leaseKey)) { documents.lease(over: $0) }
     }
 
@@ -109,7 +109,7 @@ final class SimulatedNode: Sendable {
         var stored: KeyValue? = known
         while let json: JSON = change(try stored.map { try StoredValue($0.value).decode() }) {
             let value: Bytes = StoredValue.encode(json)
-            let request: CommitRequest = CommitRequest(
+            let request = CommitRequest(
                 guards: [.modRevision(key: key, equals: stored?.modRevision ?? 0)],
                 mutations: [.put(key: key, value: value, lease: 0)])
             if case .committed(let revision, _) = try await store.commit(request) {

@@ -34,9 +34,9 @@ public enum Plugin {
         guard let folder = value("--socket-folder") else {
             throw StartError(description: "start this program with: martlet up --plugin PATH")
         }
-        let server: ServerLink = try ServerLink(
+        let server = try ServerLink(
             socketFolder: folder, isOnEtcd: CommandLine.arguments.contains("--on-etcd"))
-        var configuration: PluginHost.Configuration = PluginHost.Configuration(
+        var configuration = PluginHost.Configuration(
             plugin: "plugin-" + name, kinds: Array(Set(kinds)))
         configuration.log = { _ = unsafe write(STDERR_FILENO, $0 + "\n", $0.utf8.count + 1) }
         configuration.environment = server.environment(

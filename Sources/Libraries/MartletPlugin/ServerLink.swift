@@ -23,10 +23,10 @@ package struct ServerLink: Sendable {
     package init(socketFolder: String, isOnEtcd: Bool) throws {
         let socketPath: String = try Self.claimSocket(in: socketFolder)
         let group: any EventLoopGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let channel: GRPCChannel = GRPCChannel(
+        let channel = GRPCChannel(
             endpoints: [GRPCChannel.Endpoint(unixPath: socketPath)], tls: nil, group: group)
         store = RemoteStore(channel: channel, timeoutMilliseconds: 60_000, commitsWhole: !isOnEtcd)
-        let socket: LocalConnection = LocalConnection(path: socketPath, group: group)
+        let socket = LocalConnection(path: socketPath, group: group)
         self.socket = socket
         backends = BackendClient(group: group) {
             try await socket.connection().openStream($0.streamTarget).stream
@@ -49,8 +49,8 @@ package struct ServerLink: Sendable {
     package func environment(
         namesOnly: [ResourceKind], log: @escaping @Sendable (String) -> Void
     ) -> PluginEnvironment {
-        let cache: ObjectCache = ObjectCache(store: store, namesOnly: namesOnly, log: log)
-        var environment: PluginEnvironment = PluginEnvironment()
+        let cache = ObjectCache(store: store, namesOnly: namesOnly, log: log)
+        var environment = PluginEnvironment()
         environment.cache = cache
         environment.admission = .forPlugins(cache: cache, backends: backends, log: log)
         environment.backends = backends

@@ -31,7 +31,7 @@ public struct Changes: AsyncSequence, Sendable {
         public func next() async throws(EmbeddedStoreError) -> Element? {
             while pending.isEmpty, !Task.isCancelled { try await fill() }
             guard let event = pending.popFirst() else { return nil }
-            let entry: Entry = Entry(event.keyValue)
+            let entry = Entry(event.keyValue)
             return event.kind == .put
                 ? .put(entry) : .delete(key: entry.key, revision: entry.revision)
         }
@@ -51,7 +51,7 @@ public struct Changes: AsyncSequence, Sendable {
                 self.stream = nil
                 _ = try store.current()
                 // A lagging replica ends its watchers when it installs the leader's snapshot.
-                let failure: EmbeddedStoreError = EmbeddedStoreError(error)
+                let failure = EmbeddedStoreError(error)
                 guard failure.code == .unavailable || Task.isCancelled else { throw failure }
                 try? await Task.sleep(for: .milliseconds(50))
             }

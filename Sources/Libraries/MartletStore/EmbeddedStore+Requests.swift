@@ -16,7 +16,7 @@ extension EmbeddedStore {
         guard limit ?? 1 > 0, revision ?? 1 > 0 else {
             throw EmbeddedStoreError(.invalidArgument, "limit and revision must be positive")
         }
-        let request: RangeRequest = RangeRequest(
+        let request = RangeRequest(
             keys.range, limit: Int64(limit ?? 0), revision: revision ?? 0)
         return Page(try await perform { try await $1.range(request) }, request)
     }
@@ -87,7 +87,7 @@ extension EmbeddedStore {
     private func commit(
         _ conditions: [Condition], _ writes: [Write]
     ) async throws(EmbeddedStoreError) -> TransactionResponse {
-        let request: TransactionRequest = TransactionRequest(
+        let request = TransactionRequest(
             compares: conditions.map(\.compare), success: writes.map(\.operation))
         return try await perform { try await $1.transaction(request) }
     }

@@ -40,7 +40,7 @@ public final class EmbeddedStore: Sendable {
         let replica: Replica = try await blocking { [configuration] in
             try Replica.start(configuration)
         }
-        let store: EmbeddedStore = EmbeddedStore(replica, failure: failure)
+        let store = EmbeddedStore(replica, failure: failure)
         do {
             if replica.status.isWaitingForReplacement, !configuration.listensForPeers {
                 throw EmbeddedStoreError(.failed, "the log in \(directory) is missing")
@@ -128,7 +128,7 @@ public final class EmbeddedStore: Sendable {
     private static func isNewCluster(
         _ configuration: ReplicaConfiguration
     ) async throws(EmbeddedStoreError) -> Bool {
-        let directory: ReplicaDirectory = ReplicaDirectory(configuration.directory)
+        let directory = ReplicaDirectory(configuration.directory)
         guard configuration.listensForPeers,
             try await blocking({ try directory.readIdentity() }) == nil
         else { return true }

@@ -54,7 +54,7 @@ public struct Replication: Sendable {
         }
         // Replicas with different lists get different cluster IDs, and so refuse one another.
         let list: String = members.map { "\($0.name)=\($0.peerAddress)," }.joined()
-        var configuration: ReplicaConfiguration = ReplicaConfiguration(
+        var configuration = ReplicaConfiguration(
             directory: directory, clusterID: UInt64(CRC32C.checksum(Bytes(list.utf8))) + 1,
             name: name, members: members, tls: nil, group: MultiThreadedEventLoopGroup.singleton,
             seed: .random(in: .min ... .max))

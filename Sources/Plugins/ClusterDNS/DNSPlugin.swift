@@ -19,11 +19,11 @@ public struct DNSPlugin: Sendable {
         log: @escaping @Sendable (String) -> Void
     ) async throws -> DNSPlugin {
         let service: NIOLoopBound<DNSService> = try await loop.submit {
-            let forwarder: Forwarder = Forwarder(loop: loop, upstreams: upstreams, log: log)
+            let forwarder = Forwarder(loop: loop, upstreams: upstreams, log: log)
             return NIOLoopBound(
                 DNSService(resolver: Resolver(zone: zone), forwarder: forwarder), eventLoop: loop)
         }.get()
-        let local: SocketAddress = try SocketAddress(ipAddress: address.description, port: port)
+        let local = try SocketAddress(ipAddress: address.description, port: port)
         let udp: any Channel = try await listenUDP(local, service)
         do {
             return DNSPlugin(
@@ -60,7 +60,7 @@ public struct DNSPlugin: Sendable {
     private static func listenUDP(
         _ address: SocketAddress, _ service: NIOLoopBound<DNSService>
     ) async throws -> any Channel {
-        let buffers: FixedSizeRecvByteBufferAllocator = FixedSizeRecvByteBufferAllocator(
+        let buffers = FixedSizeRecvByteBufferAllocator(
             capacity: datagramsPerRead * requestBytesMax)
         return try await DatagramBootstrap(group: service.eventLoop)
             .channelOption(.socketOption(.so_reuseaddr), value: 1)

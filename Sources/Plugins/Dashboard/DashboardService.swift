@@ -66,7 +66,7 @@ public struct DashboardService: Sendable {
                 return writer.respond(status: 200, headers: headers, body: body)
             }
             try requireFiles()
-            let path: String = String(head.path.dropFirst("/dashboard/".count))
+            let path = String(head.path.dropFirst("/dashboard/".count))
             guard let file = Assets.file(path.isEmpty ? "index.html" : path) else {
                 throw APIError.unknownPath
             }
@@ -114,7 +114,7 @@ public struct DashboardService: Sendable {
             try await sessions.end(token ?? "")
             return [:]
         case ("GET", "/dashboard/api/store"), ("GET", "/dashboard/api/store/sizes"):
-            let access: AccessRequest = AccessRequest(verb: "get", path: "/dashboard/api/store")
+            let access = AccessRequest(verb: "get", path: "/dashboard/api/store")
             try await authorizer.require(try await signedInUser(head), access)
             return try await head.path.hasSuffix("sizes") ? report.sizes() : report.status()
         default: throw APIError.unknownPath

@@ -97,13 +97,13 @@ public struct Sessions: Sendable {
             return nil
         }
         let key: Bytes = Self.folder(grant, owner: parts[1]) + Self.hash(secret).hex.utf8
-        var request: RangeRequest = RangeRequest(.key(key))
+        var request = RangeRequest(.key(key))
         // The local read keeps sessions working while there is no leader.
         for isLocal in [true, false] {
             request.isSerializable = isLocal
             guard let stored = try await store.range(request).keyValues.first else { continue }
             let box = try ChaChaPoly.SealedBox(combined: stored.value)
-            let plain: Bytes = Bytes(try ChaChaPoly.open(box, using: Self.cipherKey(secret)))
+            let plain = Bytes(try ChaChaPoly.open(box, using: Self.cipherKey(secret)))
             let json: JSON = try JSON.parse(plain)
             return now().seconds < json["expires"]?.intValue ?? 0 ? (stored, json) : nil
         }

@@ -61,7 +61,7 @@ public struct StoreReport: Sendable {
     func sizes() async throws -> JSON {
         var items: [JSON] = []
         for kind in Kinds.all {
-            var request: RangeRequest = RangeRequest(kind.prefix(), limit: 1000)
+            var request = RangeRequest(kind.prefix(), limit: 1000)
             request.isSerializable = true
             var (count, bytes): (Int, Int) = (0, 0)
             while true {

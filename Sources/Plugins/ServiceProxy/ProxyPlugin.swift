@@ -69,9 +69,9 @@ public final class ProxyPlugin: Sendable {
     /// `report` is called after the first transaction, and whenever the outcome changes.
     public func run(group: any EventLoopGroup, report: (ProxyError?) -> Void) async {
         async let timer: Void = scheduleChecks()
-        var table: RouteTable = RouteTable()
-        var listeners: ListenerSet = ListenerSet(group: group, log: log)
-        var flows: StaleFlows = StaleFlows()
+        var table = RouteTable()
+        var listeners = ListenerSet(group: group, log: log)
+        var flows = StaleFlows()
         var succeeded: Bool?
         var changed: MonotonicTime?
         while !Task.isCancelled {

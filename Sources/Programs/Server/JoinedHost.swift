@@ -18,9 +18,9 @@ package struct JoinedHost {
             throw CommandError("a cluster of several hosts needs root and the package iproute2")
         }
         try Host.Files.makeDirectories(directory.path)
-        let lock: DirectoryLock = try DirectoryLock(path: directory.lockPath, holder: "martlet")
+        let lock = try DirectoryLock(path: directory.lockPath, holder: "martlet")
         defer { lock.release() }
-        var setup: HostSetup = try HostSetup(directory, options)
+        var setup = try HostSetup(directory, options)
         try await setup.run()
         let folder: String = setup.host.cniConfiguration
         if setup.host.podNetwork == .cni, Host.Files.list(folder).isEmpty {
@@ -30,8 +30,8 @@ package struct JoinedHost {
     }
 
     private func supervise(_ host: HostSettings) throws {
-        var renewal: CertificateRenewal = CertificateRenewal(directory: directory, issuedAt: .now())
-        var supervisor: Supervisor = try Supervisor(
+        var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
+        var supervisor = try Supervisor(
             program: try executablePath(), dataDirectory: directory.path, children: children(host),
             whenServing: { () throws(CommandError) in
                 var layout: ClusterLayout = try directory.readLayout()

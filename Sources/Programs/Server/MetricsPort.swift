@@ -9,7 +9,7 @@ enum MetricsPort {
     static func serve(_ source: (any MetricSource)?, on port: Int?) async {
         guard let source, let port else { return }
         let sources: [any MetricSource] = [source, ProcessMetrics()]
-        let handler: AsyncHTTPHandler = AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
+        let handler = AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
             guard request.head.path == "/metrics" else { return writer.respond(status: 404) }
             writer.respond(
                 status: 200, headers: ["content-type": "text/plain; version=0.0.4"],

@@ -24,7 +24,7 @@ public struct IPAddress: Sendable, Hashable, Comparable, CustomStringConvertible
 
     public init?(_ text: String) {
         let isIPv6: Bool = text.utf8.contains(UInt8(ascii: ":"))
-        var bytes: Bytes = Bytes(repeating: 0, count: isIPv6 ? 16 : 4)
+        var bytes = Bytes(repeating: 0, count: isIPv6 ? 16 : 4)
         guard !text.utf8.contains(0),
             unsafe inet_pton(isIPv6 ? AF_INET6 : AF_INET, text, &bytes) == 1
         else { return nil }

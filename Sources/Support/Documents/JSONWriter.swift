@@ -9,7 +9,7 @@ import Basics
     private var out: Bytes = []
 
     static func write(_ json: JSON, to out: inout Bytes) {
-        var writer: JSONWriter = JSONWriter()
+        var writer = JSONWriter()
         swap(&writer.out, &out)
         writer.write(json)
         writer.flush()

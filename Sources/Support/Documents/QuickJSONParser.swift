@@ -19,7 +19,7 @@ import Basics
     static func parse(_ text: ArraySlice<UInt8>) -> JSON? {
         unsafe text.withUnsafeBufferPointer { bytes in
             let pending = UnsafeMutablePointer<Member>.allocate(capacity: pendingMax)
-            var parser: QuickJSONParser = unsafe QuickJSONParser(bytes, pending)
+            var parser = unsafe QuickJSONParser(bytes, pending)
             let value: JSON? = parser.value(depth: 0)
             unsafe pending.deinitialize(count: parser.count).deallocate()
             return parser.peek() == 0 && parser.position == bytes.count ? value : nil

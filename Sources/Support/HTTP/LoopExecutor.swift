@@ -25,7 +25,7 @@ public final class LoopExecutor: TaskExecutor {
     }
 
     public func enqueue(_ job: consuming ExecutorJob) {
-        let unowned: UnownedJob = UnownedJob(job)
+        let unowned = UnownedJob(job)
         queue.run { [self] in
             unsafe pthread_setspecific(Self.key, Unmanaged.passUnretained(self).toOpaque())
             unsafe unowned.runSynchronously(on: asUnownedTaskExecutor())

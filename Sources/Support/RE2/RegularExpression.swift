@@ -14,7 +14,7 @@ import CRE2
         self.pattern = pattern
         let source: String = Self.withPythonGroupNames(pattern)
         unsafe compiled = martlet_re2_new(source, source.utf8.count)
-        let message: String = unsafe String(cString: martlet_re2_error(compiled))
+        let message = unsafe String(cString: martlet_re2_error(compiled))
         guard message.isEmpty else { throw SyntaxError(description: message) }
     }
 
@@ -66,7 +66,7 @@ import CRE2
 
     /// The UTF-8 ranges of the first match at or after `start`, followed by those of its groups.
     public func firstMatch(in text: String, from start: Int = 0) -> [Range<Int>?]? {
-        let count: Int = unsafe Int(martlet_re2_groups(compiled)) + 1
+        let count = unsafe Int(martlet_re2_groups(compiled)) + 1
         var offsets: [Int] = Array(repeating: -1, count: 2 * count)
         guard (0...text.utf8.count).contains(start),
             unsafe martlet_re2_match(compiled, text, text.utf8.count, start, &offsets, count)

@@ -13,13 +13,13 @@ struct TeamConfig: Reconciler {
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         guard let namespace = context.view[key], !namespace.isBeingDeleted,
             let team = namespace.label("team")
         else { return plan }
         let old: Object? = context.view.object(.configMap, key.name, "team")
         let empty: JSON = ["apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "team"]]
-        var map: CoreV1.ConfigMap = CoreV1.ConfigMap(old?.json ?? empty)
+        var map = CoreV1.ConfigMap(old?.json ?? empty)
         map.data["name"] = team
         if let old {
             plan.update(old, to: map.json)

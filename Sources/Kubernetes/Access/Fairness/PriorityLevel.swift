@@ -50,7 +50,7 @@ public struct PriorityLevel: Sendable {
         var random = SeededRandom(seed: flow)
         var hand: [Int] = []
         while hand.count < min(limits.handSize, limits.queues, 64) {
-            let queue: Int = Int(random.next() % UInt64(limits.queues))
+            let queue = Int(random.next() % UInt64(limits.queues))
             if !hand.contains(queue) { hand.append(queue) }
         }
         guard let queue: Int = hand.min(by: { length($0) < length($1) }),

@@ -77,7 +77,7 @@ extension GateClient {
     /// The objects of one kind that a pod or an Ingress refers to.
     private static func names(of kind: ResourceKind, in user: Object) -> [String] {
         if user.kind == .ingress {
-            let ingress: NetworkingV1.Ingress = NetworkingV1.Ingress(user)
+            let ingress = NetworkingV1.Ingress(user)
             let passwords: String? = ingress.metadata.annotations[
                 "nginx.ingress.kubernetes.io/auth-secret"]
             let names: [Substring] = passwords?.split(separator: "/") ?? []

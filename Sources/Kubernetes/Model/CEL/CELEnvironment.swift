@@ -37,7 +37,7 @@ public struct CELEnvironment: Sendable {
         } catch {
             throw CELCompileError(source: source, issues: [error])
         }
-        var checker: Checker = Checker(environment: self)
+        var checker = Checker(environment: self)
         let root: Node = checker.check(syntax)
         guard checker.issues.isEmpty else {
             throw CELCompileError(source: source, issues: checker.issues)
@@ -58,7 +58,7 @@ public struct CELProgram: Sendable {
 
     /// The worst-case cost. Variables without a schema have unbounded size.
     public func estimatedCost(schemas: [String: any CELSchema] = [:]) -> UInt64 {
-        var estimator: CostEstimator = CostEstimator(schemas: schemas)
+        var estimator = CostEstimator(schemas: schemas)
         return estimator.estimate(root).cost
     }
 
@@ -68,7 +68,7 @@ public struct CELProgram: Sendable {
         cost: inout UInt64, limit: UInt64 = costMax,
         variable: @escaping (String) throws -> CELValue?
     ) throws(CELError) -> CELValue {
-        var evaluator: Evaluator = Evaluator(limit: limit, variable: variable)
+        var evaluator = Evaluator(limit: limit, variable: variable)
         defer { cost = cost.saturatingAdd(evaluator.cost) }
         do {
             return try evaluator.evaluate(root)

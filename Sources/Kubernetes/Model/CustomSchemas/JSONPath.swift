@@ -96,7 +96,7 @@ public struct JSONPath: Sendable {
         if rest.skip("*") { return .children }
         if let name: String = rest.takeQuoted() { return .field(name) }
         if rest.skip("?(") {
-            var path: JSONPath = JSONPath()
+            var path = JSONPath()
             guard rest.skip("@"), path.parse(&rest) else { return nil }
             if rest.skip(")") { return .filter(path, relation: nil, .null) }
             let relation: String? = ["==", "!=", "<=", ">=", "<", ">"].first { rest.skip($0) }

@@ -3,7 +3,7 @@ public import Objects
 
 extension SchemaNode {
     public func prune(_ json: inout JSON, isPartial: Bool) throws(APIError) -> [String] {
-        var pass: Normalizer = Normalizer(mode: isPartial ? .configuration : .request)
+        var pass = Normalizer(mode: isPartial ? .configuration : .request)
         if let changed: JSON = pass.visit(json, self) { json = changed }
         if let failure: APIError = pass.failure { throw failure }
         return pass.unknown.sorted()
@@ -11,7 +11,7 @@ extension SchemaNode {
 
     /// Fills in defaults, and removes undeclared fields and nulls that are not allowed.
     public func applyDefaults(_ json: inout JSON) {
-        var pass: Normalizer = Normalizer(mode: .defaults)
+        var pass = Normalizer(mode: .defaults)
         if let changed: JSON = pass.visit(json, self) { json = changed }
     }
 }

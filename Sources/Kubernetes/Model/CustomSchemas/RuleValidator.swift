@@ -48,7 +48,7 @@ struct RuleValidator {
         }
         let isTransition: Bool = program.usedVariables.contains("oldSelf")
         if isTransition ? old == nil && !rule.hasOptionalOldSelf : isUnchanged { return }
-        let value: CELValue = CELValue(json, schema: node)
+        let value = CELValue(json, schema: node)
         var earlier: CELValue? = old.map { CELValue($0, schema: node) }
         if rule.hasOptionalOldSelf { earlier = .optional(earlier) }
         do {

@@ -79,7 +79,7 @@ public final class SchemaNode: StructuralSchema {
     /// What must be unique among the items of a set or an associative list.
     func identity(of item: JSON) -> JSON {
         guard let keys: [String] = listKeys, !keys.isEmpty else { return item }
-        var identity: JSONObject = JSONObject()
+        var identity = JSONObject()
         for key in keys { identity[key] = item[key] }
         return .object(identity)
     }

@@ -9,7 +9,7 @@ extension SchemaNode {
         StructureChecker.checkRoot(schema, hasStatus: hasStatus)
         StructureChecker.check(schema, self, place: "at the root", isRoot: true)
         guard schema.errorCount == before else { return }
-        var rules: RuleChecker = RuleChecker()
+        var rules = RuleChecker()
         rules.checkRoot(schema, self)
     }
 }

@@ -41,7 +41,7 @@ final class ValidationRule: Sendable {
         guard let type: CELType = node.celType else {
             return .failure(Problem(message: "rules need a schema that declares a type"))
         }
-        let environment: CELEnvironment = CELEnvironment(variables: [
+        let environment = CELEnvironment(variables: [
             "self": type, "oldSelf": hasOptionalOldSelf ? .optional(type) : type,
         ])
         do {

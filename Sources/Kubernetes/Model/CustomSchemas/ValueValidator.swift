@@ -11,7 +11,7 @@ extension SchemaNode {
     }
 
     func validate(_ json: JSON, old: JSON?, budget: inout UInt64) -> [FieldError] {
-        var values: ValueValidator = ValueValidator()
+        var values = ValueValidator()
         values.visit(json, old: old, self)
         guard containsRules else { return values.errors }
         // Rules rely on the declared types and sizes.
@@ -24,7 +24,7 @@ extension SchemaNode {
                 + "correct the existing errors to complete validation"
             return values.errors + [.invalid("<nil>", JSON.null, notice)]
         }
-        var rules: RuleValidator = RuleValidator(budget: budget)
+        var rules = RuleValidator(budget: budget)
         rules.visit(json, old: old, isUnchanged: false, self)
         budget = rules.budget
         return values.errors + rules.errors
@@ -197,7 +197,7 @@ private struct ValueValidator {
     }
 
     private func trial(_ json: JSON, _ node: SchemaNode) -> [FieldError] {
-        var nested: ValueValidator = ValueValidator(path: path)
+        var nested = ValueValidator(path: path)
         nested.visit(json, old: nil, node)
         return nested.errors
     }

@@ -25,7 +25,7 @@ public final class CachedObject: Sendable, Hashable {
 
     /// With `nameOnly` the value is dropped, and the object has only its name and namespace.
     public convenience init(_ keyValue: KeyValue, kind: ResourceKind, nameOnly: Bool = false) {
-        var packer: ObjectPacker = ObjectPacker(threshold: .max)
+        var packer = ObjectPacker(threshold: .max)
         self.init(keyValue, kind: kind, nameOnly: nameOnly, previous: nil, &packer)
     }
 

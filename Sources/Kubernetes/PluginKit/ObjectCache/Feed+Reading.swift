@@ -11,7 +11,7 @@ extension Feed {
         _ kind: ResourceKind, atLeast target: Int64, _ body: @Sendable (CachedKind, Int64) -> Value
     ) async throws(StoreError) -> Value {
         if let value: Value = attempt(kind, target, body) { return value }
-        let wakeup: Wakeup = Wakeup()
+        let wakeup = Wakeup()
         let failuresBefore: Int = withState { state in
             state.waiters[ObjectIdentifier(wakeup)] = wakeup
             return state.failures.count
@@ -63,7 +63,7 @@ extension Feed {
             ($1, $0.table.count, $0.version)
         }
         guard let held, held.revision < target else { return }
-        var request: RangeRequest = RangeRequest(kind.prefix(), limit: 1)
+        var request = RangeRequest(kind.prefix(), limit: 1)
         request.keysOnly = true
         request.minModRevision = held.revision + 1
         let response: RangeResponse = try await store.range(request)

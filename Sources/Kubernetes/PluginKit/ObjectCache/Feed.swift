@@ -116,8 +116,8 @@ final class Feed: Sendable {
         var tables: [ResourceKind: ObjectTable] = [:]
         for kind in kinds {
             let known: ObjectTable = withState { $0.kinds[kind]?.table ?? ObjectTable() }
-            var table: ObjectTable = ObjectTable()
-            var request: RangeRequest = RangeRequest(kind.prefix(), limit: 500)
+            var table = ObjectTable()
+            var request = RangeRequest(kind.prefix(), limit: 500)
             request.keysOnly = namesOnly.contains(kind)
             if request.keysOnly { request.limit = 10_000 }
             while true {

@@ -36,7 +36,7 @@ struct FeedState: Sendable {
 
     mutating func request(_ kind: ResourceKind) -> CachedKind {
         if let known: CachedKind = kinds[kind] { return known }
-        let cached: CachedKind = CachedKind()
+        let cached = CachedKind()
         kinds[kind] = cached
         missing.append(kind)
         prefixes[BytesKey(kind.prefix().start), default: []].append(kind)
@@ -73,7 +73,7 @@ struct FeedState: Sendable {
             if subscriptions.values.contains(where: { $0.contains(kind) }) { continue }
             kinds[kind] = nil
             missing.removeAll { $0 == kind }
-            let prefix: BytesKey = BytesKey(kind.prefix().start)
+            let prefix = BytesKey(kind.prefix().start)
             prefixes[prefix]?.removeAll { $0 == kind }
             if prefixes[prefix]?.isEmpty == true { prefixes[prefix] = nil }
             needsTask = true

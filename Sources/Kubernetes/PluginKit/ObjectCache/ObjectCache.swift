@@ -158,7 +158,7 @@ public final class ObjectCache: Sendable {
         if freshness == .local, let newest: Int64 = store.newestRevision { return newest }
         // No object has the bare prefix as its key, so this reads only the revision.
         let start: Bytes = kind.prefix().start
-        let range: KeyRange = KeyRange(start: start, end: .before(start + [0]))
+        let range = KeyRange(start: start, end: .before(start + [0]))
         return try await store.range(RangeRequest(range)).revision
     }
 
@@ -167,7 +167,7 @@ public final class ObjectCache: Sendable {
         return feeds.withLock { feeds in
             if key == nil, let only: Running = feeds.values.first { return only.feed }
             if let running: Running = feeds[key] { return running.feed }
-            let feed: Feed = Feed(
+            let feed = Feed(
                 store: store, range: key?.prefix() ?? .prefix(Bytes("/registry/".utf8)),
                 namesOnly: namesOnly, limits: limits, log: log)
             feeds[key] = Running(feed: feed, task: Task { await feed.run() })

@@ -74,7 +74,7 @@ package struct ObjectPacker: Sendable {
                 delta, size: size, fields: fields, template: template, documents: documents)
         }
         let whole = ObjectBody(stored.value, size: size, fields: fields, documents: documents)
-        if let template: Template = Template(whole) {
+        if let template = Template(whole) {
             candidates.insert(Candidate(template: template, size: size, lastUse: count), at: place)
         }
         if candidates.count > Self.templatesMax {
@@ -85,8 +85,8 @@ package struct ObjectPacker: Sendable {
     }
 
     private mutating func scan(_ stored: StoredValue, name: String, isPod: Bool) -> IndexedFields {
-        let scanner: JSONScanner = JSONScanner(bytes: stored.value)
-        var fields: IndexedFields = IndexedFields(name: name)
+        let scanner = JSONScanner(bytes: stored.value)
+        var fields = IndexedFields(name: name)
         let end: Int = scanner.members(at: stored.splicePoint - 1) { key, start in
             if scanner.isKey(key, "uid") {
                 fields.uid = scanner.value(at: start)?.stringValue ?? ""

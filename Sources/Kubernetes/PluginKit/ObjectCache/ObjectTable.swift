@@ -55,7 +55,7 @@ public struct ObjectTable: Sendable {
     /// Builds the index unless it exists.
     public mutating func register(_ index: ObjectIndex) {
         guard position(of: index) == nil else { return }
-        var buckets: Buckets = Buckets(index: index)
+        var buckets = Buckets(index: index)
         for slot in slots.indices { buckets.move(Int32(slot), from: nil, to: slots[slot]) }
         indexes.append(buckets)
     }

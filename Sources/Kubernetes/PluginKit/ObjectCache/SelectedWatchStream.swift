@@ -48,7 +48,7 @@ extension CacheEvent {
         guard !isExcluded, request.range.contains(key) else { return nil }
         let previous: KeyValue? = request.wantsPrevious ? old?.keyValue : nil
         if let new { return Event(kind: .put, keyValue: new.keyValue, previous: previous) }
-        let gone: KeyValue = KeyValue(
+        let gone = KeyValue(
             key: key, value: [], createRevision: 0, modRevision: revision, version: 0)
         return Event(kind: .delete, keyValue: gone, previous: previous)
     }

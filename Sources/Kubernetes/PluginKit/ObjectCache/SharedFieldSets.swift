@@ -15,7 +15,7 @@ enum SharedFieldSets {
 
     /// Equivalent to `stored.decode()`.
     static func decode(_ stored: StoredValue) -> JSON? {
-        let scanner: JSONScanner = JSONScanner(bytes: stored.value)
+        let scanner = JSONScanner(bytes: stored.value)
         guard let list: Int = scanner.member("managedFields", at: stored.splicePoint - 1) else {
             return try? stored.decode()
         }

@@ -91,7 +91,7 @@ final class Template: Sendable {
     }
 
     private func edits(to value: Bytes) -> [Edit]? {
-        let scanner: JSONScanner = JSONScanner(bytes: value)
+        let scanner = JSONScanner(bytes: value)
         var edits: [Edit] = []
         edits.reserveCapacity(32)
         // Replaced objects and arrays mean another shape, which deserves its own template.
@@ -116,7 +116,7 @@ final class Template: Sendable {
                 shift = inner.text.lowerBound - Int(nodes[inner.node].start)
                 edits.removeLast()
             }
-            let start: Int = Int(nodes[node].start) + shift
+            let start = Int(nodes[node].start) + shift
             let end: Int = scanner.end(ofValue: start)
             if scanner.isContainer(at: start) { allowance -= end - start }
             guard allowance >= 0 else { return nil }
@@ -153,7 +153,7 @@ final class Template: Sendable {
 
     private func patch(_ json: inout JSON, _ node: Int, _ delta: Bytes, _ cursor: inout Int) -> Bool
     {
-        let limit: Int = Int(nodes[node].next)
+        let limit = Int(nodes[node].next)
         guard let edit: Edit = Self.edit(delta, at: cursor), edit.node < limit else { return true }
         if edit.node == node {
             guard let parsed: JSON = JSONScanner(bytes: delta).value(edit.text) else {
@@ -190,8 +190,8 @@ final class Template: Sendable {
 
     private static func edit(_ delta: Bytes, at cursor: Int) -> Edit? {
         guard cursor < delta.count else { return nil }
-        let node: Int = Int(delta[cursor]) << 8 | Int(delta[cursor + 1])
-        let length: Int = Int(delta[cursor + 2]) << 8 | Int(delta[cursor + 3])
+        let node = Int(delta[cursor]) << 8 | Int(delta[cursor + 1])
+        let length = Int(delta[cursor + 2]) << 8 | Int(delta[cursor + 3])
         return Edit(node: node, text: cursor + 4..<cursor + 4 + length)
     }
 }

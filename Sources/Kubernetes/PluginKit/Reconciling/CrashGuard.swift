@@ -30,7 +30,7 @@ public final class CrashGuard: Sendable {
         self.path = path
         self.file = file
         let recorded: Bytes = path.flatMap { try? Files.read($0) } ?? []
-        let recent: CrashLog = CrashLog(recorded)
+        let recent = CrashLog(recorded)
         let kept: Bytes = recent.bytes
         if kept != recorded, ftruncate(file, 0) == 0 { _ = unsafe write(file, kept, kept.count) }
         crashes = Locked(recent)
@@ -99,14 +99,14 @@ public final class CrashGuard: Sendable {
     /// Moves the local records to the store and reads those of all servers, so that crashes
     /// count across changes of leader.
     func share(through store: any Store) async throws(StoreError) {
-        let key: Bytes = Bytes("/martlet/crashes/\(name)".utf8)
+        let key = Bytes("/martlet/crashes/\(name)".utf8)
         let local: Bytes = path.flatMap { try? Files.read($0) } ?? []
         while true {
             let shared: KeyValue? = try await store.range(RangeRequest(.key(key))).keyValues.first
-            let merged: CrashLog = CrashLog((shared?.value ?? []) + local)
+            let merged = CrashLog((shared?.value ?? []) + local)
             crashes.withLock { $0 = merged }
             if local.isEmpty { return }
-            let request: CommitRequest = CommitRequest(
+            let request = CommitRequest(
                 guards: [.modRevision(key: key, equals: shared?.modRevision ?? 0)],
                 mutations: [.put(key: key, value: merged.bytes, lease: 0)])
             if case .committed = try await store.commit(request) { break }

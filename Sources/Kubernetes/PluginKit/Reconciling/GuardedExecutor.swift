@@ -13,7 +13,7 @@ final class GuardedExecutor: TaskExecutor {
     }
 
     func enqueue(_ job: consuming ExecutorJob) {
-        let unowned: UnownedJob = UnownedJob(job)
+        let unowned = UnownedJob(job)
         queue.async { [self] in
             if let work = current.withLock({ $0 }) {
                 crashGuard.enter(work.component, work.subject)

@@ -19,7 +19,7 @@ extension PluginHost {
             let skipOld: Set<String> = skipsAnything ? crashGuard.skippers(of: change.old) : []
             let skipNew: Set<String> = skipsAnything ? crashGuard.skippers(of: change.new) : []
             for (index, component) in interested {
-                var dirty: DirtyKeys = DirtyKeys()
+                var dirty = DirtyKeys()
                 crashGuard.enter(component, subject)
                 if skipOld.isEmpty, skipNew.isEmpty {
                     reconcilers[index].observe(change, in: view, now: now, dirty: &dirty)
@@ -88,7 +88,7 @@ struct SkipReporter: Reconciler {
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         if let object: Object = context.view[key],
             let message: String = crashGuard.warning(for: object)
         {

@@ -14,7 +14,7 @@ package struct ReconcilePacer: Sendable {
     package mutating func record(
         _ key: WorkKey, writes: Int, from start: MonotonicTime, to end: MonotonicTime
     ) {
-        let writing: UInt64 = UInt64(writes) * Self.nanosecondsPerWrite
+        let writing = UInt64(writes) * Self.nanosecondsPerWrite
         let elapsed: UInt64 = end.nanoseconds - start.nanoseconds
         guard elapsed > writing + Self.freeNanoseconds else { return }
         let pause: UInt64 = min(4 * (elapsed - writing) / 1_000_000, Self.pauseMillisecondsMax)

@@ -27,8 +27,8 @@ public struct ViewFollower: Sendable {
     /// Changes that happen during a call arrive together in the next. Keeping the view beyond a
     /// call makes the next change copy its tables.
     public func run(_ body: (ClusterView, [Change]) async -> Void) async {
-        let subscription: CacheSubscription = CacheSubscription(cache, kinds: kinds)
-        var view: ClusterView = ClusterView(kinds: kinds)
+        let subscription = CacheSubscription(cache, kinds: kinds)
+        var view = ClusterView(kinds: kinds)
         view.register(indexes)
         var missing: Set<ResourceKind> = Set(kinds)
         var isFilled: Bool = false

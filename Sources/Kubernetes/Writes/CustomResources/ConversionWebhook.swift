@@ -44,7 +44,7 @@ struct ConversionWebhook: Sendable {
         _ objects: [JSON], _ apiVersion: String
     ) async throws(WebhookFailure) -> [JSON] {
         guard let backends else { throw WebhookFailure("this process cannot call webhooks") }
-        var random: SystemRandomNumberGenerator = SystemRandomNumberGenerator()
+        var random = SystemRandomNumberGenerator()
         let uid: JSON = .string(Names.uid(using: &random))
         let request: JSON = [
             "uid": uid, "desiredAPIVersion": .string(apiVersion), "objects": .array(objects),

@@ -59,7 +59,7 @@ public final class CustomKindCatalog: Sendable {
     /// Also synchronizes after every change, until the catalog is released.
     public func follow() {
         let task: Task<Void, Never> = Task { [weak self, cache] in
-            let selector: ObjectSelector = ObjectSelector(.customResourceDefinition)
+            let selector = ObjectSelector(.customResourceDefinition)
             while !Task.isCancelled {
                 do {
                     let start: Int64 = try await cache.list(selector).revision
@@ -104,7 +104,7 @@ public final class CustomKindCatalog: Sendable {
             known.update(source.keyValue, isTerminating: object.isBeingDeleted)
             return Entry(source: source, definition: known, kind: old?.kind)
         }
-        let definition: Definition = Definition(
+        let definition = Definition(
             object, source.keyValue, fingerprint: fingerprint, backends: backends
         ) { [weak self] () async throws(StoreError) in try await self?.synchronize(.current) }
         let kinds: [ResourceKind] = definition.kinds(object)

@@ -15,7 +15,7 @@ extension Definition {
         return versions.enumerated().map { (index: Int, version: JSON) -> ResourceKind in
             let kind: String = names.text("kind")
             let head: JSON = ["kind": .string(kind), "apiVersion": .string(apiVersions[index])]
-            let custom: Version = Version(
+            let custom = Version(
                 definition: self, index: index, isServed: version["served"] == true,
                 listKind: accepted.text("listKind"), storedPrefix: head.bytes().dropLast())
             let subresources: [Subresource] = [Subresource.status, .scale].filter {
@@ -42,7 +42,7 @@ extension Definition {
         rules.requiresQualifiedFinalizers = false
         rules.table = TablePrinter(custom: version["additionalPrinterColumns"]?.elements ?? [])
         for field in version["selectableFields"]?.elements ?? [] {
-            let name: String = String(field.text("jsonPath").dropFirst())
+            let name = String(field.text("jsonPath").dropFirst())
             rules.selectableFields.append(SelectableField(name))
         }
         var counts: [[String]] = []

@@ -112,7 +112,7 @@ final class Definition: Sendable {
     }
 
     func waitUntilRetired() async {
-        let wakeup: Wakeup = Wakeup()
+        let wakeup = Wakeup()
         state.withLock { $0.waiters[ObjectIdentifier(wakeup)] = wakeup }
         defer { state.withLock { $0.waiters[ObjectIdentifier(wakeup)] = nil } }
         while !Task.isCancelled, !state.withLock({ $0.isRetired }) { await wakeup.wait() }

@@ -13,7 +13,7 @@ extension TablePrinter {
         let entries: [JSON] = declared.isEmpty ? [age] : declared
         let paths: [JSONPath?] = entries.map { JSONPath($0.text("jsonPath")) }
         let columns: [TableColumn] = entries.map { entry in
-            var column: TableColumn = TableColumn(
+            var column = TableColumn(
                 entry.text("name"), entry["description"]?.stringValue ?? entry.text("jsonPath"),
                 type: entry.text("type"), format: entry.text("format"))
             column.priority = Int(entry["priority"]?.intValue ?? 0)

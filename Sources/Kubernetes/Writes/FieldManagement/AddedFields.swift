@@ -18,7 +18,7 @@ enum AddedFields {
             return parts(new, field).map { FieldSet(stored: $0) }
         case .list(.field(let field)) where old == nil || old?.arrayValue?.isEmpty == true:
             guard let tree: JSON = parts(new, field) else { return nil }
-            let all: FieldSet = FieldSet(stored: tree)
+            let all = FieldSet(stored: tree)
             return old == nil ? all : all.mapChildren(isMember: false) { $1 }
         default: return nil
         }
@@ -52,7 +52,7 @@ enum AddedFields {
             let rank: Int = ranks.trailingZeroBitCount
             ranks &= ranks - 1
             let field: SchemaField = message.sortedProperties[rank]
-            let position: Int = Int(positions[rank])
+            let position = Int(positions[rank])
             var inner: JSON = leaf
             if isImplied, let before: JSON = field.valueWhenAbsent {
                 let change = Difference(from: before, to: given[position].value, Shape(field))

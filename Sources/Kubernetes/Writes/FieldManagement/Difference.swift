@@ -42,12 +42,12 @@ struct Difference {
         for member in new ?? JSONObject() {
             let before: JSON? = old.flatMap { $0[member.key] ?? shape.implied(member.key) }
             if before == member.value { continue }
-            let inner: Difference = Difference(from: before, to: member.value, shape[member.key])
+            let inner = Difference(from: before, to: member.value, shape[member.key])
             parts.append((PathStep.field(member.key).text, inner))
         }
         for member in old ?? JSONObject() where new?[member.key] == nil {
             let after: JSON? = new == nil ? nil : shape.implied(member.key)
-            let inner: Difference = Difference(from: member.value, to: after, shape[member.key])
+            let inner = Difference(from: member.value, to: after, shape[member.key])
             parts.append((PathStep.field(member.key).text, inner))
         }
         return parts

@@ -22,11 +22,11 @@ extension FieldManager {
         } catch {
             throw .badRequest("invalid apply configuration: \(error.path): \(error.reason)")
         }
-        var managed: ManagedFields = ManagedFields(stored: ManagedFields.list(in: live))
+        var managed = ManagedFields(stored: ManagedFields.list(in: live))
         if let live, managed.entries.isEmpty {
             record(difference(from: nil, to: live), by: "before-first-apply", in: &managed)
         }
-        let owner: ManagedFields.Owner = ManagedFields.Owner(
+        let owner = ManagedFields.Owner(
             manager: name, isApply: true, subresource: subresource.rawValue)
         let previous: ManagedFields.Entry? = managed[owner]
         managed[owner] = nil
@@ -64,7 +64,7 @@ extension FieldManager {
                 json, apiVersion: kind.apiVersion, kind: kind.kind, custom: kind.custom),
             let fields = try? shape.claims(applied)
         else { return .empty }
-        let drift: Difference = Difference(from: applied, to: live, shape)
+        let drift = Difference(from: applied, to: live, shape)
         return fields.subtracting(drift.changed)
     }
 

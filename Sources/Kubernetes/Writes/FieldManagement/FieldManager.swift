@@ -33,7 +33,7 @@ public struct FieldManager: Sendable {
     /// entries stays untracked until its first apply.
     public func track(_ json: inout JSON, old: JSON?) {
         let stored: JSON? = ManagedFields.list(in: old)
-        var managed: ManagedFields = ManagedFields(stored: stored)
+        var managed = ManagedFields(stored: stored)
         if subresource == .none, let given = ManagedFields.list(in: json), given != stored {
             if given == [[:]] { managed.entries = [] }
             managed = ManagedFields(validating: given) ?? managed
@@ -51,8 +51,8 @@ public struct FieldManager: Sendable {
         var restored: JSON = json
         restored.set(stored, at: "metadata", "managedFields")
         guard restored == old else { return }
-        let before: ManagedFields = ManagedFields(stored: stored)
-        let after: ManagedFields = ManagedFields(stored: ManagedFields.list(in: json))
+        let before = ManagedFields(stored: stored)
+        let after = ManagedFields(stored: ManagedFields.list(in: json))
         guard before.entries.count == after.entries.count,
             after.entries.allSatisfy({ before[$0.owner]?.fields == $0.fields })
         else { return }
@@ -62,7 +62,7 @@ public struct FieldManager: Sendable {
     func record(_ difference: Difference, by manager: String, in managed: inout ManagedFields) {
         managed.release(difference.removed)
         if difference.changed.isEmpty { return }
-        let owner: ManagedFields.Owner = ManagedFields.Owner(
+        let owner = ManagedFields.Owner(
             manager: manager, isApply: false, subresource: subresource.rawValue)
         managed.release(difference.changed, except: owner)
         managed[owner] = ManagedFields.Entry(
@@ -77,7 +77,7 @@ public struct FieldManager: Sendable {
             new["apiVersion"] = nil
             new["kind"] = nil
         }
-        var result: Difference = Difference(from: old ?? [:], to: new, shape)
+        var result = Difference(from: old ?? [:], to: new, shape)
         result.changed = writable(result.changed)
         result.removed = writable(result.removed)
         return result

@@ -88,7 +88,7 @@ struct ManagedFields {
 
     private static func entry(_ json: JSON) -> Entry {
         func text(_ key: String) -> String { json[key]?.stringValue ?? "" }
-        let owner: Owner = Owner(
+        let owner = Owner(
             manager: text("manager"), isApply: text("operation") == "Apply",
             subresource: text("subresource"))
         return Entry(

@@ -10,7 +10,7 @@ enum PathStep {
 
     /// Parses a key of a `fieldsV1` tree.
     init?(_ text: String) {
-        let rest: String = String(decoding: text.utf8.dropFirst(2), as: UTF8.self)
+        let rest = String(decoding: text.utf8.dropFirst(2), as: UTF8.self)
         switch String(decoding: text.utf8.prefix(2), as: UTF8.self) {
         case "f:": self = .field(rest)
         case "k:":

@@ -70,7 +70,7 @@ extension Shape {
         var additions: [JSON] = []
         func copyOthers(upTo target: ExactString?) {
             while let item = unvisited.popFirst() {
-                let step: ExactString = ExactString(field.step(of: item).text)
+                let step = ExactString(field.step(of: item).text)
                 if step == target { break }
                 if !claimed.contains(step) { result.append(item) }
             }

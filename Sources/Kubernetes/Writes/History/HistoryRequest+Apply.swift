@@ -25,7 +25,7 @@ extension HistoryRequest {
         }
         let objects: [(kind: ResourceKind, name: ObjectName, json: JSON)] = try place(manifests)
         for _ in 0..<StagedCommit.attemptsMax {
-            let past: Past = try await Past(store)
+            let past = try await Past(store)
             let commit = StagedCommit(self, manager: Self.applyManager, isDryRun: isDryRun)
             for (kind, name, json) in objects {
                 do throws(APIError) {
@@ -61,7 +61,7 @@ extension HistoryRequest {
                     "no matches for kind \"\(type ?? "")\" in version \"\(version ?? "")\"; "
                         + "a CustomResourceDefinition must be applied before its objects")
             }
-            let given: Object = Object(kind: kind, json: json)
+            let given = Object(kind: kind, json: json)
             let choices: [String] = [given.namespace, fallback].filter { !$0.isEmpty }
             let name = ObjectName(kind, namespace: choices.first ?? "default", name: given.name)
             let written: JSON = given.metadata["namespace"] ?? .null

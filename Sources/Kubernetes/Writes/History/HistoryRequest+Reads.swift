@@ -19,7 +19,7 @@ extension HistoryRequest {
         let past: Past = try await visible(all, for: subject.access("get"))
         let (showsSecrets, hidesStatus) = (try flag("showSecrets"), try flag("hideStatus"))
         let (limit, start) = (try limit(default: 100), try number("continue"))
-        var timeline: Timeline = Timeline(past, subject, from: start)
+        var timeline = Timeline(past, subject, from: start)
         var result: JSON = ["oldest": try await oldest(past)]
         var items: [JSON] = []
         var bytes: Int = 0
@@ -66,8 +66,8 @@ extension HistoryRequest {
         search: for (range, oldest) in ranges where oldest <= to {
             let from: Int64 = max(from, oldest)
             for key in try await changedKeys(range, from: from, to: to, past) {
-                guard let name: ObjectName = ObjectName(key: key) else { continue }
-                var change: ObjectChange = ObjectChange(subject: name)
+                guard let name = ObjectName(key: key) else { continue }
+                var change = ObjectChange(subject: name)
                 change.before = try await past.object(name, at: from)
                 change.after = try await past.object(name, at: to)
                 let isSame: Bool = change.before?.uid == change.after?.uid
@@ -113,10 +113,10 @@ extension HistoryRequest {
                 let home: Bytes = ResourceKind.namespace.key(namespace: "", name: name.namespace)
                 if try await past.value(home, at: past.newest) == nil { continue }
             }
-            var change: ObjectChange = ObjectChange(subject: name, revision: revision)
+            var change = ObjectChange(subject: name, revision: revision)
             let start: Int64 = try await past.attribute(&change)
             // Whoever asked for the deletion matters more than the controller that finished it.
-            var timeline: Timeline = Timeline(past, name, from: start - 1)
+            var timeline = Timeline(past, name, from: start - 1)
             while change.author?.isController == true, let earlier = try await timeline.next(),
                 earlier.after?.isBeingDeleted == true
             {
@@ -171,7 +171,7 @@ extension HistoryRequest {
         for kind in Kinds.all where kind != .event {
             let isOwn: Bool = kind == .namespace && !namespace.isEmpty
             guard namespace.isEmpty || kind.isNamespaced || isOwn else { continue }
-            let name: ObjectName = ObjectName(kind, namespace: namespace, name: namespace)
+            let name = ObjectName(kind, namespace: namespace, name: namespace)
             let access: AccessRequest = name.access(isOwn ? "get" : "list")
             if try await authorizer.allows(user, access) {
                 let keys: KeyRange = isOwn ? .key(name.key) : kind.prefix(namespace: namespace)

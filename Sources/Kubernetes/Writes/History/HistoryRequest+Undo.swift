@@ -34,7 +34,7 @@ extension HistoryRequest {
             } else {
                 let (object, revision) = try await deletedObject(subject, past)
                 plan = try confirmed(Bytes("\(object.uid) \(revision)".utf8))
-                var restoration: Restoration = Restoration(self, past)
+                var restoration = Restoration(self, past)
                 try await restoration.collect(object, at: revision)
                 commit = try await restoration.write(isDryRun: isDryRun)
             }
@@ -51,7 +51,7 @@ extension HistoryRequest {
 
     /// Identifies what is about to be done, and checks it against the preview that the user saw.
     private func confirmed(_ content: Bytes) throws(APIError) -> String {
-        let plan: String = String(CRC32C.checksum(content), radix: 16)
+        let plan = String(CRC32C.checksum(content), radix: 16)
         guard query("plan") ?? plan == plan else {
             throw Self.refusal("the object has changed since the preview; nothing was undone")
         }
@@ -114,7 +114,7 @@ extension HistoryRequest {
         _ subject: ObjectName, _ past: Past
     ) async throws(APIError) -> ObjectChange {
         let asked: Int64? = try await retained("revision", past)
-        var timeline: Timeline = Timeline(past, subject, from: asked)
+        var timeline = Timeline(past, subject, from: asked)
         let hasStatus: Bool = subject.kind.hasSubresource(.status)
         while let change: ObjectChange = try await timeline.next(), !change.isOldest {
             if let asked, asked != change.revision || change.after == nil {

@@ -31,7 +31,7 @@ public struct HistoryRequest: Sendable {
 
     public func respond(method: String, path: String, body: Bytes) async throws(APIError) -> JSON {
         guard !user.groups.contains(UserInfo.unauthenticatedGroup) else { throw .unauthorized }
-        let name: String = String(path.dropFirst(Self.pathPrefix.count))
+        let name = String(path.dropFirst(Self.pathPrefix.count))
         let isPost: Bool = ["undo", "apply", "parse"].contains(name)
         guard method == (isPost ? "POST" : "GET") else { throw .methodNotAllowed() }
         do {
@@ -76,7 +76,7 @@ public struct HistoryRequest: Sendable {
 
     func number(_ name: String) throws(APIError) -> Int64? {
         guard let text: String = query(name) else { return nil }
-        guard let number: Int64 = Int64(text), number > 0 else {
+        guard let number = Int64(text), number > 0 else {
             throw .badRequest("\(name) must be a positive number, not \"\(text)\"")
         }
         return number

@@ -69,7 +69,7 @@ public enum Manifests {
 
     /// Separates concatenated JSON objects, of which the YAML parser would read only the first.
     private static func jsonLines(_ text: Bytes, at line: Int) -> [(line: Int, text: Bytes)] {
-        let brace: UInt8 = UInt8(ascii: "{")
+        let brace = UInt8(ascii: "{")
         let first: UInt8? = text.first { $0 > 0x20 }
         guard first == brace, (try? JSON.parse(text)) == nil else { return [(line, text)] }
         var result: [(line: Int, text: Bytes)] = [(line, [])]
@@ -102,7 +102,7 @@ public enum Manifests {
         guard isLittle || bytes.hasPrefix([0xfe, 0xff]) else { return bytes }
         var units: [UInt16] = []
         for index in stride(from: 2, to: bytes.count - 1, by: 2) {
-            let unit: UInt16 = UInt16(bytes[index]) << 8 | UInt16(bytes[index + 1])
+            let unit = UInt16(bytes[index]) << 8 | UInt16(bytes[index + 1])
             units.append(isLittle ? unit.byteSwapped : unit)
         }
         return Bytes(String(decoding: units, as: UTF16.self).utf8)

@@ -7,13 +7,13 @@ public enum Moment: Sendable, Equatable {
 
     /// A revision, a duration before `now` such as `1h30m`, `now`, or an RFC 3339 time.
     public init?(_ text: String, now: WallTime) {
-        if let revision: Int64 = Int64(text) {
+        if let revision = Int64(text) {
             guard revision >= 0 else { return nil }
             self = .revision(revision)
         } else if let time: WallTime = text == "now" ? now : WallTime(rfc3339: text) {
             self = .time(time)
         } else if let seconds: Double = Self.seconds(text) {
-            let age: Int64 = Int64(saturating: seconds * 1_000_000)
+            let age = Int64(saturating: seconds * 1_000_000)
             self = .time(WallTime(microseconds: max(0, now.microseconds.saturatingSubtract(age))))
         } else {
             return nil

@@ -16,7 +16,7 @@ struct Past: Sendable {
 
     init(_ store: any Store) async throws(APIError) {
         self.store = store
-        var probe: RangeRequest = RangeRequest(.key(JournalEntry.key))
+        var probe = RangeRequest(.key(JournalEntry.key))
         probe.countOnly = true
         newest = try await range(probe).revision
         // etcd does not report its compaction revision.
@@ -35,10 +35,10 @@ struct Past: Sendable {
 
     /// Leaves out the time before the namespace that now has this name.
     func narrowed(to namespace: String) async throws(APIError) -> Past {
-        let name: ObjectName = ObjectName(.namespace, namespace: "", name: namespace)
+        let name = ObjectName(.namespace, namespace: "", name: namespace)
         var start: Int64 = newest
         if let found: KeyValue = try await value(name.key, at: newest) {
-            var creation: ObjectChange = ObjectChange(subject: name, revision: found.createRevision)
+            var creation = ObjectChange(subject: name, revision: found.createRevision)
             start = try await attribute(&creation) - 1
         }
         var result: Past = self

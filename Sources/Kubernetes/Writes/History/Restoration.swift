@@ -32,7 +32,7 @@ struct Restoration {
         if root.kind == .namespace {
             objects += try await contents(of: root.name, at: revision)
         } else if root.kind.isNamespaced {
-            let home: ObjectName = ObjectName(.namespace, namespace: "", name: root.namespace)
+            let home = ObjectName(.namespace, namespace: "", name: root.namespace)
             guard try await past.value(home.key, at: past.newest) != nil else {
                 throw HistoryRequest.refusal("\(home) was deleted too; undo that first")
             }
@@ -67,7 +67,7 @@ struct Restoration {
                 let old: Object? = try await past.object(ObjectName(new), at: 0)
                 var object: Object = new
                 if let old { object.metadata["uid"] = .string(old.uid) }
-                let part: StagedCommit = StagedCommit(request, manager: manager, isDryRun: false)
+                let part = StagedCommit(request, manager: manager, isDryRun: false)
                 try await add(object, over: old, to: part)
                 if try await part.commit() { break }
                 if attempt == StagedCommit.attemptsMax { throw StagedCommit.contended }
@@ -185,7 +185,7 @@ struct Restoration {
         ]
         let wasBound: Bool = CoreV1.PersistentVolumeClaim(claim).status.phase != "Pending"
         for key in bindingKeys { claim.setAnnotation(key, nil) }
-        let name: ObjectName = ObjectName(.persistentVolume, namespace: "", name: volumeName)
+        let name = ObjectName(.persistentVolume, namespace: "", name: volumeName)
         guard wasBound, let volume = try await past.object(name, at: past.newest),
             !volume.isBeingDeleted, CoreV1.PersistentVolume(volume).spec.claimRef.uid == claim.uid,
             CoreV1.PersistentVolume(volume).spec.persistentVolumeReclaimPolicy == "Retain"
@@ -207,7 +207,7 @@ struct Restoration {
     }
 
     private mutating func clearRuntimeState(_ object: inout Object) {
-        let name: ObjectName = ObjectName(object)
+        let name = ObjectName(object)
         let managers: [JSON] = (object.metadata["managedFields"]?.elements ?? []).filter {
             $0["subresource"] != "status"
         }

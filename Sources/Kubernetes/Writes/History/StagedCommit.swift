@@ -23,7 +23,7 @@ final class StagedCommit {
 
     init(_ request: HistoryRequest, manager: String, isDryRun: Bool) {
         self.request = request
-        var options: WriteOptions = WriteOptions(user: request.user, fieldManager: manager)
+        var options = WriteOptions(user: request.user, fieldManager: manager)
         options.isDryRun = isDryRun
         self.options = options
         session = AdmissionSession(cache: request.pipeline.cache, freshness: .current)
@@ -48,7 +48,7 @@ final class StagedCommit {
         _ new: Object, over old: Object?, uid: String = newUID(), isApply: Bool,
         requestKind: ResourceKind? = nil
     ) async throws(APIError) {
-        let name: ObjectName = ObjectName(new)
+        let name = ObjectName(new)
         var access: AccessRequest = name.access(old == nil ? "create" : "update")
         if old != nil, try await !request.authorizer.allows(request.user, access) {
             access.verb = "patch"

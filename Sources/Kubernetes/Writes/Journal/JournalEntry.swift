@@ -64,7 +64,7 @@ public struct JournalEntry: Sendable, Equatable {
             switch mutation {
             case .put(let key, _, _), .delete(let key):
                 if Self.omittedPrefixes.contains(where: { key.hasPrefix($0) }) { continue }
-                let hash: Int64 = Int64(CRC32C.checksum(key))
+                let hash = Int64(CRC32C.checksum(key))
                 if let index: Int = shares.firstIndex(where: { $0.author == author }) {
                     shares[index].keyHashes.append(hash)
                 } else {
@@ -77,7 +77,7 @@ public struct JournalEntry: Sendable, Equatable {
     }
 
     public func author(of key: Bytes) -> Author? {
-        let hash: Int64 = Int64(CRC32C.checksum(key))
+        let hash = Int64(CRC32C.checksum(key))
         return shares.first { $0.keyHashes.contains(hash) }?.author
     }
 
@@ -109,7 +109,7 @@ public struct JournalEntry: Sendable, Equatable {
 extension CommitRequest {
     /// The commit with a journal entry that names one author.
     public func journaled(_ options: WriteOptions, isController: Bool = false) -> CommitRequest {
-        var entry: JournalEntry = JournalEntry(time: .now())
+        var entry = JournalEntry(time: .now())
         entry.add(mutations, by: JournalEntry.Author(options, isController: isController))
         return entry.leading(self)
     }

@@ -11,7 +11,7 @@ enum Descriptions {
         var table: [String: String] = [:]
         var message: String = ""
         for line in text.split(separator: "\n") {
-            let name: String = String(line.prefix { $0 != " " })
+            let name = String(line.prefix { $0 != " " })
             if !name.hasPrefix(".") { message = name }
             let key: String = name.hasPrefix(".") ? message + name : name
             table[key] = String(line.dropFirst(name.count + 1))

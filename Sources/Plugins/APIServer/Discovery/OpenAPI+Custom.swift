@@ -14,7 +14,7 @@ extension OpenAPI {
         object["type"] = "object"
         let fields: [JSON] = kind.rules.selectableFields.map { ["fieldPath": .string($0.name)] }
         if !fields.isEmpty { object["x-kubernetes-selectable-fields"] = .array(fields) }
-        let name: Discovery.KindName = Discovery.KindName(kind)
+        let name = Discovery.KindName(kind)
         var list: JSON = ["type": "object", "required": ["items"]]
         list["properties"] = ["items": ["type": "array", "items": reference(name)]]
         addResourceFields(to: &list, metadata: Self.listMeta)

@@ -84,7 +84,7 @@ extension RequestContext {
 
     /// The body must be about the object that the path names.
     func checkIdentity(of json: JSON) throws(APIError) {
-        let given: Object = Object(kind: kind, json: json)
+        let given = Object(kind: kind, json: json)
         guard info.name.isEmpty || given.name == info.name else {
             throw .badRequest(
                 "the name of the object (\(given.name)) does not match the name on the URL "

@@ -19,7 +19,7 @@ struct ListRemainder: Sendable {
     static func response(
         _ cursor: ListCursor, as representation: Representation, metadata: JSON
     ) async throws(APIError) -> APIResponse {
-        var rest: ListRemainder = ListRemainder(cursor, representation, metadata)
+        var rest = ListRemainder(cursor, representation, metadata)
         var start: Bytes = []
         if representation.media == .protobuf {
             start = try await rest.measure()
@@ -30,7 +30,7 @@ struct ListRemainder: Sendable {
             rest.end = Bytes("]}\n".utf8)
         }
         start += try await rest.next() ?? []
-        var response: APIResponse = APIResponse(body: start)
+        var response = APIResponse(body: start)
         if rest.end != nil { response.remainder = Indirect(rest) }
         return response
     }

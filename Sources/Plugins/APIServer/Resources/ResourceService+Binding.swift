@@ -9,7 +9,7 @@ extension ResourceService {
     /// `POST pods/NAME/binding` and `POST bindings`: gives a pod its node, once.
     func bind(_ context: RequestContext) async throws(APIError) -> APIResponse {
         let (body, warnings) = try context.decodeBody(apiVersion: "v1", kind: "Binding")
-        var binding: Object = Object(kind: .binding, json: body)
+        var binding = Object(kind: .binding, json: body)
         if binding.name.isEmpty { binding.metadata["name"] = .string(context.info.name) }
         try context.checkIdentity(of: binding.json)
         let target = CoreV1.ObjectReference(body["target"] ?? .null)

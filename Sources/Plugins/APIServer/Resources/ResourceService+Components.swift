@@ -13,7 +13,7 @@ extension ResourceService {
     func componentStatuses(_ context: RequestContext) async throws(APIError) -> APIResponse {
         let kind: ResourceKind = context.kind
         let wanted: String = context.info.name
-        let selection: Selection = try Selection(context)
+        let selection = try Selection(context)
         var items: [StoredItem] = []
         for (name, plugin) in Self.components where wanted.isEmpty || wanted == name {
             var condition: JSON = ["type": "Healthy", "status": "True", "message": "ok"]
@@ -24,7 +24,7 @@ extension ResourceService {
                 "kind": "ComponentStatus", "apiVersion": "v1", "metadata": ["name": .string(name)],
                 "conditions": [condition],
             ])
-            let entry: KeyValue = KeyValue(
+            let entry = KeyValue(
                 key: kind.key(namespace: "", name: name), value: value, createRevision: 0,
                 modRevision: 0, version: 0, lease: 0)
             if selection.matches(entry) {
@@ -41,7 +41,7 @@ extension ResourceService {
     /// Without a plugin, only the store's answer counts.
     private func failure(of plugin: String?) async -> String? {
         do {
-            let key: Bytes = Bytes("/martlet/leaders/\(plugin ?? "")".utf8)
+            let key = Bytes("/martlet/leaders/\(plugin ?? "")".utf8)
             let found: RangeResponse = try await range(RangeRequest(.key(key)))
             return plugin != nil && found.keyValues.isEmpty ? "no server is running it" : nil
         } catch {

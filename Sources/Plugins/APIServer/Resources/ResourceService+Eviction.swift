@@ -14,7 +14,7 @@ extension ResourceService {
         let (body, warnings) = try await admittedBody(
             context, .eviction, apiVersion: "policy/v1", kind: "Eviction")
         try context.checkIdentity(of: body)
-        let deletion: DeleteOptions = try DeleteOptions(body["deleteOptions"] ?? .null)
+        let deletion = try DeleteOptions(body["deleteOptions"] ?? .null)
         var options: WriteOptions = try context.writeOptions()
         options.isDryRun = options.isDryRun || deletion.isDryRun
         // Webhooks see the eviction, and not the delete that it causes.
@@ -50,7 +50,7 @@ extension ResourceService {
         pod.raiseCondition(
             "DisruptionTarget", reason: "EvictionByEvictionAPI", message: "The pod was evicted",
             now: now)
-        let marked: Object = Object(kind: .pod, json: pod.json, revision: old.revision)
+        let marked = Object(kind: .pod, json: pod.json, revision: old.revision)
         let decision: DeleteDecision = try Strategy.prepareDelete(
             .pod, old: marked, options: deletion, now: now)
         writes.append(try await pipeline.admit(.delete(old, decision), options, session, now: now))

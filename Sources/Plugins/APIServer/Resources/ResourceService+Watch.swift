@@ -11,8 +11,8 @@ extension ResourceService {
 
     func watch(_ context: RequestContext, _ writer: HTTPResponseWriter) async throws(APIError) {
         let query: QueryParameters = context.query
-        let options: ResourceVersionOptions = try ResourceVersionOptions(query, isWatch: true)
-        let selection: Selection = try Selection(context)
+        let options = try ResourceVersionOptions(query, isWatch: true)
+        let selection = try Selection(context)
         let deadline: MonotonicTime = .now().advanced(milliseconds: try timeout(query))
         let sendsBookmarks: Bool = query.flag("allowWatchBookmarks")
         let isStreamingList: Bool = query.flag("sendInitialEvents")
@@ -25,7 +25,7 @@ extension ResourceService {
         }
         metrics.watchStarted()
         defer { metrics.watchEnded() }
-        var session: WatchSession = WatchSession(
+        var session = WatchSession(
             selection: selection, representation: context.representation, writer: writer)
         session.start()
         do {
@@ -49,7 +49,7 @@ extension ResourceService {
     /// In milliseconds.
     private func timeout(_ query: QueryParameters) throws(APIError) -> UInt64 {
         let text: String = query["timeoutSeconds"] ?? "0"
-        guard var seconds: Int64 = Int64(text) else {
+        guard var seconds = Int64(text) else {
             throw .badRequest("strconv.ParseInt: parsing \"\(text)\": invalid syntax")
         }
         if seconds <= 0 {
@@ -62,7 +62,7 @@ extension ResourceService {
     private func initialState(
         _ selection: Selection, _ options: ResourceVersionOptions
     ) async throws(APIError) -> ([CachedObject], Int64) {
-        var request: RangeRequest = RangeRequest(selection.selector.range)
+        var request = RangeRequest(selection.selector.range)
         if request.range.end != .single,
             let list: CachedList = try await cachedList(selection, options)
         {

@@ -23,7 +23,7 @@ extension APIServer {
 
     /// The same for discovery, which answers from what it has if the store does not respond.
     func refreshDiscovery() async {
-        let done: Wakeup = Wakeup()
+        let done = Wakeup()
         let refresh: Task<Void, Never> = Task {
             try? await customKinds.synchronize(.current)
             done.signal()

@@ -16,7 +16,7 @@ extension APIServer {
         var everywhere: AccessRequest = info.action(query, kind)
         everywhere.namespace = ""
         if try await access.authorizer.allows(user, everywhere) { return }
-        var request: RangeRequest = RangeRequest(
+        var request = RangeRequest(
             .key(ResourceKind.namespace.key(namespace: "", name: info.namespace)))
         request.isSerializable = service.store.newestRevision != nil
         guard let namespace: KeyValue = try await service.range(request).keyValues.first,

@@ -72,7 +72,7 @@ public final class APIServer: Sendable {
         let cache: ObjectCache = cache ?? ObjectCache(store: store, log: options.log)
         self.cache = cache
         self.options = options
-        let resolver: BackendResolver = BackendResolver(cache: cache, tunnels: tunnels)
+        let resolver = BackendResolver(cache: cache, tunnels: tunnels)
         backends = BackendClient(group: BackendResolver.group) { try await resolver.dial($0) }
         usage = UsageService(cache: cache, tunnels: tunnels)
         guard let allocator = ServiceAllocator(cidr: options.serviceRange) else {
@@ -146,7 +146,7 @@ public final class APIServer: Sendable {
             {
                 flowControl.release(claim)
             }
-            let identity: Identity = Identity(info: user)
+            let identity = Identity(info: user)
             if info.isBrief(kind), request.body.count <= Self.briefBodyBytesMax {
                 response = try await route(request, info, query, kind, identity, writer)
             } else {
@@ -225,7 +225,7 @@ public final class APIServer: Sendable {
 
     private func metricsPage() async -> String {
         let status = try? await service.store.status()
-        var page: MetricsText = MetricsText(of: [metrics, ProcessMetrics()])
+        var page = MetricsText(of: [metrics, ProcessMetrics()])
         if let status {
             page.gauge("martlet_store_revision", "Newest revision of the store.", status.revision)
             page.gauge("martlet_store_file_bytes", "Size of the keyspace file.", status.fileBytes)

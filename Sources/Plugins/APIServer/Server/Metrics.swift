@@ -51,14 +51,14 @@ final class Metrics: MetricSource {
         if info.subresource == "log" || info.connection != nil { verb = "CONNECT" }
         var scope: String = info.namespace.isEmpty ? "cluster" : "namespace"
         if !info.name.isEmpty || verb == "POST" { scope = "resource" }
-        let key: Key = Key(
+        let key = Key(
             verb: verb, group: isKnown ? info.group : "", version: isKnown ? info.version : "",
             resource: isKnown ? info.resource : "", subresource: isKnown ? info.subresource : "",
             scope: isKnown ? scope : "", code: code,
             isStream: verb == "WATCH" || verb == "CONNECT")
         let histogram: Histogram = durations.withLock { all in
             if let known: Histogram = all[key] { return known }
-            let new: Histogram = Histogram(Metrics.bounds)
+            let new = Histogram(Metrics.bounds)
             all[key] = new
             return new
         }
@@ -70,7 +70,7 @@ final class Metrics: MetricSource {
         let all: [Key: Histogram] = durations.withLock { $0 }
         for (key, histogram) in all.sorted(by: { $0.key.labels < $1.key.labels }) {
             let labels: String = key.labels
-            let count: String = String(histogram.cumulative.last ?? 0)
+            let count = String(histogram.cumulative.last ?? 0)
             text.sample(
                 "apiserver_request_total", .counter, "Requests answered.", labels: labels,
                 value: count)

@@ -24,7 +24,7 @@ extension APIServer {
     /// `kubectl delete all --all` removes them, and pods need them to reach the API.
     public func maintainAPIService() async {
         guard let network = options.network else { return }
-        let bootstrap: Bootstrap = Bootstrap(
+        let bootstrap = Bootstrap(
             service: service, apiPort: options.port, network: network)
         while (try? await Task.sleep(for: .seconds(5))) != nil {
             // A failure means that the store is unavailable or another server was faster.
@@ -46,7 +46,7 @@ struct NetworkBootstrap: Sendable {
     func run(apiAddress: String) async throws(APIError) {
         for (name, range) in network.podRanges {
             guard let old = try await read(.node, "", name) else { continue }
-            var node: CoreV1.Node = CoreV1.Node(old)
+            var node = CoreV1.Node(old)
             node.spec.podCIDR = range.description
             node.spec.podCIDRs = [range.description]
             try await replace(old, with: node.json)
@@ -89,7 +89,7 @@ struct NetworkBootstrap: Sendable {
         }
         guard let address else { return }
         let ports: [JSON] = [Self.port("dns", "UDP", 53), Self.port("dns-tcp", "TCP", 53)]
-        var service: CoreV1.Service = CoreV1.Service()
+        var service = CoreV1.Service()
         service.metadata.name = name
         service.metadata.labels = ["k8s-app": name, Self.managedBy: "martlet"]
         service.spec.clusterIP = address
@@ -142,7 +142,7 @@ struct NetworkBootstrap: Sendable {
         let mutation: CommitRequest.Mutation =
             json.map { .put(key: old.key, value: StoredValue.encode($0), lease: 0) }
             ?? .delete(key: old.key)
-        let request: CommitRequest = CommitRequest(
+        let request = CommitRequest(
             guards: [.modRevision(key: old.key, equals: old.revision)], mutations: [mutation])
         guard case .committed = try await bootstrap.service.commit(request) else {
             throw .internalError("\(old.kind.kind) \(old.name) was changed by another writer")

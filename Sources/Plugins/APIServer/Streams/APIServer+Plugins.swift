@@ -7,7 +7,7 @@ extension APIServer {
     /// Serves the server's own plugin process, which needs no credentials: connections to pods and
     /// Services, and pod metrics. Everything else goes to `store`.
     public func pluginHandler(store: any HTTPHandler) -> any HTTPHandler {
-        let metrics: AsyncHTTPHandler = AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
+        let metrics = AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
             do throws(APIError) {
                 let info = RequestInfo(
                     method: "GET", path: request.head.path, query: QueryParameters(""))

@@ -20,7 +20,7 @@ struct BackendResolver: Sendable {
         case .address(let host, let port):
             return try await .connect(host: host, port: port, group: Self.group)
         case .pod(let namespace, let name, _):
-            let pod: CoreV1.Pod = CoreV1.Pod(try await read(.pod, namespace, name))
+            let pod = CoreV1.Pod(try await read(.pod, namespace, name))
             return try await tunnels.require(for: pod).openStream(backend.streamTarget).stream
         case .service(let namespace, let name, let port):
             let candidates: [Backend] = try await endpoints(namespace, name, port: String(port))
@@ -51,7 +51,7 @@ struct BackendResolver: Sendable {
             ObjectSelector(.endpointSlice, namespace: namespace, labels: labels), .local)
         var result: [Backend] = []
         for object in slices.objects.compactMap(\.object) {
-            let slice: DiscoveryV1.EndpointSlice = DiscoveryV1.EndpointSlice(object)
+            let slice = DiscoveryV1.EndpointSlice(object)
             guard let number = slice.ports.first(where: { ($0.name ?? "") == chosen.name })?.port
             else { continue }
             for endpoint in slice.endpoints where endpoint.conditions.ready != false {

@@ -50,7 +50,7 @@ extension ResourceService {
     /// The `proxy` subresource of pods, Services and nodes.
     func proxy(_ context: RequestContext, _ writer: HTTPResponseWriter) async throws {
         let head: HTTPRequestHead = context.request.head
-        let target: ProxyTarget = try ProxyTarget(context)
+        let target = try ProxyTarget(context)
         if target.path.isEmpty, ["GET", "HEAD"].contains(head.method),
             head.headers["upgrade"] == nil
         {
@@ -96,7 +96,7 @@ extension ResourceService {
             throw BackendResolver.noEndpoints(target.name)
         }
         let item: StoredItem = try await readExisting(.pod, namespace: namespace, name: target.name)
-        let pod: CoreV1.Pod = CoreV1.Pod(try item.object())
+        let pod = CoreV1.Pod(try item.object())
         let ports: [CoreV1.ContainerPort] = pod.spec.containers.flatMap(\.ports)
         if let declared = ports.first(where: { target.port.isEmpty || $0.name == target.port }) {
             return (pod, Int(declared.containerPort))
@@ -118,17 +118,17 @@ extension ResourceService {
         if let address = head.remoteAddress { headers.add("x-forwarded-for", address) }
         let cookies: [String] = headers.all("cookie")
         if cookies.count > 1 { headers["cookie"] = cookies.joined(separator: "; ") }
-        let request: HTTPClientRequest = HTTPClientRequest(
+        let request = HTTPClientRequest(
             method: head.method, target: target.requestTarget, headers: headers,
             authority: head.authority)
-        let client: BackendClient = BackendClient(group: tunnel.eventLoop) { _ in
+        let client = BackendClient(group: tunnel.eventLoop) { _ in
             try await tunnel.openStream(stream).stream
         }
         var response: BackendResponse = try await client.open(
             request, body: context.body, to: .pod(namespace: "", name: target.name, port: 0),
             tls: target.isTLS ? .unverified : nil)
         if response.status == 101 { return await response.relay(to: writer) }
-        var links: LinkRewriter = LinkRewriter(prefix: target.prefix, host: head.authority)
+        var links = LinkRewriter(prefix: target.prefix, host: head.authority)
         response.headers = Self.confined(response.headers, head)
         response.headers["location"] = response.headers["location"].map(links.rewrite(url:))
         guard response.headers["content-type"]?.lowercased().hasPrefix("text/html") == true,

@@ -23,14 +23,14 @@ final class UsageService: Sendable {
     }
 
     func respond(_ head: HTTPRequestHead) async throws(APIError) -> APIResponse {
-        let query: QueryParameters = QueryParameters(head.query)
-        let info: RequestInfo = RequestInfo(method: head.method, path: head.path, query: query)
+        let query = QueryParameters(head.query)
+        let info = RequestInfo(method: head.method, path: head.path, query: query)
         guard let kind = UsageKinds.all.first(where: { $0.plural == info.resource }),
             info.version == kind.version, info.subresource.isEmpty,
             info.namespace.isEmpty ? !kind.isNamespaced || info.name.isEmpty : kind.isNamespaced
         else { throw .unknownPath }
         guard kind.verbs.contains(info.verb) else { throw .methodNotAllowed() }
-        var form: Representation = try Representation(accept: head.headers["accept"], query: query)
+        var form = try Representation(accept: head.headers["accept"], query: query)
         if form.media == .protobuf { form.media = .json }
         let objects: [CachedObject] = try await select(
             kind.isNamespaced ? .pod : .node, info, query)
@@ -62,7 +62,7 @@ final class UsageService: Sendable {
         } catch {
             throw .badRequest(error.message)
         }
-        let selector: ObjectSelector = ObjectSelector(
+        let selector = ObjectSelector(
             kind, namespace: info.namespace, name: info.name.isEmpty ? nil : info.name,
             labels: labels
         ) { fields.isEverything || fields.matches(object: $0.object?.json ?? .null) }

@@ -20,18 +20,18 @@ extension DNSMessage {
             let packet = unsafe parsed
         else { return nil }
         defer { unsafe ldns_pkt_free(packet) }
-        let extended: UInt16 = UInt16(unsafe ldns_pkt_edns_extended_rcode(packet))
+        let extended = UInt16(unsafe ldns_pkt_edns_extended_rcode(packet))
         status = Status(rawValue: extended << 4 | UInt16(bytes[3] & 15)) ?? .serverFailure
         questions = unsafe Self.records(ldns_pkt_question(packet))
         answers = unsafe Self.records(ldns_pkt_answer(packet))
         authorities = unsafe Self.records(ldns_pkt_authority(packet))
         additionals = unsafe Self.records(ldns_pkt_additional(packet))
         // ldns takes OPT and TSIG records out of the section. One OPT is all that is supported.
-        let declared: Int = Int(bytes[10]) << 8 | Int(bytes[11])
+        let declared = Int(bytes[10]) << 8 | Int(bytes[11])
         let hasOptions: Bool = unsafe ldns_pkt_edns(packet)
         guard declared == additionals.count + (hasOptions ? 1 : 0) else { return nil }
         guard hasOptions else { return }
-        var options: EDNS = EDNS(wantsSignatures: unsafe ldns_pkt_edns_do(packet))
+        var options = EDNS(wantsSignatures: unsafe ldns_pkt_edns_do(packet))
         options.payloadBytes = unsafe ldns_pkt_edns_udp_size(packet)
         options.version = unsafe ldns_pkt_edns_version(packet)
         edns = options
@@ -59,7 +59,7 @@ extension DNSMessage {
         guard let buffer = unsafe ldns_buffer_new(512) else { return nil }
         defer { unsafe ldns_buffer_free(buffer) }
         guard unsafe ldns_pkt2buffer_wire(buffer, packet) == LDNS_STATUS_OK else { return nil }
-        var bytes: Bytes = unsafe Bytes(
+        var bytes = unsafe Bytes(
             UnsafeBufferPointer(start: buffer.pointee._data, count: buffer.pointee._position))
         let word: UInt16 = flags.rawValue | status.rawValue & 15
         bytes.replaceSubrange(0..<4, with: (UInt32(id) << 16 | UInt32(word)).networkBytes)
@@ -96,7 +96,7 @@ extension DNSMessage {
         let count: Int = unsafe ldns_rr_list_rr_count(list)
         return (0..<count).map { index in
             let source: UnsafeMutablePointer<ldns_rr>? = unsafe ldns_rr_list_rr(list, index)
-            var record: DNSRecord = unsafe DNSRecord(
+            var record = unsafe DNSRecord(
                 DNSName(wire: bytes(ldns_rr_owner(source))),
                 RecordType(UInt16(truncatingIfNeeded: ldns_rr_get_type(source).rawValue)),
                 ttl: ldns_rr_is_question(source) ? 0 : ldns_rr_ttl(source))

@@ -25,7 +25,7 @@ public struct ClusterZone: Sendable {
     /// Reverse lookups in `ranges` are never forwarded.
     public init(serverAddress: IPAddress, ranges: [IPNetwork]) {
         self.ranges = ranges
-        let version: Bytes = Bytes("1.1.0".utf8)
+        let version = Bytes("1.1.0".utf8)
         let fixed: [DNSRecord] = [
             Self.authority,
             DNSRecord(Self.authority.name, .ns, ttl: Self.ttl, data: Self.server.wire),
@@ -66,14 +66,14 @@ public struct ClusterZone: Sendable {
             records = descendants[key] == nil ? Self.podRecords(key, labels) : []
         }
         guard records != nil || isInDomain || isOwnReverseName(labels) else { return nil }
-        var result: DNSMessage = DNSMessage(status: records == nil ? .nameError : .success)
+        var result = DNSMessage(status: records == nil ? .nameError : .success)
         var targets: Set<DNSName> = []
         for var record in records ?? []
         where record.type == type || record.type == .cname || type == .any {
             record.name = name
             result.answers.append(record)
             guard type == .srv, record.type == .srv else { continue }
-            let target: DNSName = DNSName(wire: Bytes(record.data.dropFirst(6)))
+            let target = DNSName(wire: Bytes(record.data.dropFirst(6)))
             guard targets.insert(target).inserted else { continue }
             result.additionals += (byName[target] ?? []).filter { $0.type != .srv }
         }

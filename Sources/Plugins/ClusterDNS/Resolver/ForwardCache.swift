@@ -7,7 +7,7 @@ public struct UpstreamQuery: Sendable, Hashable {
     let disablesChecking: Bool
 
     func message(id: UInt16) -> DNSMessage {
-        var message: DNSMessage = DNSMessage()
+        var message = DNSMessage()
         message.id = id
         message.flags =
             disablesChecking ? [.recursionDesired, .checkingDisabled] : .recursionDesired
@@ -32,7 +32,7 @@ struct ForwardCache: Sendable {
     func response(to query: UpstreamQuery, now: UInt64) -> DNSMessage? {
         guard let entry = entries[query], entry.expiry > now else { return nil }
         var response: DNSMessage = entry.response
-        let ttl: UInt32 = UInt32(clamping: entry.expiry - now)
+        let ttl = UInt32(clamping: entry.expiry - now)
         for index in response.answers.indices { response.answers[index].ttl = ttl }
         for index in response.authorities.indices { response.authorities[index].ttl = ttl }
         for index in response.additionals.indices { response.additionals[index].ttl = ttl }

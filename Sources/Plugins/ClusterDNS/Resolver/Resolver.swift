@@ -63,7 +63,7 @@ public struct Resolver: Sendable {
 
     public mutating func respond(to request: Request) -> Step {
         guard !request.isTCP, request.bytes.count >= 2 else { return answer(request).step }
-        var key: ReplyKey = ReplyKey(bytes: request.bytes)
+        var key = ReplyKey(bytes: request.bytes)
         key.bytes[0] = 0
         key.bytes[1] = 0
         var cached: Outcome? = replies[key]
@@ -110,9 +110,9 @@ public struct Resolver: Sendable {
         reply.questions = query.questions
         reply.edns = query.edns.map { DNSMessage.EDNS(wantsSignatures: $0.wantsSignatures) }
         reply.status = Self.check(query)
-        var outcome: Outcome = Outcome(step: .ignore)
+        var outcome = Outcome(step: .ignore)
         if reply.status == .success, let outside = resolveInZone(&reply) {
-            let upstream: UpstreamQuery = UpstreamQuery(
+            let upstream = UpstreamQuery(
                 question: DNSRecord(outside.lowercased, query.questions[0].type),
                 wantsSignatures: query.edns?.wantsSignatures ?? false,
                 disablesChecking: query.flags.contains(.checkingDisabled))
@@ -125,7 +125,7 @@ public struct Resolver: Sendable {
             outcome.second = request.now
         }
         outcome.rotations = reply.rotateAddresses(by: Int(request.rotation))
-        let offered: Int = Int(query.edns?.payloadBytes ?? 0)
+        let offered = Int(query.edns?.payloadBytes ?? 0)
         let udpMax: Int = min(max(offered, Self.udpBytes.lowerBound), Self.udpBytes.upperBound)
         if let bytes = reply.wire(bytesMax: request.isTCP ? Int(UInt16.max) : udpMax) {
             outcome.step = .reply(bytes)

@@ -31,7 +31,7 @@ public struct ServiceRecords {
         _ endpoint: DiscoveryV1.Endpoint, ports: [DiscoveryV1.EndpointPort], isHeadless: Bool
     ) {
         for address in endpoint.addresses.compactMap({ IPAddress($0) }) {
-            let dashed: String = String(address.description.map { $0.isHexDigit ? $0 : "-" })
+            let dashed = String(address.description.map { $0.isHexDigit ? $0 : "-" })
             let host: String = "\(endpoint.hostname ?? dashed).\(name)"
             addAddress(host, address)
             if isHeadless || endpoint.hostname != nil {
@@ -62,7 +62,7 @@ public struct ServiceRecords {
     /// Skips a record whose name or target is too long for DNS.
     private mutating func add(_ name: DNSName?, _ type: RecordType, _ data: Bytes?) {
         guard let name, let data else { return }
-        let record: DNSRecord = DNSRecord(name.lowercased, type, ttl: ClusterZone.ttl, data: data)
+        let record = DNSRecord(name.lowercased, type, ttl: ClusterZone.ttl, data: data)
         if seen.insert(record).inserted { records.append(record) }
     }
 }

@@ -16,7 +16,7 @@ final class UDPHandler: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let envelope: InboundIn = unwrapInboundIn(data)
         let client: SocketAddress = envelope.remoteAddress
-        let request: Bytes = Bytes(buffer: envelope.data)
+        let request = Bytes(buffer: envelope.data)
         let step: Resolver.Step = service.respond(to: request, isTCP: false)
         if case .reply(let reply) = step { return write(reply, to: client, context) }
         service.complete(step, of: request, isTCP: false) { reply in
@@ -30,7 +30,7 @@ final class UDPHandler: ChannelInboundHandler {
 
     private func write(_ reply: Bytes, to client: SocketAddress, _ context: ChannelHandlerContext) {
         guard context.channel.isWritable else { return }
-        let envelope: OutboundOut = OutboundOut(
+        let envelope = OutboundOut(
             remoteAddress: client, data: ByteBuffer(bytes: reply))
         context.write(wrapOutboundOut(envelope), promise: nil)
     }

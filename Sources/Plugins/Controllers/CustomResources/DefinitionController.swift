@@ -56,7 +56,7 @@ public struct DefinitionController: Reconciler {
     public mutating func reconcile(
         _ key: ObjectReference, _ context: inout ReconcileContext
     ) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         guard let definition: Object = context.view[key] else { return plan }
         var changed: Object = definition
         let status: JSON = status(of: definition, now: context.now)

@@ -55,7 +55,7 @@ public struct EndpointsController: Reconciler {
     public mutating func reconcile(
         _ key: ObjectReference, _ context: inout ReconcileContext
     ) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         let old: Object? = context.view.object(.endpoints, key.namespace, key.name)
         guard let object = context.view[key] else {
             if let old, old.uid == deleted[key] || old.label(Self.managedByLabel) == component {
@@ -67,7 +67,7 @@ public struct EndpointsController: Reconciler {
             return plan
         }
         deleted[key] = nil
-        let service: CoreV1.Service = CoreV1.Service(object)
+        let service = CoreV1.Service(object)
         guard service.spec.type != "ExternalName", !service.spec.selector.isEmpty else {
             for slice in SlicePacker.slices(of: key, manager: Self.sliceManager, in: context.view) {
                 plan.delete(slice, now: context.now)
@@ -76,7 +76,7 @@ public struct EndpointsController: Reconciler {
         }
         let selector = (try? LabelSelector(object: object.workloadSelector)) ?? .nothing
         let pods: [Object] = context.view.pods(in: key.namespace, matching: selector)
-        var packer: SlicePacker = SlicePacker(
+        var packer = SlicePacker(
             owner: object, manager: Self.sliceManager, capacity: 100)
         packer.labels[ServiceLabels.headless] = service.spec.clusterIP == "None" ? "" : nil
         let families: [String] = service.spec.ipFamilies
@@ -111,7 +111,7 @@ public struct EndpointsController: Reconciler {
         listed += sorted.filter {
             $0.endpoint.conditions.ready != true && $0.endpoint.conditions.terminating != true
         }
-        var result: CoreV1.Endpoints = CoreV1.Endpoints(
+        var result = CoreV1.Endpoints(
             old?.json ?? ResourceKind.endpoints.emptyObject)
         var labels: [String: String] = service.metadata.labels
         labels[Self.managedByLabel] = component
@@ -131,7 +131,7 @@ public struct EndpointsController: Reconciler {
     private static func subset(_ members: [ServiceMember]) -> CoreV1.EndpointSubset {
         func addresses(ready: Bool) -> [CoreV1.EndpointAddress] {
             members.filter { $0.endpoint.conditions.ready == ready }.map { member in
-                var address: CoreV1.EndpointAddress = CoreV1.EndpointAddress()
+                var address = CoreV1.EndpointAddress()
                 address.ip = member.address.description
                 address.hostname = member.endpoint.hostname ?? ""
                 address.nodeName = member.endpoint.nodeName
@@ -139,7 +139,7 @@ public struct EndpointsController: Reconciler {
                 return address
             }
         }
-        var subset: CoreV1.EndpointSubset = CoreV1.EndpointSubset()
+        var subset = CoreV1.EndpointSubset()
         subset.addresses = addresses(ready: true)
         subset.notReadyAddresses = addresses(ready: false)
         subset.ports = members[0].ports

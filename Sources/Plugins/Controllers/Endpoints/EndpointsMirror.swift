@@ -31,7 +31,7 @@ public struct EndpointsMirror: Reconciler {
     public mutating func reconcile(
         _ key: ObjectReference, _ context: inout ReconcileContext
     ) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         guard let service = context.view[key], CoreV1.Service(service).spec.selector.isEmpty,
             let source = context.view.object(.endpoints, key.namespace, key.name),
             source.label(ServiceLabels.skipMirror) != "true",
@@ -42,7 +42,7 @@ public struct EndpointsMirror: Reconciler {
             }
             return plan
         }
-        var packer: SlicePacker = SlicePacker(
+        var packer = SlicePacker(
             owner: source, manager: Self.sliceManager, capacity: Self.addressesMax)
         packer.annotations = source.annotations.filter {
             !Self.uncopiedAnnotations.contains($0.key)
@@ -54,7 +54,7 @@ public struct EndpointsMirror: Reconciler {
             skipped += max(0, all.count - Self.addressesMax)
             for (index, entry) in all.prefix(Self.addressesMax).enumerated() {
                 guard let address = IPAddress(entry.ip) else { continue }
-                var endpoint: DiscoveryV1.Endpoint = DiscoveryV1.Endpoint()
+                var endpoint = DiscoveryV1.Endpoint()
                 endpoint.addresses = [address.description]
                 endpoint.conditions.ready = index < ready.count
                 endpoint.hostname = entry.hostname.isEmpty ? nil : entry.hostname

@@ -14,7 +14,7 @@ struct ServiceMember {
 
     /// Nil for a pod that has ended or has no address of the family.
     init?(_ object: Object, service: CoreV1.Service, isIPv6: Bool, view: borrowing ClusterView) {
-        let pod: CoreV1.Pod = CoreV1.Pod(object)
+        let pod = CoreV1.Pod(object)
         let texts: [String] = pod.status.podIPs.map(\.ip) + [pod.status.podIP]
         let addresses: [IPAddress] = texts.compactMap { IPAddress($0) }
         // A host-network pod has 127.0.0.1 on a node without a network, which no slice may hold.
@@ -24,7 +24,7 @@ struct ServiceMember {
         self.address = address
         ports = service.spec.ports.compactMap { Self.resolve($0, in: pod) }
 
-        var endpoint: DiscoveryV1.Endpoint = DiscoveryV1.Endpoint()
+        var endpoint = DiscoveryV1.Endpoint()
         endpoint.addresses = [address.description]
         let isReady: Bool = object.podIsReady && !object.isBeingDeleted
         endpoint.conditions.ready = isReady || service.spec.publishNotReadyAddresses
@@ -71,7 +71,7 @@ struct ServiceMember {
             else { return nil }
             number = match.containerPort
         }
-        var resolved: CoreV1.EndpointPort = CoreV1.EndpointPort()
+        var resolved = CoreV1.EndpointPort()
         resolved.name = port.name
         resolved.port = number
         resolved.protocol = port.protocol

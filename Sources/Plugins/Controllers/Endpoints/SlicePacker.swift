@@ -53,11 +53,11 @@ struct SlicePacker {
         _ endpoint: DiscoveryV1.Endpoint?, ports: [CoreV1.EndpointPort], isIPv6: Bool
     ) {
         let converted: [JSON] = ports.map { port in
-            var result: DiscoveryV1.EndpointPort = DiscoveryV1.EndpointPort(port.json)
+            var result = DiscoveryV1.EndpointPort(port.json)
             result.name = port.name
             return result.json
         }
-        let group: Group = Group(addressType: isIPv6 ? "IPv6" : "IPv4", ports: converted)
+        let group = Group(addressType: isIPv6 ? "IPv6" : "IPv4", ports: converted)
         if wanted[group] == nil {
             groups.append(group)
             wanted[group] = [:]
@@ -74,8 +74,8 @@ struct SlicePacker {
                 plan.delete(object, now: context.now)
                 continue
             }
-            let slice: DiscoveryV1.EndpointSlice = DiscoveryV1.EndpointSlice(object)
-            let group: Group = Group(addressType: slice.addressType, ports: slice.ports.map(\.json))
+            let slice = DiscoveryV1.EndpointSlice(object)
+            let group = Group(addressType: slice.addressType, ports: slice.ports.map(\.json))
             let kept: [DiscoveryV1.Endpoint] = slice.endpoints.compactMap {
                 unplaced[group]?.removeValue(forKey: Self.identity($0))
             }
@@ -114,7 +114,7 @@ struct SlicePacker {
     }
 
     private func write(_ draft: Draft, to plan: inout Plan, _ context: inout ReconcileContext) {
-        var slice: DiscoveryV1.EndpointSlice = DiscoveryV1.EndpointSlice(
+        var slice = DiscoveryV1.EndpointSlice(
             draft.old?.json ?? ResourceKind.endpointSlice.emptyObject)
         slice.metadata.labels = labels
         if let annotations { slice.metadata.annotations = annotations }

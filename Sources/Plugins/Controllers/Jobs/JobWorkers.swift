@@ -39,7 +39,7 @@ struct JobWorkers {
             // The work queue is empty, and the remaining pods exit by themselves.
             wanted = min(wanted, Int64(active.count))
         }
-        let target: Int = Int(clamping: max(0, wanted))
+        let target = Int(clamping: max(0, wanted))
         stop(surplus(target: target, now: work.now), countsAsFailure: false, &work)
         let occupying: [Object] = spec.waitsForTermination ? active + terminating : active
         guard occupying.count < target,

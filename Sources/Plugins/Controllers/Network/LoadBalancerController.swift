@@ -50,14 +50,14 @@ public struct LoadBalancerController: Reconciler {
     public mutating func reconcile(
         _ key: ObjectReference, _ context: inout ReconcileContext
     ) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         let view: ClusterView = context.view
         let objects: [Object] = services.sorted().compactMap { view[$0] }
         guard !objects.isEmpty else { return plan }
         // A Service keeps the ports that it has, whatever the others ask for.
         var holders: [String: ObjectReference] = [:]
         for object in objects.sorted(by: { $0.revision > $1.revision }) {
-            let service: CoreV1.Service = CoreV1.Service(object)
+            let service = CoreV1.Service(object)
             for ingress in service.status.loadBalancer.ingress {
                 for slot in Self.slots(service, ingress.ip) {
                     holders[slot] = ObjectReference(object)
@@ -66,8 +66,8 @@ public struct LoadBalancerController: Reconciler {
         }
         var pending: [String: String] = [:]
         for object in objects {
-            var service: CoreV1.Service = CoreV1.Service(object)
-            let reference: ObjectReference = ObjectReference(object)
+            var service = CoreV1.Service(object)
+            let reference = ObjectReference(object)
             var granted: [String] = []
             var problem: String?
             let wish: String = service.spec.loadBalancerIP

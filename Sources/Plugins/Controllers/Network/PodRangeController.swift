@@ -70,7 +70,7 @@ public struct PodRangeController: Reconciler {
     public mutating func reconcile(
         _ key: ObjectReference, _ context: inout ReconcileContext
     ) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         if highestFree == nil { queued.formUnion(waiting) }
         guard !queued.isEmpty else { return plan }
         var next: Int = firstFree(from: highestFree ?? ranges.capacity)
@@ -91,7 +91,7 @@ public struct PodRangeController: Reconciler {
                 plan.record(EventRecord(.warning, "CIDRNotAvailable", message, about: object))
                 continue
             }
-            var node: CoreV1.Node = CoreV1.Node(object)
+            var node = CoreV1.Node(object)
             node.spec.podCIDR = range.description
             node.spec.podCIDRs = [range.description]
             plan.update(object, to: node.json)

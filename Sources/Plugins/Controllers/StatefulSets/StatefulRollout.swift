@@ -111,7 +111,7 @@ struct StatefulRollout {
     }
 
     private func update(_ work: inout WorkloadPlan) {
-        let replicas: Int64 = Int64(members.ordinals.count)
+        let replicas = Int64(members.ordinals.count)
         let share: JSON? = members.spec.updateStrategy.rollingUpdate.maxUnavailable
         let limit: Int64 = max(1, Share.scaled(share ?? 1, of: replicas, roundingUp: false))
         let healthy: Int = pods.count {

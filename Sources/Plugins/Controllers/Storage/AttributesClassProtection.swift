@@ -41,7 +41,7 @@ struct AttributesClassProtection: Reconciler {
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         guard let object: Object = context.view[key] else { return plan }
         var isInUse: Bool = false
         for kind: ResourceKind in [.persistentVolume, .persistentVolumeClaim]

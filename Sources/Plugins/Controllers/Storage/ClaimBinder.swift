@@ -92,7 +92,7 @@ struct ClaimBinder: Reconciler {
             return report(
                 claim, .normal, "WaitForFirstConsumer", "Waiting for a pod that uses the claim")
         }
-        var plan: Plan = Plan()
+        var plan = Plan()
         var changed = CoreV1.PersistentVolumeClaim(claim)
         let className: String? = VolumeRules.className(of: claim)
         if let storageClass {
@@ -134,7 +134,7 @@ struct ClaimBinder: Reconciler {
             bound.status.capacity = taken.spec.capacity
             bound.status.currentVolumeAttributesClassName = taken.spec.volumeAttributesClassName
         }
-        var plan: Plan = Plan()
+        var plan = Plan()
         plan.require(volume)
         plan.require(claim)
         plan.update(volume, to: taken.json)
@@ -156,7 +156,7 @@ struct ClaimBinder: Reconciler {
     private func report(
         _ claim: Object, _ kind: EventRecord.Kind, _ reason: String, _ message: String
     ) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         plan.record(EventRecord(kind, reason, message, about: claim))
         return plan
     }

@@ -38,7 +38,7 @@ struct ClaimProtection: Reconciler {
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         guard let object: Object = context.view[key] else { return plan }
         let users: [Object] = object.isBeingDeleted ? Self.users(of: object, in: context.view) : []
         var claim = CoreV1.PersistentVolumeClaim(object)

@@ -22,7 +22,7 @@ struct EphemeralVolumes: Reconciler {
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         guard let pod: Object = context.view[key], !pod.isBeingDeleted else { return plan }
         for volume in CoreV1.Pod(pod).spec.volumes where volume.ephemeral.exists {
             let name: String = "\(pod.name)-\(volume.name)"

@@ -27,7 +27,7 @@ struct LocalProvisioner: Reconciler {
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         let object: Object? = context.view[key]
         do throws(APIError) {
             if key.kind == .storageClass {

@@ -29,7 +29,7 @@ struct VolumeLifecycle: Reconciler {
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
-        var plan: Plan = Plan()
+        var plan = Plan()
         guard let object: Object = context.view[key] else { return plan }
         var volume = CoreV1.PersistentVolume(object)
         let holder: CoreV1.ObjectReference = volume.spec.claimRef

@@ -18,7 +18,7 @@ enum PasswordHash {
         if hash.hasPrefix("{SHA}") {
             computed = "{SHA}" + Base64.encode(Bytes(Insecure.SHA1.hash(data: password)))
         } else if hash.hasPrefix("$apr1$") {
-            let salt: Bytes = Bytes(hash.utf8.dropFirst(6).prefix { $0 != 0x24 }.prefix(8))
+            let salt = Bytes(hash.utf8.dropFirst(6).prefix { $0 != 0x24 }.prefix(8))
             computed = apacheMD5(password, salt: salt)
         } else {
             let data: UnsafeMutablePointer<crypt_data> = .allocate(capacity: 1)
@@ -48,7 +48,7 @@ enum PasswordHash {
                 isEven ? digest : password, round.isMultiple(of: 3) ? [] : salt,
                 round.isMultiple(of: 7) ? [] : password, isEven ? password : digest)
         }
-        let alphabet: Bytes = Bytes(
+        let alphabet = Bytes(
             "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz".utf8)
         let groups: [[Int]] = [
             [0, 6, 12], [1, 7, 13], [2, 8, 14], [3, 9, 15], [4, 10, 5], [11],

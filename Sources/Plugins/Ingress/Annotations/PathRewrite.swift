@@ -18,7 +18,7 @@ enum PathRewrite {
             let groups = pattern.firstMatch(in: text)
         else { throw Refusal(400, "invalid path") }
         let parts: [Substring] = template.split(separator: "$", omittingEmptySubsequences: false)
-        var result: String = String(parts[0])
+        var result = String(parts[0])
         for part in parts.dropFirst() {
             if let number = part.first?.wholeNumberValue, number < groups.count,
                 let range = groups[number]

@@ -143,7 +143,7 @@ package struct RequestHead {
     mutating func setTarget(_ target: String) {
         text = text.withWindow { window in
             var rest: ByteWindow = window
-            var result: ByteBuffer = ByteBuffer(
+            var result = ByteBuffer(
                 string: "\(rest.take(until: .space).string) \(target) ")
             _ = rest.take(until: .space)
             result.write(rest)

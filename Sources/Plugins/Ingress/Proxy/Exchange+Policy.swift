@@ -56,7 +56,7 @@ extension Exchange {
         guard let file = worker.passwords.withLock({ $0[login.secret] }) else {
             throw Refusal(503, "the Secret with this route's passwords is missing")
         }
-        let challenge: Refusal = Refusal(
+        let challenge = Refusal(
             401, "a user name and password are required",
             headers: ["www-authenticate": "Basic realm=\"\(login.realm)\""])
         guard let attempt = file.attempt(header, for: login) else { throw challenge }

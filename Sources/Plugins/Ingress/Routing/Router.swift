@@ -74,7 +74,7 @@ package struct Router: Sendable {
         func matches(_ request: Bytes) -> Bool {
             if let pattern { return pattern.matches(String(decoding: request, as: UTF8.self)) }
             if let closedPrefix {
-                let text: String = String(decoding: request, as: UTF8.self).lowercased()
+                let text = String(decoding: request, as: UTF8.self).lowercased()
                 return text.utf8.starts(with: closedPrefix)
             }
             guard request.starts(with: path) else { return false }

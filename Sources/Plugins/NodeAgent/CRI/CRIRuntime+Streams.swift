@@ -6,14 +6,14 @@ extension CRIRuntime {
     public func exec(in container: RuntimeContainer, command: [String], streams: CommandStreams)
         async throws -> any RuntimeChannels
     {
-        var request: CRIExecRequest = CRIExecRequest()
+        var request = CRIExecRequest()
         request.containerID = container.id
         request.cmd = command
         request.tty = streams.tty
         request.stdin = streams.stdin
         request.stdout = streams.stdout
         request.stderr = streams.stderr
-        let url: StreamingURL = StreamingURL(try await client.execURL(request), group: host.group)
+        let url = StreamingURL(try await client.execURL(request), group: host.group)
         let ticket: ExecReaper.Ticket = execs.begin(in: container.id)
         do {
             // Not cancelled with the caller: the command may have started by then.
@@ -29,7 +29,7 @@ extension CRIRuntime {
     public func attach(to container: RuntimeContainer, streams: CommandStreams) async throws
         -> any RuntimeChannels
     {
-        var request: CRIAttachRequest = CRIAttachRequest()
+        var request = CRIAttachRequest()
         request.containerID = container.id
         request.tty = streams.tty
         request.stdin = streams.stdin

@@ -23,7 +23,7 @@ package final class ExecReaper: Sendable {
         var now: timespec = timespec()
         _ = unsafe clock_gettime(CLOCK_BOOTTIME, &now)
         let exec: Exec = (now.tv_sec * 100 + now.tv_nsec / 10_000_000, false)
-        let ticket: Ticket = Ticket(container: container)
+        let ticket = Ticket(container: container)
         running.withLock { $0[container, default: [:]][ticket.number] = exec }
         return ticket
     }

@@ -100,7 +100,7 @@ extension CRIClient {
         request.timeout = seconds
         let response: CRIExecSyncResponse = try await call(
             "ExecSync", request, seconds: seconds.saturatingAdd(120))
-        let output: Bytes = Bytes(response.stdout) + Bytes(response.stderr)
+        let output = Bytes(response.stdout) + Bytes(response.stderr)
         return (response.exitCode, String(decoding: output, as: UTF8.self))
     }
 

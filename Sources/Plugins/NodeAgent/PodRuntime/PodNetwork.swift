@@ -29,7 +29,7 @@ struct PodNetwork: Sendable {
         self.node = node
         let hash: UInt64 = Self.hash(clusterID)
         let slot: UInt32 = Self.slot(nodeName)
-        let offset: UInt32 = UInt32(hash & 0x3ff) << 12
+        let offset = UInt32(hash & 0x3ff) << 12
         let fallback = IPAddress(v4: 0x0a40_0000 | offset | slot << 8)
         guard let range = wanted ?? IPNetwork(fallback, prefixLength: 24),
             let first = range.base.v4, Self.prefixLengths.contains(range.prefixLength)

@@ -7,7 +7,7 @@ extension ProcessRuntime {
     public func exec(in container: RuntimeContainer, command: [String], streams: CommandStreams)
         async throws -> any RuntimeChannels
     {
-        var records: ShimRecords = ShimRecords()
+        var records = ShimRecords()
         for argument in command { records.add("arg", argument) }
         guard !records.isMalformed else { throw StreamRefusal(400, "an argument holds a NUL byte") }
         let number: Int = state.withLock { state in

@@ -9,7 +9,7 @@ public typealias ResourceAmounts = [String: Int64]
 public func amounts(_ list: JSONObject) -> ResourceAmounts {
     var result: ResourceAmounts = [:]
     for member in list {
-        let quantity: Quantity = Quantity(member.value) ?? .zero
+        let quantity = Quantity(member.value) ?? .zero
         result[member.key] = max(0, member.key == "cpu" ? quantity.milliValue : quantity.value)
     }
     return result

@@ -114,7 +114,7 @@ struct ExtenderChain: Sendable {
             var scores: [String: Int] = [:]
             for entry in reply?.elements ?? [] {
                 // Extenders score from 0 to 10 and plugins to 100. Some exceed their range.
-                let score: Int = Int(Int16(clamping: entry[anyCase: "Score"].intValue ?? 0))
+                let score = Int(Int16(clamping: entry[anyCase: "Score"].intValue ?? 0))
                 scores[entry[anyCase: "Host"].stringValue ?? ""] = score * 10 * extender.weight
             }
             answer.scores.merge(scores, uniquingKeysWith: +)
@@ -134,7 +134,7 @@ struct ExtenderChain: Sendable {
                     let known: Object? = candidates[node]?.victims.first { $0.pod.uid == uid }?.pod
                     return known?.wireJSON ?? ["metadata": ["uid": .string(uid)]]
                 }
-                let violations: Int64 = Int64(candidates[node]?.violations ?? 0)
+                let violations = Int64(candidates[node]?.violations ?? 0)
                 byNode[node] = ["Pods": .array(pods), "NumPDBViolations": .integer(violations)]
             }
             let key: String = extender.cachesNodes ? "NodeNameToMetaVictims" : "NodeNameToVictims"

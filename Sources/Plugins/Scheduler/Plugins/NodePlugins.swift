@@ -89,8 +89,8 @@ struct NodePorts: FilterPlugin {
 struct ImageLocality: ScorePlugin {
     func scorer(for pod: PodNeeds, _ cluster: inout ClusterState) -> Scorer? {
         let names: [[String]] = pod.rules.images.map(Self.spellings)
-        let lowest: Double = Double(23 << 20)
-        let highest: Double = Double(1000 << 20) * Double(names.count)
+        let lowest = Double(23 << 20)
+        let highest = Double(1000 << 20) * Double(names.count)
         return { nodes, cluster in
             let images: [[Int: Int64]] = names.compactMap {
                 $0.compactMap { cluster.images[$0] }.first

@@ -44,7 +44,7 @@ struct PodTopologySpread: DomainPlugin, ScorePlugin {
             for constraint in constraints {
                 let tally: Tally = cluster.tallies[constraint.tally]
                 let weight: Double = log(Double(Self.domains(of: nodes, tally.topology) + 2))
-                let base: Double = Double(constraint.maxSkew - 1)
+                let base = Double(constraint.maxSkew - 1)
                 for position in nodes.indices {
                     guard let count: Int = tally.count(at: nodes[position]) else { continue }
                     costs[position] = max(costs[position], 0) + (Double(count) * weight + base)
@@ -58,7 +58,7 @@ struct PodTopologySpread: DomainPlugin, ScorePlugin {
         var scores = [Int](repeating: 0, count: costs.count)
         var (low, high): (Int, Int) = (.max, 0)
         for position in costs.indices {
-            let cost: Int = Int(costs[position] + 0.5)
+            let cost = Int(costs[position] + 0.5)
             scores[position] = cost
             if cost >= 0 { (low, high) = (min(low, cost), max(high, cost)) }
         }
@@ -78,7 +78,7 @@ struct PodTopologySpread: DomainPlugin, ScorePlugin {
         var count: Int = 0
         for node in nodes {
             if count == topology.domainCount { break }
-            let domain: Int = Int(topology.domains[node])
+            let domain = Int(topology.domains[node])
             guard domain >= 0, !seen[domain] else { continue }
             seen[domain] = true
             count += 1

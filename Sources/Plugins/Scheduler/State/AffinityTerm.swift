@@ -47,7 +47,7 @@ struct AffinityTerm: Sendable, Hashable {
                 add(term, sign > 0 ? .requires : .forbids)
             }
             for term in terms.preferredDuringSchedulingIgnoredDuringExecution {
-                let weight: Int = Int(UInt8(clamping: term.weight))
+                let weight = Int(UInt8(clamping: term.weight))
                 add(term.podAffinityTerm, .prefers(weight: sign * weight))
             }
         }

@@ -60,7 +60,7 @@ struct Tally: Sendable {
 
     /// The count in the node's domain; nil if it has none.
     func count(at node: Int) -> Int? {
-        let domain: Int = Int(topology.domains[node])
+        let domain = Int(topology.domains[node])
         return domain < 0 ? nil : Int(counts[domain])
     }
 

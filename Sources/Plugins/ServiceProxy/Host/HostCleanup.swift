@@ -8,7 +8,7 @@ public enum HostCleanup {
         try await ProxyMode.nftables.backend(table: table, interface: interface, host: host)
             .remove()
         try await PolicyEnforcer(table: table, host: host, warn: { _ in }).remove()
-        let ip: HostProgram = try HostProgram("ip", package: "iproute2")
+        let ip = try HostProgram("ip", package: "iproute2")
         let range: IPNetwork = host.clusterRange
         // Listing fails on a host that has no routing table.
         let routes: [String] = ["root", "\(range)", "proto", OverlayPlan.routeProtocol]

@@ -51,7 +51,7 @@ struct ListenerSet {
                     on: address, targets: targets, group: group)
                 closers[address] = { try? await channel.close() }
             } else {
-                var limits: HTTPLimits = HTTPLimits()
+                var limits = HTTPLimits()
                 limits.drainSeconds = 0
                 let server: HTTPServer = try await HTTPServer.start(
                     host: address.address.description, port: Int(address.port), group: group,

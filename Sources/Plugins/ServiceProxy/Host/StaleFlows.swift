@@ -45,7 +45,7 @@ public struct StaleFlows: Sendable {
     }
 
     func delete() async throws(ProxyError) {
-        let conntrack: HostProgram = try HostProgram("conntrack", package: "conntrack")
+        let conntrack = try HostProgram("conntrack", package: "conntrack")
         for arguments in deletions(in: try await conntrack.run(["-L", "-p", "udp"])) {
             // It also fails when the flows have expired in the meantime.
             _ = try? await conntrack.run(arguments)

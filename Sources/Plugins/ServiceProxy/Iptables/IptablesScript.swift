@@ -20,7 +20,7 @@ struct IptablesScript: Sendable {
 
     /// `saved` is the output of `iptables-save`.
     func replacement(_ routes: RouteSet, saved: String) -> [String] {
-        let rules: IptablesRules = IptablesRules(routes, prefix: prefix, host: host)
+        let rules = IptablesRules(routes, prefix: prefix, host: host)
         let natJumps: [String] = [
             "-I PREROUTING -j \(prefix)SERVICES", "-I OUTPUT -j \(prefix)SERVICES",
             "-I POSTROUTING -j \(prefix)HAIRPIN",
@@ -39,8 +39,8 @@ struct IptablesScript: Sendable {
     }
 
     func update(from oldRoutes: RouteSet, to newRoutes: RouteSet) -> [String] {
-        let old: IptablesRules = IptablesRules(oldRoutes, prefix: prefix, host: host)
-        let new: IptablesRules = IptablesRules(newRoutes, prefix: prefix, host: host)
+        let old = IptablesRules(oldRoutes, prefix: prefix, host: host)
+        let new = IptablesRules(newRoutes, prefix: prefix, host: host)
         var commands: [String] = old.dispatch.subtracting(new.dispatch).map { "-D " + $0 }
         commands += new.dispatch.subtracting(old.dispatch).map { "-A " + $0 }
         return transaction(

@@ -27,7 +27,7 @@ struct NftablesObjects {
         }
         for (frontend, route) in routes.frontends {
             let target: AddressPort = frontend.destination
-            let element: Element = Element(
+            let element = Element(
                 set: route.origin == .clusterIP ? "cluster-ips" : "external-ips",
                 key: "\(target.address) . \(frontend.transport.rawValue) . \(target.port)")
             elements[element] = " : goto service-" + route.name

@@ -27,8 +27,8 @@ public struct NftablesScript: Sendable {
     public var replacementWithoutServices: [String] { removal + forwarding }
 
     public func update(from oldRoutes: RouteSet, to newRoutes: RouteSet) -> [String] {
-        let old: NftablesObjects = NftablesObjects(oldRoutes, host: host)
-        let new: NftablesObjects = NftablesObjects(newRoutes, host: host)
+        let old = NftablesObjects(oldRoutes, host: host)
+        let new = NftablesObjects(newRoutes, host: host)
         var lines: [String] = []
         for (name, declaration) in new.sets where old.sets[name] == nil {
             lines.append("add set \(table) \(name) \(declaration)")

@@ -41,7 +41,7 @@ struct PodGroups {
     ) -> [Member] {
         groups[namespace]?[criterion]?.isUsed = true
         if let known = groups[namespace]?[criterion] { return Array(known.members.values) }
-        var group: Group = Group(member: Self.membership(criterion))
+        var group = Group(member: Self.membership(criterion))
         for pod in namespace.map({ view.all(.pod, in: $0) }) ?? view.all(.pod) {
             group.members[ObjectReference(pod)] = group.member(pod)
         }
@@ -74,7 +74,7 @@ struct PodGroups {
     static func membership(_ criterion: Criterion) -> (Object) -> Member? {
         switch criterion {
         case .labels(let selector):
-            let matcher: LabelMatcher = LabelMatcher(selector)
+            let matcher = LabelMatcher(selector)
             return { pod in
                 guard matcher.matches(pod), let address = address(of: pod) else { return nil }
                 return Member(address: address)
@@ -91,7 +91,7 @@ struct PodGroups {
 
     /// A finished pod keeps its address in its status, but another pod may have it by now.
     static func isOnPodNetwork(_ object: Object) -> Bool {
-        let pod: CoreV1.Pod = CoreV1.Pod(object)
+        let pod = CoreV1.Pod(object)
         return !pod.spec.hostNetwork && !["Succeeded", "Failed"].contains(pod.status.phase)
     }
 

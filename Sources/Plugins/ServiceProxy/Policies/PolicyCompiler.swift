@@ -175,7 +175,7 @@ package struct PolicyCompiler {
     }
 
     private static func select(_ objects: [Object], by selector: MetaV1.LabelSelector) -> [Object] {
-        let matcher: LabelMatcher = LabelMatcher(selector.json)
+        let matcher = LabelMatcher(selector.json)
         return selector.exists ? objects.filter { matcher.matches($0) } : objects
     }
 

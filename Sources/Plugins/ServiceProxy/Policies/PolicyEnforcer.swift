@@ -54,7 +54,7 @@ public final class PolicyEnforcer: Sendable {
     }
 
     private func follow(_ cache: ObjectCache, _ wake: AsyncStream<Void>.Continuation) async {
-        var compiler: PolicyCompiler = PolicyCompiler(nodes: script.host.nodes.map(\.name))
+        var compiler = PolicyCompiler(nodes: script.host.nodes.map(\.name))
         await ViewFollower(cache: cache, kinds: PolicyCompiler.kinds).run { view, changes in
             guard compiler.update(view, changes) else { return }
             let lines: [String] = script.replacement(compiler)

@@ -23,7 +23,7 @@ struct PortEndpoints {
                 guard let address = IPAddress(routable: endpoint.addresses.first ?? "") else {
                     continue
                 }
-                let entry: Entry = Entry(backend: AddressPort(address, number), endpoint: endpoint)
+                let entry = Entry(backend: AddressPort(address, number), endpoint: endpoint)
                 let conditions: DiscoveryV1.EndpointConditions = endpoint.conditions
                 if conditions.ready != false {
                     ready.append(entry)

@@ -18,7 +18,7 @@ public struct RouteCompiler {
     public static func compile(
         _ service: CoreV1.Service, slices: [DiscoveryV1.EndpointSlice], host: HostTopology
     ) -> CompiledService {
-        var compiler: RouteCompiler = RouteCompiler(
+        var compiler = RouteCompiler(
             service: service, spec: service.spec, host: host)
         compiler.addPorts(slices)
         return compiler.result
@@ -39,9 +39,9 @@ public struct RouteCompiler {
             let name: String =
                 "\(metadata.namespace)/\(metadata.name)/\(transport.rawValue)/\(number)"
             guard ports[name] == nil else { continue }
-            let endpoints: PortEndpoints = PortEndpoints(port, slices)
+            let endpoints = PortEndpoints(port, slices)
             ports[name] = endpoints
-            let route: ServiceRoute = ServiceRoute(
+            let route = ServiceRoute(
                 portName: name, name: name, origin: .clusterIP, transport: transport,
                 destinations: [AddressPort(clusterIP, number)], masquerade: .outsideCluster,
                 action: endpoints.cluster(), affinitySeconds: affinitySeconds)

@@ -60,7 +60,7 @@ public struct RouteTable: Sendable {
         _ keys: some Sequence<String>, _ frontends: some Sequence<Frontend>,
         _ addresses: some Sequence<IPAddress>
     ) -> RouteSet {
-        var set: RouteSet = RouteSet()
+        var set = RouteSet()
         set.routes = keys.sorted().flatMap { services[$0, default: []] }
         for frontend in frontends {
             set.frontends[frontend] = claims[frontend]?.min {

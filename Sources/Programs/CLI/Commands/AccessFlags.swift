@@ -33,7 +33,7 @@ struct AccessFlags: ParsableArguments {
     }
 
     var options: AccessOptions {
-        var options: AccessOptions = AccessOptions()
+        var options = AccessOptions()
         options.auditLogPath = auditLogPath.map(Self.absolute)
         options.auditPolicyPath = auditPolicyFile.map(Self.absolute)
         options.auditLogMegabytesMax = auditLogMaxsize

@@ -31,7 +31,7 @@ struct AgentCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let home: DataDirectory = DataDirectory(dataDir ?? DataDirectory.hostDefault)
+        let home = DataDirectory(dataDir ?? DataDirectory.hostDefault)
         let config: String? = kubernetes.process.config
         if let config, node == nil, dataDir == nil, join.given == nil, !home.isJoinedHost {
             throw ValidationError("\(config) must set server, and token or token-file")

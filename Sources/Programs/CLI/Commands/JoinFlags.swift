@@ -56,7 +56,7 @@ struct JoinFlags: ParsableArguments {
     func validate() throws { _ = try options(.agent) }
 
     func options(_ role: HostRole) throws -> HostOptions {
-        var options: HostOptions = HostOptions(role: role)
+        var options = HostOptions(role: role)
         options.server = server.flatMap { ServerAddress(url: $0) }
         if let server, options.server == nil {
             throw ValidationError("--server is https://HOST[:PORT], not \(server)")
@@ -78,8 +78,8 @@ struct JoinFlags: ParsableArguments {
             options.address = address
         }
         for text in commaSeparated(nodeLabel) {
-            let key: String = String(text.prefix { $0 != "=" })
-            let value: String = String(text.dropFirst(key.count + 1))
+            let key = String(text.prefix { $0 != "=" })
+            let value = String(text.dropFirst(key.count + 1))
             let problems: [String] = NameRules.qualifiedName(key) + NameRules.labelValue(value)
             if let problem = key == text ? "expected KEY=VALUE" : problems.first {
                 throw ValidationError("--node-label \(text): \(problem)")

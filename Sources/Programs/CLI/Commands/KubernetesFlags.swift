@@ -30,7 +30,7 @@ struct KubernetesFlags: ParsableArguments {
     }
 
     var options: KubernetesOptions {
-        var options: KubernetesOptions = KubernetesOptions()
+        var options = KubernetesOptions()
         options.disabled = Set(disabledNames.compactMap(KubernetesOptions.Component.init))
         options.access = access.options
         options.schedulerFile = scheduler.path

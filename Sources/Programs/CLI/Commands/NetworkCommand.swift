@@ -15,7 +15,7 @@ struct NetworkCommand: AsyncParsableCommand {
     func run() async throws {
         let link: SupervisorLink? = SupervisorLink()
         try await reportingErrors(to: link) {
-            let stop: StopLatch = StopLatch()
+            let stop = StopLatch()
             StopSignals.whenRaised { stop.raise() }
             link?.whenSupervisorEnds { stop.raise() }
             try await NetworkProcess(

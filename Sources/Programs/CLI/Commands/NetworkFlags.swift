@@ -54,7 +54,7 @@ struct NetworkFlags: ParsableArguments {
     }
 
     var options: NetworkOptions {
-        var options: NetworkOptions = NetworkOptions()
+        var options = NetworkOptions()
         options.serviceRange = serviceCidr.flatMap(NetworkOptions.serviceRange)
         options.clusterRange = clusterCidr.flatMap(NetworkOptions.clusterRange)
         options.proxyMode = proxyMode.flatMap(ProxyMode.init)

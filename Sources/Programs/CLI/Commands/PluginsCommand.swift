@@ -13,7 +13,7 @@ struct PluginsCommand: AsyncParsableCommand {
     @OptionGroup var kubernetes: KubernetesFlags
 
     func run() async throws {
-        guard let link: SupervisorLink = SupervisorLink(isRequired: true) else {
+        guard let link = SupervisorLink(isRequired: true) else {
             throw ValidationError("this command is started by `martlet server`")
         }
         try await reportingErrors(to: nil) {

@@ -63,7 +63,7 @@ struct TokenCommand: ParsableCommand {
             try await reportingErrors {
                 var rows: [[String]] = [["ID", "ROLE", "EXPIRES", "DESCRIPTION"]]
                 for token in try await directory.open().tokens() {
-                    let end: WallTime = WallTime(seconds: token.expires)
+                    let end = WallTime(seconds: token.expires)
                     let expiry: String = end <= .now() ? "expired" : end.rfc3339
                     let note: String = token.description.filter { !$0.isNewline }
                     rows.append([token.id, token.role.rawValue, expiry, note])

@@ -112,7 +112,7 @@ struct UpCommand: ParsableCommand {
             replicaCount: replicaCount, hosts: hostList, nodeCount: storeOnly ? 0 : nodes,
             storePort: storePort, apiPort: apiPort, isStoreOnly: storeOnly, isPlaintext: plaintext,
             externalStore: external.store)
-        var cluster: LocalCluster = LocalCluster(directory: directory, shape: shape)
+        var cluster = LocalCluster(directory: directory, shape: shape)
         cluster.runtime = runtime.request
         cluster.kubernetes = kubernetes.options
         cluster.kubernetesArguments = kubernetes.arguments

@@ -56,7 +56,7 @@ struct APIConnection {
     static func escaped(_ text: String) -> String {
         var out: String = ""
         for byte in text.utf8 {
-            let character: Character = Character(Unicode.Scalar(byte))
+            let character = Character(Unicode.Scalar(byte))
             let isWord: Bool = character.isLetter || character.isNumber || "-.".contains(character)
             out += byte < 0x80 && isWord ? String(character) : "%" + [byte].hex
         }

@@ -30,7 +30,7 @@ struct ApplyCommand: AsyncParsableCommand {
         try await reportingErrors {
             let items: [JSON] = try filename.flatMap { try objects(in: $0) }
             let list: JSON = ["apiVersion": "v1", "kind": "List", "items": .array(items)]
-            let api: APIConnection = try await APIConnection(connection)
+            let api = try await APIConnection(connection)
             var query: [String: String] = ["dryRun": String(dryRun)]
             query["namespace"] = api.namespace
             query["enforceNamespace"] = String(connection.namespace != nil)

@@ -77,7 +77,7 @@ enum ChangeText {
 
     private static func lines(_ value: JSON?, isEncoded: Bool) -> [String] {
         guard let value else { return [] }
-        var bytes: Bytes = Bytes(YAML.bytes(value).dropLast())
+        var bytes = Bytes(YAML.bytes(value).dropLast())
         if let string: String = value.stringValue, !string.isEmpty {
             bytes = Bytes(string.utf8)
             if isEncoded, case .success(let plain) = Base64.decode(string),

@@ -17,7 +17,7 @@ struct DashboardCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await reportingErrors {
-            let api: APIConnection = try await APIConnection(connection)
+            let api = try await APIConnection(connection)
             say(try await link(api))
             let display: String? =
                 Kubeconfig.variable("DISPLAY") ?? Kubeconfig.variable("WAYLAND_DISPLAY")

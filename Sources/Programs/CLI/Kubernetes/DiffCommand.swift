@@ -23,7 +23,7 @@ struct DiffCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await reportingErrors {
-            let api: APIConnection = try await APIConnection(connection)
+            let api = try await APIConnection(connection)
             var query: [String: String] = ["from": from, "showSecrets": String(output.showSecrets)]
             query["to"] = to
             query["namespace"] = allNamespaces ? nil : api.namespace

@@ -36,7 +36,7 @@ struct HistoryCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await reportingErrors {
-            let api: APIConnection = try await APIConnection(connection)
+            let api = try await APIConnection(connection)
             var query: [String: String] = object.query
             query["namespace"] = api.namespace
             query["limit"] = String(limit)

@@ -71,7 +71,7 @@ struct Kubeconfig {
 
     static func variable(_ name: String) -> String? {
         guard let value = unsafe getenv(name) else { return nil }
-        let text: String = unsafe String(cString: value)
+        let text = unsafe String(cString: value)
         return text.isEmpty ? nil : text
     }
 
@@ -137,7 +137,7 @@ struct Kubeconfig {
         info["apiVersion"] = plugin["apiVersion"]
         var arguments: [String] = ["KUBERNETES_EXEC_INFO=\(info)"]
         for item in plugin["env"]?.elements ?? [] {
-            let entry: Entry = Entry(json: item)
+            let entry = Entry(json: item)
             arguments.append("\(entry.text("name") ?? "")=\(entry.text("value") ?? "")")
         }
         arguments.append(command.contains("/") ? user.resolve(command) : command)

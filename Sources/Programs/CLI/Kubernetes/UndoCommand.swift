@@ -23,7 +23,7 @@ struct UndoCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await reportingErrors {
-            let api: APIConnection = try await APIConnection(connection)
+            let api = try await APIConnection(connection)
             var query: [String: String] = object.query
             query["namespace"] = api.namespace
             query["toRevision"] = toRevision.map { String($0) }

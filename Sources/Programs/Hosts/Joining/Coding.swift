@@ -5,7 +5,7 @@ import Objects
 /// The JSON form of join messages and records.
 public enum JoinCoding {
     public static func encode(_ value: some Encodable) throws -> Bytes {
-        let encoder: JSONEncoder = JSONEncoder()
+        let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         return Bytes(try encoder.encode(value))
     }
@@ -30,7 +30,7 @@ func rejection(_ code: Int, _ message: String) -> APIError {
 
 extension IPAddress: Codable {
     public init(from decoder: any Decoder) throws {
-        let text: String = try String(from: decoder)
+        let text = try String(from: decoder)
         guard let value = IPAddress(text) else { throw rejection(400, "invalid address \(text)") }
         self = value
     }
@@ -40,7 +40,7 @@ extension IPAddress: Codable {
 
 extension IPNetwork: Codable {
     public init(from decoder: any Decoder) throws {
-        let text: String = try String(from: decoder)
+        let text = try String(from: decoder)
         guard let value = IPNetwork(text) else { throw rejection(400, "invalid range \(text)") }
         self = value
     }

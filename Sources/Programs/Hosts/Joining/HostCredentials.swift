@@ -17,8 +17,8 @@ public struct HostCredentials: Sendable {
     public func proof(of host: HostIdentity) -> String {
         // Line endings are not part of the key.
         let text: String = authority.pair.keyPEM.filter { !$0.isWhitespace }
-        let key: SymmetricKey = SymmetricKey(data: Bytes(text.utf8))
-        let claim: Bytes = Bytes("host \(host.role.rawValue) \(host.id) \(host.name)".utf8)
+        let key = SymmetricKey(data: Bytes(text.utf8))
+        let claim = Bytes("host \(host.role.rawValue) \(host.id) \(host.name)".utf8)
         return Bytes(HMAC<SHA256>.authenticationCode(for: claim, using: key)).hex
     }
 
@@ -31,7 +31,7 @@ public struct HostCredentials: Sendable {
     public func files(for host: HostIdentity, now: WallTime) throws -> [String: Bytes] {
         var files: [String: Bytes] = [:]
         for (name, group) in [("node", "system:nodes"), ("network", "system:network")] {
-            let request: CertificateRequest = CertificateRequest(
+            let request = CertificateRequest(
                 commonName: "system:\(name):\(host.name)",
                 organizations: [group, Self.groupPrefix + host.id], isClient: true)
             let pair: CertificatePair = try authority.issue(request, now: now)

@@ -84,7 +84,7 @@ struct HostRegistry: Sendable {
                 .ingress, namespace: found.namespace, name: found.name, subresource: .status,
                 Self.system
             ) { (object: Object) throws(APIError) -> JSON in
-                var ingress: NetworkingV1.Ingress = NetworkingV1.Ingress(object)
+                var ingress = NetworkingV1.Ingress(object)
                 ingress.status.loadBalancer.ingress.removeAll { addresses.contains($0.ip) }
                 return ingress.json
             }
@@ -115,13 +115,13 @@ struct HostRegistry: Sendable {
         case .agent: options.user = .node(host.name)
         }
         let type: JSON = ["apiVersion": "v1", "kind": "Node"]
-        var node: CoreV1.Node = CoreV1.Node(type)
+        var node = CoreV1.Node(type)
         node.metadata.name = host.name
         node.metadata.labels = labels
         node.spec.podCIDR = range.description
         node.spec.podCIDRs = [range.description]
         node.spec.taints = host.taints.map { given in
-            var taint: CoreV1.Taint = CoreV1.Taint()
+            var taint = CoreV1.Taint()
             taint.key = given.key
             taint.value = given.value
             taint.effect = given.effect
@@ -151,7 +151,7 @@ struct HostRegistry: Sendable {
             else { continue }
             free.append(range)
         }
-        let name: Bytes = Bytes(host.name.utf8)
+        let name = Bytes(host.name.utf8)
         let unclaimed: [IPNetwork] = free.filter { (claims[$0]?.value ?? name) == name }
         let own: IPNetwork? = unclaimed.first { $0 == host.podCIDR }
         guard let range = own ?? unclaimed.first ?? free.first else {

@@ -20,9 +20,9 @@ public struct JoinClient: Sendable {
     /// Fetches the server's CA and checks it against the token, before any secret is sent.
     public static func pinned(to token: JoinToken, server: ServerAddress) async throws -> JoinClient
     {
-        var unverified: TLSClientOptions = TLSClientOptions(authorityPEM: "")
+        var unverified = TLSClientOptions(authorityPEM: "")
         unverified.verifiesServer = false
-        let client: JoinClient = JoinClient(servers: [server], tls: unverified)
+        let client = JoinClient(servers: [server], tls: unverified)
         let authority: String
         do {
             authority = try await client.ask(.authority, true)

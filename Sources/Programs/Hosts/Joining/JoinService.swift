@@ -54,7 +54,7 @@ public final class JoinService: Sendable {
         async let following: Void = store.follow(HostRegistry.revokedPrefix) {
             self.noteRevoked($0)
         }
-        let servers: ServerList = ServerList(store)
+        let servers = ServerList(store)
         while !Task.isCancelled, (try? await servers.publish(own)) == nil {
             try? await Task.sleep(for: .milliseconds(500))
         }
@@ -126,7 +126,7 @@ public final class JoinService: Sendable {
 
     /// The member is a learner until it has caught up, so a failed join cannot cost the quorum.
     private func addMember(_ host: HostIdentity) async throws {
-        let member: ReplicaMember = ReplicaMember(
+        let member = ReplicaMember(
             id: 0, name: host.name, peerHost: host.address.description,
             peerPort: Int(host.storePort) + 1,
             clientURLs: ["https://\(host.address):\(host.storePort)"])

@@ -21,7 +21,7 @@ public struct ServerAddress: Codable, Sendable, Hashable, CustomStringConvertibl
     public init?(url: String) {
         var rest: Substring = url.lowercased().trimmingPrefix("https://")
         if rest.hasSuffix("/") { rest.removeLast() }
-        let host: String = String(rest.prefix { $0 != ":" })
+        let host = String(rest.prefix { $0 != ":" })
         let port: UInt16? = rest == host ? 6443 : UInt16(rest.dropFirst(host.count + 1))
         guard let port, port > 0, NameRules.dnsSubdomain(host).isEmpty else { return nil }
         self.init(name: "", host: host, port: port)

@@ -18,7 +18,7 @@ package struct HostAdministration {
         server = own
         servers = try KnownServers(directory).all.filter { !$0.name.isEmpty }
         let authority: CertificateAuthority = try ClusterPKI(directory, now: .now()).api
-        let request: CertificateRequest = CertificateRequest(
+        let request = CertificateRequest(
             commonName: "kubernetes-admin", organizations: ["system:masters"], isClient: true)
         let pair: CertificatePair = try authority.issue(request, now: .now())
         tls = TLSClientOptions(
@@ -31,8 +31,8 @@ package struct HostAdministration {
     package func createToken(role: HostRole, seconds: Int64, description: String) async throws
         -> JoinToken
     {
-        let token: JoinToken = JoinToken(authorityPEM: tls.authorityPEM)
-        let record: TokenRecord = TokenRecord(
+        let token = JoinToken(authorityPEM: tls.authorityPEM)
+        let record = TokenRecord(
             token, role: role, expires: .now().adding(seconds: seconds), description: description)
         let _: Bool = try await client.ask(.createToken, record)
         return token

@@ -101,11 +101,11 @@ extension HostSetup {
     /// A second founder would share the first one's state, but not its CAs and keys.
     func checkEtcdIsUnused() async throws {
         guard let etcd = options.externalStore else { return }
-        let channel: GRPCChannel = GRPCChannel(
+        let channel = GRPCChannel(
             endpoints: try etcd.addresses(), tls: try etcd.tls(),
             group: MultiThreadedEventLoopGroup.singleton)
         defer { channel.close() }
-        let store: RemoteStore = RemoteStore(channel: channel, patienceMilliseconds: 15_000)
+        let store = RemoteStore(channel: channel, patienceMilliseconds: 15_000)
         let servers: [ServerAddress]
         do { servers = try await ServerList(store).all() } catch {
             throw CommandError("etcd at \(etcd.text): \(CommandError(wrapping: error).message)")
@@ -154,7 +154,7 @@ extension HostSetup {
     private func checkPorts(hasReplica: Bool) throws(CommandError) {
         var ports: [(flag: String, port: Int)] = options.kubernetes.network.ingressPortFlags
         if options.role == .server {
-            let store: Int = Int(host.identity.storePort)
+            let store = Int(host.identity.storePort)
             ports.append(("--api-port", Int(host.apiPort)))
             if hasReplica { ports += [("--store-port", store), ("--store-port", store + 1)] }
         }

@@ -28,7 +28,7 @@ extension HostSetup {
         defer { Files.removeTree(scratch) }
         try Files.makeDirectory(scratch, mode: 0o700)
         let isFolder: Bool = Files.isFolder(snapshot)
-        var restore: Restore = Restore(
+        var restore = Restore(
             source: snapshot, archives: isFolder ? [snapshot] : [],
             goal: isFolder ? .everything : .snapshot)
         restore.bumpRevision = Self.revisionGap

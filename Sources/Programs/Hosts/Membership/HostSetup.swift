@@ -169,7 +169,7 @@ struct HostSetup {
 
     /// A host's layout lists only the host itself. Replicas learn of each other through Raft.
     func layout(clusterID: UInt64) -> ClusterLayout {
-        var replica: ClusterLayout.Replica = ClusterLayout.Replica(
+        var replica = ClusterLayout.Replica(
             number: 1, memberID: .random(in: 1 ... .max), host: "\(host.identity.address)",
             storePort: Int(host.identity.storePort), apiPort: Int(host.apiPort))
         replica.name = host.identity.name

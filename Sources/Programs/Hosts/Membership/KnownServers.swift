@@ -31,7 +31,7 @@ final class KnownServers: Sendable {
 
     func channel(_ tls: TLSClientOptions, _ group: any EventLoopGroup) throws -> GRPCChannel {
         guard !all.isEmpty else { throw CommandError("no server is known; pass --server") }
-        var limits: HTTPLimits = HTTPLimits()
+        var limits = HTTPLimits()
         // A silent server must be left well before the node's Lease runs out.
         if host != nil { limits.pingSeconds = 5 }
         return GRPCChannel(endpoints: endpoints, tls: tls, group: group, limits: limits)

@@ -15,7 +15,7 @@ package struct AccessOptions: Sendable {
 
     func openAuditLog(_ log: ProcessLog) throws(CommandError) -> AuditLog? {
         guard let auditLogPath else { return nil }
-        var policy: AuditPolicy = AuditPolicy()
+        var policy = AuditPolicy()
         if let auditPolicyPath {
             let bytes: Bytes = try Files.read(auditPolicyPath)
             do {

@@ -31,7 +31,7 @@ struct HostSettings: Codable, Sendable {
     }
 
     var nodeNetwork: NodeNetwork {
-        var network: NodeNetwork = NodeNetwork()
+        var network = NodeNetwork()
         network.address = identity.address
         network.mtu = podMTU
         if podNetwork == .cni { network.cni = (cniConfiguration, cniPlugins) }

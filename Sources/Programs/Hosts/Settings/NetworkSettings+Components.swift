@@ -21,10 +21,10 @@ extension NetworkSettings {
                 HostTopology.Node(name: name, address: $0.host(1), podRange: $0)
             }
         }
-        var host: HostTopology = HostTopology(
+        var host = HostTopology(
             serviceRange: serviceRange, clusterRange: clusterRange, hostAddress: hostAddress,
             nodes: nodes)
-        let external: IPAddress = IPAddress(v4: martlet_net_host_address())
+        let external = IPAddress(v4: martlet_net_host_address())
         host.externalAddress = external.isLoopback ? nil : external
         return host
     }
@@ -33,7 +33,7 @@ extension NetworkSettings {
         _ directory: DataDirectory, _ options: KubernetesOptions
     ) throws(CommandError) -> SystemNetwork {
         let layout: ClusterLayout = try directory.readLayout()
-        var network: SystemNetwork = SystemNetwork(
+        var network = SystemNetwork(
             hostAddress: hostAddress, apiPort: layout.replicas[0].apiPort)
         if nameserver(options) == hostAddress { network.dnsServiceAddress = serviceRange.host(10) }
         if directory.isJoinedHost {

@@ -22,7 +22,7 @@ struct NetworkSettings: Sendable, Hashable {
 
     /// `10.N.0.0/16`
     static func privateRange(_ number: UInt8) -> IPNetwork {
-        let base: IPAddress = IPAddress(v4: 10 << 24 | UInt32(number) << 16)
+        let base = IPAddress(v4: 10 << 24 | UInt32(number) << 16)
         guard let range = IPNetwork(base, prefixLength: 16) else { preconditionFailure("no /16") }
         return range
     }

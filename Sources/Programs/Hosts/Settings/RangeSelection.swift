@@ -85,7 +85,7 @@ struct RangeSelection {
     /// Binds an abstract socket named after the range, so that clusters which start at the same
     /// moment choose differently. Like routes, these names belong to the network namespace.
     private static func reserve(_ range: IPNetwork) -> Bool {
-        let type: Int32 = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
+        let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         let descriptor: Int32 = socket(AF_UNIX, type, 0)
         var address: sockaddr_un = sockaddr_un()
         address.sun_family = sa_family_t(AF_UNIX)

@@ -8,7 +8,7 @@ import Store
 extension ControlPlane {
     func acceptDashboardSessions(_ options: inout APIServer.Options) {
         guard kubernetes.isEnabled(.dashboard) else { return }
-        let sessions: Sessions = Sessions(store: store)
+        let sessions = Sessions(store: store)
         options.authenticators.append { await sessions.authenticate($0) }
     }
 
@@ -29,7 +29,7 @@ extension ControlPlane {
     ) async throws -> StoreStatus? {
         guard !member.clientURLs.isEmpty else { return nil }
         let pki: String = directory.pkiPath
-        let own: ExternalStore = ExternalStore(
+        let own = ExternalStore(
             endpoints: member.clientURLs, authorityPath: pki + "/ca.crt",
             certificatePath: pki + "/client.crt", keyPath: pki + "/client.key")
         let tls: TLSClientOptions? = try (directory.readLayout().externalStore ?? own).tls()

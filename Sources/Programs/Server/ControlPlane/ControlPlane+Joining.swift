@@ -11,7 +11,7 @@ extension ControlPlane {
         }
         let layout: ClusterLayout = try directory.readLayout()
         let network: NetworkSettings = try NetworkSettings.read(directory)
-        var cluster: ClusterDescription = ClusterDescription(
+        var cluster = ClusterDescription(
             clusterID: hexadecimal(layout.clusterID), serviceCIDR: network.serviceRange,
             clusterCIDR: network.clusterRange)
         cluster.podNetwork = host.podNetwork
@@ -19,7 +19,7 @@ extension ControlPlane {
         cluster.disabled = kubernetes.disabled.map(\.rawValue).sorted()
         cluster.tlsNames = host.tlsNames
         cluster.storeEndpoints = layout.externalStore?.endpoints ?? []
-        let keys: SharedKeys = SharedKeys(directory)
+        let keys = SharedKeys(directory)
         cluster.encryptsSecrets = keys.hasSecretsKey
         return try await JoinService(
             cluster: cluster, own: own,

@@ -92,7 +92,7 @@ struct ControlPlane {
 
     /// Supervises the controllers and the scheduler.
     func runPlugins(_ group: any EventLoopGroup, isOnEtcd: Bool, until stop: StopLatch) async {
-        let supervisor: PluginSupervisor = PluginSupervisor(
+        let supervisor = PluginSupervisor(
             directory: directory, replica: replica.number, store: store, isOnEtcd: isOnEtcd,
             group: group, kubernetes: kubernetes, log: log, api: api.withLock { $0 })
         await stop.run(grace: PluginSupervisor.grace, supervisor.run)

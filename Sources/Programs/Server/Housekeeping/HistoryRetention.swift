@@ -62,7 +62,7 @@ package struct HistoryRetention: Sendable {
     package static func isUnderPressure(_ status: StoreStatus, disk: DiskSpace?) -> Bool {
         if status.quotaBytes > 0, status.fileBytesInUse > status.quotaBytes / 4 * 3 { return true }
         guard let disk else { return false }
-        let reusable: UInt64 = UInt64(clamping: status.fileBytes - status.fileBytesInUse)
+        let reusable = UInt64(clamping: status.fileBytes - status.fileBytesInUse)
         let reserve: UInt64 = SpaceLimits(totalBytes: disk.totalBytes).reserve
         return disk.freeBytes.saturatingAdd(reusable) < 3 * reserve
     }

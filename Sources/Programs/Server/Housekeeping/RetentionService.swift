@@ -17,7 +17,7 @@ struct RetentionService: Sendable {
     func run() async {
         guard seconds > 0 else { return }
         let path: String = directory + "/retention.json"
-        var retention: HistoryRetention = HistoryRetention(
+        var retention = HistoryRetention(
             seconds: seconds, saved: try? JSON.parse(Files.read(path)))
         var last: MonotonicTime = .now()
         var lastSave: MonotonicTime = last
@@ -60,7 +60,7 @@ struct RetentionService: Sendable {
     private func diskSpace() -> DiskSpace? {
         var space: statvfs = statvfs()
         guard unsafe statvfs(directory, &space) == 0 else { return nil }
-        let block: UInt64 = UInt64(space.f_frsize)
+        let block = UInt64(space.f_frsize)
         return DiskSpace(
             freeBytes: block.saturatingMultiply(UInt64(space.f_bavail)),
             totalBytes: block.saturatingMultiply(UInt64(space.f_blocks)))

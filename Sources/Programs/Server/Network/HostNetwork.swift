@@ -76,7 +76,7 @@ struct HostNetwork: Sendable {
         // A server that listens on all addresses needs no relay.
         guard let first = servers.all.first, first.host != "0.0.0.0" else { return }
         let port: UInt16 = process.joined == nil ? first.port : HostSettings.relayPort
-        let address: AddressPort = AddressPort(settings.hostAddress, port)
+        let address = AddressPort(settings.hostAddress, port)
         do {
             relay = try await TCPRelay.listen(on: address, group: group) {
                 servers.all.compactMap { server in
@@ -92,7 +92,7 @@ struct HostNetwork: Sendable {
         let address: IPAddress = settings.hostAddress
         let given: [DNSUpstream] = process.kubernetes.network.dnsUpstreams
         let log: ProcessLog = process.log
-        let zone: ClusterZone = ClusterZone(
+        let zone = ClusterZone(
             serverAddress: address, ranges: [settings.serviceRange, settings.clusterRange])
         do {
             dns = try await DNSPlugin.start(

@@ -26,7 +26,7 @@ extension NetworkProcess {
         guard let joined, joined.podNetwork != .cni, let range = joined.identity.podCIDR else {
             return nil
         }
-        let plan: OverlayPlan = OverlayPlan(
+        let plan = OverlayPlan(
             own: OverlayPlan.Peer(podRange: range, address: joined.identity.address),
             clusterRange: settings.clusterRange, usesVXLAN: joined.podNetwork == .vxlan)
         return try Overlay(plan, mtu: joined.podMTU)

@@ -45,10 +45,10 @@ package struct NetworkProcess: Sendable {
             numberOfThreads: System.coreCount)
         let channel: GRPCChannel = try servers.channel(try clientTLS(), group)
         let overlay: Overlay? = try makeOverlay(settings)
-        let store: RemoteStore = RemoteStore(channel: channel)
-        let cache: ObjectCache = ObjectCache(
+        let store = RemoteStore(channel: channel)
+        let cache = ObjectCache(
             store: store, scope: .perKind, log: { log.warning($0) })
-        let network: HostNetwork = await HostNetwork(self, settings, group: group)
+        let network = await HostNetwork(self, settings, group: group)
         let ingress: IngressPlugin? = await startIngress(store, cache, group)
         await stop.run(grace: .seconds(2)) {
             await withTaskGroup(of: Void.self) { tasks in
@@ -88,7 +88,7 @@ package struct NetworkProcess: Sendable {
         guard kubernetes.isEnabled(.ingress) else { return nil }
         let host: String = joined?.identity.address.description ?? ClusterLayout.Replica.loopback
         let asked: NetworkOptions = kubernetes.network
-        let local: IngressOptions = IngressOptions(
+        let local = IngressOptions(
             listenAddresses: [host],
             port: asked.ingressPort ?? (asked.ingressTLSPort == 8080 ? nil : 8080),
             tlsPort: asked.ingressTLSPort ?? (asked.ingressPort == 8443 ? nil : 8443),
@@ -108,7 +108,7 @@ package struct NetworkProcess: Sendable {
     }
 
     private func follow(_ cache: ObjectCache, _ network: HostNetwork) async {
-        let follower: ViewFollower = ViewFollower(
+        let follower = ViewFollower(
             cache: cache, kinds: [.service, .endpointSlice, .node],
             indexes: [.endpointSlice: [.label]])
         var isFirst: Bool = true

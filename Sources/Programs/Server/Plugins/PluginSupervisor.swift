@@ -45,7 +45,7 @@ struct PluginSupervisor: Sendable {
     private func keepChildRunning() async {
         let components: [KubernetesOptions.Component] = [.controllers, .scheduler]
         let plugins: [String] = components.filter(kubernetes.isEnabled).map(\.rawValue)
-        var restarts: RestartPolicy = RestartPolicy()
+        var restarts = RestartPolicy()
         var hasFailed: Bool = false
         while !plugins.isEmpty || userPlugin != nil, !Task.isCancelled {
             // After a crash the child starts at once, to publish which object caused it.
@@ -65,7 +65,7 @@ struct PluginSupervisor: Sendable {
 
     /// Servers take turns, so that usually only one starts a child and leads both plugins.
     private func waitForTurn(_ plugins: [String]) async -> Bool {
-        let seats: LeaderSeats = LeaderSeats(store: store, plugins: plugins)
+        let seats = LeaderSeats(store: store, plugins: plugins)
         do {
             try await seats.waitForVacancy()
             try await Task.sleep(for: .milliseconds(200 * min(replica - 1, 5)))
@@ -77,9 +77,9 @@ struct PluginSupervisor: Sendable {
     }
 
     private func serveChild() async throws {
-        let socket: PluginSocket = try PluginSocket(fallback: directory.path)
+        let socket = try PluginSocket(fallback: directory.path)
         defer { socket.remove() }
-        var router: GRPCRouter = GRPCRouter()
+        var router = GRPCRouter()
         EtcdAPI.register(on: &router, store: store)
         let server: HTTPServer = try await HTTPServer.start(
             host: "", port: 0, unixPath: socket.listenPath, group: group,
@@ -92,7 +92,7 @@ struct PluginSupervisor: Sendable {
     /// Returns why the child failed, or nil after an orderly exit.
     private func runChild(_ socket: PluginSocket) async -> String? {
         var ends: [Int32] = [-1, -1]
-        let type: Int32 = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
+        let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard unsafe socketpair(AF_UNIX, type, 0, &ends) == 0 else {
             return "cannot make a socket pair: \(systemMessage(errno))"
         }

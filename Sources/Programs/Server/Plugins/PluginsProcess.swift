@@ -33,7 +33,7 @@ package struct PluginsProcess: Sendable {
 
     /// Runs until the server ends or other processes lead every plugin.
     package func run(_ link: SupervisorLink, socketFolder: String) async throws {
-        let stop: StopLatch = StopLatch()
+        let stop = StopLatch()
         StopSignals.whenRaised { stop.raise() }
         link.whenSupervisorEnds {
             stop.raise()
@@ -44,7 +44,7 @@ package struct PluginsProcess: Sendable {
         try? Host.Files.write(Bytes("martlet".utf8), to: "/proc/self/comm")
         // When memory runs out, the kernel should end this process rather than the store.
         try? Host.Files.write(Bytes("500".utf8), to: "/proc/self/oom_score_adj")
-        let server: ServerLink = try ServerLink(socketFolder: socketFolder, isOnEtcd: isOnEtcd)
+        let server = try ServerLink(socketFolder: socketFolder, isOnEtcd: isOnEtcd)
         let leading: Locked<Int> = Locked(0)
         var environment: PluginEnvironment = server.environment(
             namesOnly: [.event], log: log.warning)

@@ -45,7 +45,7 @@ struct ProtobufWriter {
             bytes[place] = UInt8(length >> 7)
             bytes.insert(UInt8(truncatingIfNeeded: length) | 0x80, at: place)
         } else {
-            var prefix: ProtobufWriter = ProtobufWriter()
+            var prefix = ProtobufWriter()
             prefix.varint(UInt64(length))
             bytes.replaceSubrange(place...place, with: prefix.bytes)
         }

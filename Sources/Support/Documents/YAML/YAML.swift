@@ -17,7 +17,7 @@ public enum YAML {
         {
             return json
         }
-        var composer: Composer = Composer(events: try YAMLEvents(bytes))
+        var composer = Composer(events: try YAMLEvents(bytes))
         let json: JSON = try composer.value(try composer.events.next(), depth: 0) ?? .null
         // Content that follows the root value is an error, which only the next event reports.
         _ = try composer.events.next()
@@ -29,7 +29,7 @@ public enum YAML {
 
     /// Describes the keys that a mapping has twice, by their lines.
     public static func repeatedKeys(in bytes: Bytes) throws(JSONError) -> [String] {
-        var composer: Composer = Composer(events: try YAMLEvents(bytes))
+        var composer = Composer(events: try YAMLEvents(bytes))
         _ = try composer.value(try composer.events.next(), depth: 0)
         return composer.repeatedKeys
     }
@@ -72,7 +72,7 @@ public enum YAML {
 
         private mutating func alias(_ name: String, depth: Int) throws(JSONError) -> JSON {
             guard let target = anchors[name] else { throw YAML.error("unknown anchor referenced") }
-            let extent: Extent = Extent(target)
+            let extent = Extent(target)
             try charge(nodes: extent.nodes, bytes: extent.bytes)
             guard depth + extent.depth <= InputLimits.depthMax else {
                 throw YAML.error("exceeded max depth")
@@ -89,7 +89,7 @@ public enum YAML {
         }
 
         private mutating func mapping(depth: Int) throws(JSONError) -> JSONObject {
-            var object: JSONObject = JSONObject()
+            var object = JSONObject()
             var written: Set<ExactString> = []
             while true {
                 let event: YAMLEvents.Event = try events.next()

@@ -75,9 +75,9 @@ import Documents
                 content: .mapping, anchor: Self.text(event.data.mapping_start.anchor))
         case YAML_SCALAR_EVENT:
             let data = unsafe event.data.scalar
-            let text: String = unsafe String(
+            let text = unsafe String(
                 decoding: UnsafeBufferPointer(start: data.value, count: data.length), as: UTF8.self)
-            let scalar: YAMLScalar = try unsafe YAMLScalar(
+            let scalar = try unsafe YAMLScalar(
                 text: text, tag: Self.tag(data.tag), isPlain: data.style == YAML_PLAIN_SCALAR_STYLE)
             return unsafe Event(content: .scalar(scalar), anchor: Self.text(data.anchor))
         default: return Event(content: .end)

@@ -125,7 +125,7 @@ public final class BackendClient: Sendable {
         let expiry: Scheduled<Void> = connection.channel.eventLoop.scheduleTask(in: .seconds(30)) {
             if self.takeIdle(where: { $0.connection === connection }) != nil { connection.close() }
         }
-        let entry: Idle = Idle(backend: backend, tls: tls, connection: connection, expiry: expiry)
+        let entry = Idle(backend: backend, tls: tls, connection: connection, expiry: expiry)
         idle.withLock { $0.append(entry) }
     }
 

@@ -80,7 +80,7 @@ final class BackendConnection: ChannelInboundHandler, RemovableChannelHandler, @
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         switch unwrapInboundIn(data) {
         case .head(let head):
-            let response: BackendResponse = BackendResponse(
+            let response = BackendResponse(
                 status: Int(head.status.code),
                 headers: HTTP.HTTPHeaders(head.headers.map { ($0.name, $0.value) }), body: body,
                 isKeptAlive: head.isKeepAlive)

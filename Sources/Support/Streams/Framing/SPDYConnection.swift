@@ -57,8 +57,8 @@ final class SPDYConnection: Sendable {
                 return .ended(rest.id)
             }
             let head: UInt64 = try await readFrame(upTo: 8).peekInteger() ?? 0
-            let word: UInt32 = UInt32(head >> 32)
-            let length: Int = Int(head & 0xff_ffff)
+            let word = UInt32(head >> 32)
+            let length = Int(head & 0xff_ffff)
             let isLast: Bool = head & UInt64(Self.lastFlag) != 0
             if word >> 31 == 0 {
                 partial.withLock { $0.clear() }
@@ -122,13 +122,13 @@ final class SPDYConnection: Sendable {
 
     private func send(_ type: Control, _ id: UInt32, headers: [String: String]? = nil) async throws
     {
-        var payload: ByteBuffer = ByteBuffer(integer: id)
+        var payload = ByteBuffer(integer: id)
         if type == .open { payload.writeRepeatingByte(0, count: 6) }
         if let headers {
             payload.writeSPDYHeaders(headers, isFirst: !hasSentHeaders.withLock { $0 })
             hasSentHeaders.withLock { $0 = true }
         }
-        var frame: ByteBuffer = ByteBuffer()
+        var frame = ByteBuffer()
         frame.writeMultipleIntegers(Self.version, type.rawValue, UInt32(payload.readableBytes))
         frame.writeImmutableBuffer(payload)
         try await stream.write(frame)

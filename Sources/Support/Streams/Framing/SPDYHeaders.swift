@@ -42,7 +42,7 @@ package import NIOCore
     }
 
     func decode(_ block: ByteBuffer) throws -> [String: String] {
-        let malformed: HTTPError = HTTPError(.protocolViolation, "malformed SPDY headers")
+        let malformed = HTTPError(.protocolViolation, "malformed SPDY headers")
         guard var plain = decompress(block), let count = plain.readInteger(as: UInt32.self) else {
             throw malformed
         }
@@ -74,14 +74,14 @@ package import NIOCore
         unsafe zlib.pointee.avail_out = UInt32(target.count)
         var result: Int32 = unsafe inflate(zlib, Z_SYNC_FLUSH)
         if result == Z_NEED_DICT {
-            var preset: ByteBuffer = ByteBuffer()
+            var preset = ByteBuffer()
             for word in Self.words.split(separator: ",") { preset.writeCounted(String(word)) }
             preset.writeString(Self.text)
             let bytes: [UInt8] = Array(buffer: preset)
             _ = unsafe inflateSetDictionary(zlib, bytes, UInt32(bytes.count))
             result = unsafe inflate(zlib, Z_SYNC_FLUSH)
         }
-        let unused: Int = unsafe Int(zlib.pointee.avail_out)
+        let unused = unsafe Int(zlib.pointee.avail_out)
         return result == Z_OK && unused > 0 ? Self.blockBytesMax - unused : nil
     }
 }
@@ -89,7 +89,7 @@ package import NIOCore
 extension ByteBuffer {
     /// Writes a few short headers as a stored deflate block, which needs no compressor.
     package mutating func writeSPDYHeaders(_ headers: [String: String], isFirst: Bool) {
-        var plain: ByteBuffer = ByteBuffer(integer: UInt32(headers.count))
+        var plain = ByteBuffer(integer: UInt32(headers.count))
         for (name, value) in headers {
             plain.writeCounted(name)
             plain.writeCounted(value)
@@ -97,7 +97,7 @@ extension ByteBuffer {
         if isFirst { writeInteger(UInt16(0x7801)) }
         // The empty block is a sync flush.
         for block in [plain, ByteBuffer()] {
-            let length: UInt16 = UInt16(block.readableBytes)
+            let length = UInt16(block.readableBytes)
             writeMultipleIntegers(UInt8(0), length, ~length, endianness: .little)
             writeImmutableBuffer(block)
         }

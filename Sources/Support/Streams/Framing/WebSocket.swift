@@ -71,7 +71,7 @@ public final class WebSocket: DuplexStream {
         guard let opcode = Opcode(rawValue: UInt8((head >> 8) & 0x7f)), head & 0x80 != 0 else {
             throw await violation("a frame is unmasked or of an unknown type")
         }
-        var length: Int = Int(head & 0x7f)
+        var length = Int(head & 0x7f)
         if length == 126 {
             length = Int(try await stream.read(integer: UInt16.self))
         } else if length == 127 {
@@ -85,7 +85,7 @@ public final class WebSocket: DuplexStream {
     }
 
     private func violation(_ reason: String) async -> HTTPError {
-        var payload: ByteBuffer = ByteBuffer(integer: UInt16(1002))
+        var payload = ByteBuffer(integer: UInt16(1002))
         payload.writeString(reason)
         try? await send(.close, payload)
         return HTTPError(.protocolViolation, reason)

@@ -82,7 +82,7 @@ public struct CommandSession: Sendable {
             try await client.send(ChannelMessage(first, ByteBuffer()))
             return client
         }
-        let client: SPDYChannels = SPDYChannels(stream, isServer: true)
+        let client = SPDYChannels(stream, isServer: true)
         let expected: [UInt8] = streams.channels.filter { $0 != ChannelID.resize || version >= 3 }
         try await withTimeout(milliseconds: 30_000) { try await client.accept(expected) }
         return client

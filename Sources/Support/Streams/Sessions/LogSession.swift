@@ -17,7 +17,7 @@ public struct LogSession: Sendable {
         var headers: HTTPHeaders = handshake.headers
         headers["upgrade"] = "websocket"
         let stream: ByteStream = try await .upgrade(writer, headers: headers)
-        let socket: WebSocket = WebSocket(stream)
+        let socket = WebSocket(stream)
         await race({ await socket.drain() }, { try await copy(log, to: socket) })
         log.cancel()
         stream.close()

@@ -35,7 +35,7 @@ public struct PortForwardSession: Sendable {
         }
         var carrier: any DuplexStream = stream
         if handshake.isWebSocket { carrier = WebSocket(stream) }
-        let client: SPDYConnection = SPDYConnection(carrier, isServer: true)
+        let client = SPDYConnection(carrier, isServer: true)
         await race(
             { try await serve(client) },
             { try await repeatHeartbeat { try await client.sendHeartbeat() } })
@@ -90,7 +90,7 @@ public struct PortForwardSession: Sendable {
     private func serve(_ client: WebSocketChannels) async {
         var dialled: [any RuntimeChannels] = []
         for (index, port) in ports.enumerated() {
-            let number: ByteBuffer = ByteBuffer(integer: port, endianness: .little)
+            let number = ByteBuffer(integer: port, endianness: .little)
             try? await client.send(ChannelMessage(UInt8(2 * index), number))
             try? await client.send(ChannelMessage(UInt8(2 * index + 1), number))
             dialled.append(await dial(port))
@@ -106,7 +106,7 @@ public struct PortForwardSession: Sendable {
         async throws
     {
         while let message = try await client.receive() {
-            let index: Int = Int(message.channel / 2)
+            let index = Int(message.channel / 2)
             guard message.channel.isMultiple(of: 2), index < pods.count else { continue }
             try? await pods[index].send(ChannelMessage(ChannelID.input, message.bytes))
         }
@@ -117,7 +117,7 @@ public struct PortForwardSession: Sendable {
     {
         await withDiscardingTaskGroup { tasks in
             for (index, pod) in pods.enumerated() {
-                let data: UInt8 = UInt8(2 * index)
+                let data = UInt8(2 * index)
                 tasks.addTask {
                     await copy(from: pod) { isError, bytes in
                         try await client.send(ChannelMessage(isError ? data + 1 : data, bytes))

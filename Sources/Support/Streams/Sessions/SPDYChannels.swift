@@ -34,7 +34,7 @@ final class SPDYChannels: ClientChannels, RuntimeChannels {
     /// As a client, opens a stream. Servers drop data that is sent before their reply.
     func open(_ headers: [String: String], sends: UInt8, receives: UInt8) async throws {
         let id: UInt32 = state.withLock { state in
-            let id: UInt32 = UInt32(2 * state.receiving.count + 1)
+            let id = UInt32(2 * state.receiving.count + 1)
             state.sending[sends] = id
             state.receiving[id] = receives
             return id

@@ -38,10 +38,10 @@ public final class ShimChannels: RuntimeChannels {
 
     public func receive() async throws -> ChannelMessage? {
         let head: UInt32 = try await stream.read(integer: UInt32.self)
-        let channel: UInt8 = UInt8(head >> 24)
+        let channel = UInt8(head >> 24)
         let bytes: ByteBuffer = try await stream.read(exactly: Int(head & 0xffff))
         guard channel == ChannelID.status else { return ChannelMessage(channel, bytes) }
-        let text: String = String(buffer: bytes)
+        let text = String(buffer: bytes)
         let status: JSON = Int(text).map(CommandStatus.exited) ?? CommandStatus.failed(text)
         return ChannelMessage(channel, ByteBuffer(bytes: status.bytes()))
     }
@@ -54,7 +54,7 @@ public final class ShimChannels: RuntimeChannels {
         }
         repeat {
             let length: Int = min(bytes.readableBytes, Self.frameBytesMax)
-            var frame: ByteBuffer = ByteBuffer()
+            var frame = ByteBuffer()
             frame.writeMultipleIntegers(message.channel, UInt8(0), UInt16(length))
             frame.writeImmutableBuffer(bytes.readSlice(length: length) ?? ByteBuffer())
             try await stream.write(frame)
@@ -83,7 +83,7 @@ public final class ShimChannels: RuntimeChannels {
         guard let size = try? JSON.parse(String(decoding: last, as: UTF8.self).lowercased()),
             let width = size["width"]?.intValue, let height = size["height"]?.intValue
         else { return nil }
-        var result: ByteBuffer = ByteBuffer()
+        var result = ByteBuffer()
         result.writeMultipleIntegers(UInt16(clamping: width), UInt16(clamping: height))
         return result
     }

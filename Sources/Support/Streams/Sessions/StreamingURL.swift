@@ -38,8 +38,8 @@ public struct StreamingURL: Sendable {
         guard let colon = authority.lastIndex(of: ":"),
             let port = Int(authority[colon...].dropFirst())
         else { throw HTTPError(.connect, "the runtime's streaming URL has no port") }
-        let host: String = String(authority[..<colon]).filter { $0 != "[" && $0 != "]" }
-        let request: HTTPClientRequest = HTTPClientRequest(
+        let host = String(authority[..<colon]).filter { $0 != "[" && $0 != "]" }
+        let request = HTTPClientRequest(
             method: "POST", target: String(rest[authority.endIndex...]),
             headers: ["upgrade": "SPDY/3.1", Handshake.spdyField: subprotocol])
         let response: BackendResponse = try await client.open(
@@ -49,7 +49,7 @@ public struct StreamingURL: Sendable {
             guard response.status == 101 else {
                 throw HTTPError(.refused, "the runtime refused the stream: \(response.status)")
             }
-            let channels: SPDYChannels = SPDYChannels(response.body, isServer: false)
+            let channels = SPDYChannels(response.body, isServer: false)
             try await withTimeout(milliseconds: 30_000) { try await open(channels) }
             return channels
         } catch {

@@ -40,10 +40,10 @@ final class WebSocketChannels: ClientChannels {
     func send(_ message: ChannelMessage) async throws {
         guard let bytes = message.bytes else { return }
         if isBase64 {
-            let prefix: String = String(UnicodeScalar(message.channel &+ UInt8(ascii: "0")))
+            let prefix = String(UnicodeScalar(message.channel &+ UInt8(ascii: "0")))
             return try await socket.write(text: prefix + Base64.encode(bytes.readableBytesView))
         }
-        var payload: ByteBuffer = ByteBuffer(integer: message.channel)
+        var payload = ByteBuffer(integer: message.channel)
         payload.writeImmutableBuffer(bytes)
         try await socket.write(payload)
     }

@@ -51,7 +51,7 @@ public struct StreamRouter: HTTPHandler {
         -> any HTTPRequestReceiver
     {
         guard Self.isStream(head) else { return fallback.handle(head, response) }
-        let stream: ByteStream = ByteStream()
+        let stream = ByteStream()
         stream.attach(
             StreamTransport(
                 send: { bytes, sent in
@@ -82,7 +82,7 @@ extension HTTPClientConnection {
     public func openStream(_ target: String, headers: HTTPHeaders = [:]) async throws
         -> (stream: ByteStream, headers: HTTPHeaders)
     {
-        let stream: ByteStream = ByteStream()
+        let stream = ByteStream()
         let head: EventLoopPromise<(Int, HTTPHeaders)> = eventLoop.makePromise()
         let call: any HTTPClientStream = open(
             HTTPClientRequest(

@@ -30,7 +30,7 @@ extension ByteStream {
             head += "\(field.name): \(field.value)\r\n"
         }
         return try await writer.takeConnection { [head] channel in
-            let stream: ByteStream = ByteStream()
+            let stream = ByteStream()
             try stream.install(on: channel)
             channel.writeAndFlush(ByteBuffer(string: head + "\r\n"), promise: nil)
             return stream
@@ -38,7 +38,7 @@ extension ByteStream {
     }
 
     private static func adopt(_ channel: any Channel) async throws -> ByteStream {
-        let stream: ByteStream = ByteStream()
+        let stream = ByteStream()
         try await channel.eventLoop.submit { try stream.install(on: channel) }.get()
         return stream
     }
@@ -83,7 +83,7 @@ enum Sockets {
 
     static func pair(group: any EventLoopGroup) async throws -> (any Channel, ByteStream) {
         var ends: [Int32] = [-1, -1]
-        let type: Int32 = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
+        let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard unsafe socketpair(AF_UNIX, type, 0, &ends) == 0 else {
             throw IOError(errnoCode: errno, reason: "socketpair")
         }

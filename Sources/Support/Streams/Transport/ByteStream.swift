@@ -14,7 +14,7 @@ extension DuplexStream {
     public func read() async throws -> ByteBuffer? { try await read(upTo: ByteStream.chunkBytes) }
 
     func read(exactly count: Int) async throws -> ByteBuffer {
-        var bytes: ByteBuffer = ByteBuffer()
+        var bytes = ByteBuffer()
         while bytes.readableBytes < count {
             guard let part = try await read(upTo: count - bytes.readableBytes) else {
                 throw ByteStream.closed

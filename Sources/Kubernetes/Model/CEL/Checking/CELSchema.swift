@@ -32,7 +32,7 @@ extension CELSchema {
         case .list: return celElement?.celType.map { .list($0) }
         case .map: return celElement?.celType.map { .map(.string, $0) }
         case .object:
-            var object: CELObjectType = CELObjectType("object") { [weak self] in
+            var object = CELObjectType("object") { [weak self] in
                 self?.celProperty($0)?.celType
             }
             object.identity = ObjectIdentifier(self)

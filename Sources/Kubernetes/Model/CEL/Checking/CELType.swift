@@ -110,7 +110,7 @@ public struct CELObjectType: Sendable, Equatable {
     /// The property that a field name stands for: `a__dash__b` is `a-b`, and `__if__` is `if`.
     static func unescape(_ name: String) -> String {
         guard name.utf8.contains(UInt8(ascii: "_")) else { return name }
-        let word: String = String(name.dropFirst(2).dropLast(2))
+        let word = String(name.dropFirst(2).dropLast(2))
         if name == "__\(word)__", Parser.reservedWords.contains(word) { return word }
         let pieces: [String] = name.parts("__underscores__").map { (piece: String) -> String in
             piece.substituting("__dash__", by: "-").substituting("__dot__", by: ".")

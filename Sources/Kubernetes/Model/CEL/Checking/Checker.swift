@@ -80,7 +80,7 @@ struct Checker {
         default: return fail("type '\(operand.type)' does not support field selection", at: syntax)
         }
         if mode == .optional || operand.type.wrapped != nil { type = .optional(type) }
-        let name: Node = Node(.constant(.string(key)), type: .string)
+        let name = Node(.constant(.string(key)), type: .string)
         return Node(.lookup(mode), [operand, name], type: mode == .presence ? .bool : type)
     }
 

@@ -22,7 +22,7 @@ enum Formatting {
     static func shortest(_ value: Double) -> String {
         if value.isNaN { return "NaN" }
         if value.isInfinite { return value < 0 ? "-Inf" : "+Inf" }
-        let text: String = String(value)
+        let text = String(value)
         return text.hasSuffix(".0") ? String(text.dropLast(2)) : text
     }
 

@@ -116,7 +116,7 @@ extension Library {
     ) {
         let precompile: Overload.Specializer = { (constants: [CELValue?]) in
             guard let pattern: String = constants[1]?.stringValue else { return nil }
-            let compiled: RegularExpression = try RegularExpression(pattern)
+            let compiled = try RegularExpression(pattern)
             return { @Sendable arguments in search(compiled, arguments) }
         }
         add(
@@ -147,7 +147,7 @@ extension Library {
         if limit == 0 { return [] }
         if !separator.isEmpty { return text.parts(separator, limit: limit) }
         let single: [String] = text.unicodeScalars.prefix(limit - 1).map { String($0) }
-        let rest: String = String(scalars: text.unicodeScalars.dropFirst(single.count))
+        let rest = String(scalars: text.unicodeScalars.dropFirst(single.count))
         return rest.isEmpty ? single : single + [rest]
     }
 

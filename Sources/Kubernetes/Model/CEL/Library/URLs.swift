@@ -36,7 +36,7 @@ struct RequestURL: OpaqueValue, Equatable {
         }
         guard Self.unescape(path) != nil else { throw invalid("URL escape") }
         for byte in path.cut("#").head.utf8 {
-            let scalar: Unicode.Scalar = Unicode.Scalar(byte)
+            let scalar = Unicode.Scalar(byte)
             let isPlain: Bool = byte < 128 && !scalar.isAny(of: " \"<>\\^`{|}")
             escapedPath += isPlain ? String(scalar) : "%" + String(byte, radix: 16, uppercase: true)
         }
@@ -94,7 +94,7 @@ struct RequestURL: OpaqueValue, Equatable {
             guard let name = unescape(name), let value = unescape(value ?? "") else { continue }
             values[name, default: []].append(.string(value))
         }
-        var object: JSONObject = JSONObject()
+        var object = JSONObject()
         for name in values.keys.sorted() { object[name] = .array(values[name] ?? []) }
         return object
     }

@@ -12,7 +12,7 @@ private struct SemanticVersion: OpaqueValue, Comparable {
 
     /// Normalizing allows a leading `v`, leading zeros, and a missing minor or patch number.
     init(_ text: String, normalizes: Bool) throws {
-        let invalid: CELError = CELError("\(text.quoted) is not a semantic version")
+        let invalid = CELError("\(text.quoted) is not a semantic version")
         let (version, build) = text.cut("+")
         let (core, suffix) = version.cut("-")
         var parts: [String] = core.parts(".")

@@ -25,8 +25,8 @@ struct Parser {
             throw SourceIssue(
                 message: "expression is longer than \(lengthMax) code points", offset: 0)
         }
-        var lexer: Lexer = Lexer(scalars)
-        var parser: Parser = Parser(tokens: try lexer.tokens())
+        var lexer = Lexer(scalars)
+        var parser = Parser(tokens: try lexer.tokens())
         let root: Syntax = try parser.expression()
         guard case .end = parser.current.kind else { throw parser.unexpected("<EOF>") }
         return root

@@ -48,7 +48,7 @@ public struct CELList: Sendable, RandomAccessCollection {
                 merged.append(item)
             }
         }
-        var result: CELList = CELList(merged)
+        var result = CELList(merged)
         result.schema = schema
         return result
     }

@@ -46,7 +46,7 @@ extension CELValue {
             return .array(items)
         case .map(let map):
             if let document: JSONObject = map.document { return .object(document) }
-            var object: JSONObject = JSONObject()
+            var object = JSONObject()
             for (key, value) in map.entries {
                 guard case .string(let name) = key else {
                     throw CELError("a map with \(key.typeName) keys cannot be converted to JSON")

@@ -142,7 +142,7 @@ public enum CELValue: Sendable {
         case .list(let list): return list.footprint
         case .map(let map): return map.footprint
         case .optional(let wrapped?):
-            var footprint: Footprint = Footprint()
+            var footprint = Footprint()
             footprint.include(wrapped)
             return footprint
         default: return Footprint(nodes: 1 + Int(size) / Footprint.bytesPerNode)

@@ -100,9 +100,9 @@ enum Time {
     }
 
     static func text(timestamp: Int128) -> String {
-        let time: CivilTime = CivilTime(timestamp)
+        let time = CivilTime(timestamp)
         let numbers: [Int] = [time.month, time.day, time.hour, time.minute, time.second]
-        var text: String = String(time.year).padded(to: 4)
+        var text = String(time.year).padded(to: 4)
         for (separator, number) in zip("--T::", numbers) {
             text += "\(separator)\(String(number).padded(to: 2))"
         }
@@ -110,14 +110,14 @@ enum Time {
     }
 
     private static func fraction(_ nanos: Int) -> String {
-        var digits: String = String(nanos).padded(to: 9)
+        var digits = String(nanos).padded(to: 9)
         while digits.last == "0" { digits.removeLast() }
         return digits.isEmpty ? "" : "." + digits
     }
 
     /// `zone` is an offset such as `-02:30` or a name such as `Europe/Paris`.
     static func local(_ timestamp: Int128, zone: String) throws -> CivilTime {
-        let date: Date = Date(timeIntervalSince1970: Double(timestamp / second))
+        let date = Date(timeIntervalSince1970: Double(timestamp / second))
         guard let shift = offset(zone) ?? TimeZone(identifier: zone)?.secondsFromGMT(for: date)
         else { throw CELError("unknown time zone \(zone)") }
         return CivilTime(timestamp + Int128(shift) * second)

@@ -138,7 +138,7 @@ private func checkConversion(_ conversion: Field) {
         return
     }
     client.checkWebhookClient()
-    var seen: SeenValues = SeenValues()
+    var seen = SeenValues()
     for version in versions.items { version.requireUnique(NameRules.dns1035Label, in: &seen) }
     versions.require { _ in
         seen.contains("v1") || seen.contains("v1beta1") ? [] : ["must include v1 or v1beta1"]

@@ -76,7 +76,7 @@ extension ValidatedField {
 
     private func checkSelectable(_ schema: SchemaNode) {
         atMost(items: 8)
-        var seen: SeenValues = SeenValues()
+        var seen = SeenValues()
         func problems(_ text: String) -> [String] {
             guard !text.contains("["), let path: [String] = JSONPath(text)?.fields,
                 path[0] != "metadata", let type = schema.node(at: path)?.type,

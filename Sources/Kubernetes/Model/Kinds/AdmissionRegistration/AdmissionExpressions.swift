@@ -56,7 +56,7 @@ extension ValidatedField {
 
     func checkMatchConditions(in environment: CELEnvironment) {
         atMost(items: 64)
-        var names: SeenValues = SeenValues()
+        var names = SeenValues()
         for condition in items {
             condition["name"].requireUnique(NameRules.qualifiedName, in: &names)
             condition["expression"].checkExpression(in: environment, results: [.bool])

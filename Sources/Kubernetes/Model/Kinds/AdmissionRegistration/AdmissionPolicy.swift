@@ -81,7 +81,7 @@ private func checkValidations(_ spec: Field) {
         }
     }
     if annotations.count > 20 { annotations.invalid("must not have more than 20 items") }
-    var keys: SeenValues = SeenValues()
+    var keys = SeenValues()
     for annotation in annotations.items {
         annotation["key"].check { NameRules.qualifiedName("policy/" + $0) }
         annotation["key"].unique(in: &keys)

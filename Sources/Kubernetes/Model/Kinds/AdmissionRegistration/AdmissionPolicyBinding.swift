@@ -34,7 +34,7 @@ private func validate(_ spec: Field, isMutating: Bool) {
     if isMutating { return }
     let actions: Field = spec["validationActions"]
     actions.require()
-    var seen: SeenValues = SeenValues()
+    var seen = SeenValues()
     for action in actions.items {
         action.oneOf(["Audit", "Deny", "Warn"])
         action.unique(in: &seen)

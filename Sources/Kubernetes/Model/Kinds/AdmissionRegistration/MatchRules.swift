@@ -54,7 +54,7 @@ extension ValidatedField {
         }
         for version in self["apiVersions"].items { version.require() }
         self["scope"].oneOf(["*", "Cluster", "Namespaced"])
-        var names: SeenValues = SeenValues()
+        var names = SeenValues()
         for name in self["resourceNames"].items {
             name.check(NameRules.pathSegment)
             name.unique(in: &names)

@@ -31,7 +31,7 @@ private func configureWebhooks(_ rules: inout KindRules, isMutating: Bool) {
 }
 
 private func validate(_ configuration: Field) {
-    var names: SeenValues = SeenValues()
+    var names = SeenValues()
     for webhook in configuration["webhooks"].items {
         let name: Field = webhook["name"]
         name.requireUnique(NameRules.dnsSubdomain, in: &names)

@@ -126,7 +126,7 @@ private func validateStatus(_ job: Field, _ update: KindRules.Update) {
     let new = BatchV1.Job(job.json)
     let old = BatchV1.Job(update.old)
     status.checkCounters(old: nil)
-    var uids: SeenValues = SeenValues()
+    var uids = SeenValues()
     for uid in status["uncountedTerminatedPods"].members(["succeeded", "failed"]).flatMap(\.items) {
         if uid.isEmpty { uid.invalid("must not be empty") } else { uid.unique(in: &uids) }
     }

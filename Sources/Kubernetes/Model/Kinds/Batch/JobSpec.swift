@@ -123,7 +123,7 @@ extension ValidatedField {
             values.invalid("must list exit codes in increasing order")
         }
         values.atMost(items: 255)
-        var seen: SeenValues = SeenValues()
+        var seen = SeenValues()
         for code in values.items {
             code.unique(in: &seen)
             if code.number == 0, self["operator"].text == "In" {

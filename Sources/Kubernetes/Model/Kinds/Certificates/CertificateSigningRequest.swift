@@ -75,7 +75,7 @@ private func validateSpec(_ spec: Field) {
     }
     spec["expirationSeconds"].atLeast(600)
     spec["usages"].require()
-    var seen: SeenValues = SeenValues()
+    var seen = SeenValues()
     for usage in spec["usages"].items {
         usage.oneOf(keyUsages)
         usage.unique(in: &seen)
@@ -86,7 +86,7 @@ private func validateStatus(_ request: Field, _ update: KindRules.Update) {
     let conditions: Field = request["status"]["conditions"]
     let old: [JSON] = update.old.items(at: "status", "conditions")
     let final: [String] = ["Approved", "Denied", "Failed"]
-    var types: SeenValues = SeenValues()
+    var types = SeenValues()
     for condition in conditions.items {
         condition["type"].requireUnique({ _ in [] }, in: &types)
         condition["status"].requireOneOf(

@@ -8,7 +8,7 @@ extension ResourceKind {
         rules.createsOnUpdate = true
         rules.defaults = { $0.update("spec") { $0.updateEach("limits", applyDefaults) } }
         rules.validate = { range in
-            var types: SeenValues = SeenValues()
+            var types = SeenValues()
             for limit in range["spec"]["limits"].items {
                 limit["type"].unique(in: &types)
                 validate(limit)

@@ -83,7 +83,7 @@ private func usage(_ quota: JSON, ofLimits: Bool) -> String {
     let status: CoreV1.ResourceQuotaStatus = CoreV1.ResourceQuota(quota).status
     let names: [String] = status.hard.keys.filter { $0.hasPrefix("limits.") == ofLimits }
     return names.sorted().map { name in
-        let used: Quantity = Quantity(status.used[name]) ?? .zero
+        let used = Quantity(status.used[name]) ?? .zero
         return "\(name): \(used)/\(Quantity(status.hard[name]) ?? .zero)"
     }.joined(separator: ", ")
 }

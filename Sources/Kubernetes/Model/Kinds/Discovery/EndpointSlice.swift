@@ -22,7 +22,7 @@ private func validate(_ slice: Field) {
         validateEndpoint(endpoint, type: slice["addressType"].text)
     }
     slice["ports"].atMost(items: 20000)
-    var names: SeenValues = SeenValues()
+    var names = SeenValues()
     for port in slice["ports"].items {
         port["name"].optional(NameRules.dnsLabel)
         port["name"].unique(in: &names)
@@ -52,7 +52,7 @@ private func validateEndpoint(_ endpoint: Field, type: String) {
     for (key, rule) in [("forZones", NameRules.labelValue), ("forNodes", NameRules.dnsSubdomain)] {
         let hints: Field = endpoint["hints"][key]
         hints.atMost(items: 8)
-        var names: SeenValues = SeenValues()
+        var names = SeenValues()
         for hint in hints.items {
             hint["name"].check(rule)
             hint["name"].unique(in: &names)

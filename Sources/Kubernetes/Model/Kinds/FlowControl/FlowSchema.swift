@@ -22,7 +22,7 @@ extension ValidatedField {
     }
 
     func checkConditionTypes() {
-        var types: SeenValues = SeenValues()
+        var types = SeenValues()
         for condition in items { condition["type"].requireUnique({ _ in [] }, in: &types) }
     }
 }

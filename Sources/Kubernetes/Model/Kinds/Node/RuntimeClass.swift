@@ -18,7 +18,7 @@ extension ResourceKind {
             let tolerations: Field = runtime["scheduling"]["tolerations"]
             // Kubernetes repeats this step of the path.
             tolerations["tolerations"].holding(tolerations.json).checkTolerations()
-            var seen: SeenValues = SeenValues()
+            var seen = SeenValues()
             for item in tolerations.items {
                 item.holding(item.json.removing(["tolerationSeconds"])).unique(in: &seen)
             }

@@ -65,7 +65,7 @@ private func selectorProblems(_ expression: String) -> [String] {
         "driver": .string, "allowMultipleAllocations": .bool, "attributes": byDomain,
         "capacity": byDomain,
     ]
-    var environment: CELEnvironment = CELEnvironment(variables: [
+    var environment = CELEnvironment(variables: [
         "device": .object(CELObjectType("kubernetes.DRADevice", fields: fields))
     ])
     environment.allowsBindings = true

@@ -39,7 +39,7 @@ extension ValidatedField {
     func checkDeviceClaim() {
         let devices: Field = self["devices"]
         for list in devices.members(["requests", "constraints"]) { list.atMost(items: 32) }
-        var names: SeenValues = SeenValues()
+        var names = SeenValues()
         for request in devices["requests"].items {
             request["name"].check(NameRules.dnsLabel)
             request["name"].unique(in: &names)
@@ -48,7 +48,7 @@ extension ValidatedField {
             if forms > 1 { request.invalid("exactly and firstAvailable exclude each other") }
             request["exactly"].present?.checkDeviceRequest()
             request["firstAvailable"].atMost(items: 8)
-            var options: SeenValues = SeenValues()
+            var options = SeenValues()
             for option in request["firstAvailable"].items {
                 option["name"].check(NameRules.dnsLabel)
                 option["name"].unique(in: &options)
@@ -65,7 +65,7 @@ extension ValidatedField {
             for attribute in attributes { attribute.checkAttributeName(needsDomain: true) }
         }
         for item in devices["constraints"].items + devices["config"].items {
-            var seen: SeenValues = SeenValues()
+            var seen = SeenValues()
             for name in item["requests"].items {
                 name.unique(in: &seen)
                 if !names.contains(name.json) { name.invalid("is not a request of this claim") }
@@ -97,7 +97,7 @@ private func validateStatus(_ claim: Field, _ update: KindRules.Update) {
     let allocation: Field = claim["status"]["allocation"]
     let consumers: Field = claim["status"]["reservedFor"]
     consumers.atMost(items: 256)
-    var uids: SeenValues = SeenValues()
+    var uids = SeenValues()
     for consumer in consumers.items {
         consumer.requireAll("resource", "name", "uid")
         consumer["uid"].unique(in: &uids)

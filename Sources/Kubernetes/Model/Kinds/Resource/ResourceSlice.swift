@@ -42,7 +42,7 @@ private func validate(_ spec: Field) {
     spec["pool"]["resourceSliceCount"].orZero.atLeast(1)
     validateNodes(spec)
     spec["devices"].atMost(items: 128)
-    var names: SeenValues = SeenValues()
+    var names = SeenValues()
     for device in spec["devices"].items {
         device["name"].check(NameRules.dnsLabel)
         device["name"].unique(in: &names)

@@ -129,7 +129,7 @@ extension ValidatedField {
 
     /// A list of `meta/v1` conditions.
     func checkConditions() {
-        var types: SeenValues = SeenValues()
+        var types = SeenValues()
         for condition in items {
             condition["type"].unique(in: &types)
             condition["type"].check(NameRules.qualifiedName)

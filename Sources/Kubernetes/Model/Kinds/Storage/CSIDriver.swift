@@ -42,7 +42,7 @@ private func validate(_ spec: Field) {
     spec["nodeAllocatableUpdatePeriodSeconds"].atLeast(10)
     let modes: Field = spec["volumeLifecycleModes"]
     for mode in modes.texts { modes.holding(text: mode).oneOf(["Ephemeral", "Persistent"]) }
-    var audiences: SeenValues = SeenValues()
+    var audiences = SeenValues()
     for request in spec["tokenRequests"].items {
         request["audience"].unique(in: &audiences)
         request["expirationSeconds"].within(600...4_294_967_296)

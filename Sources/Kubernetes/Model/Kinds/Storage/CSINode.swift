@@ -32,13 +32,13 @@ extension ResourceKind {
 }
 
 private func validate(_ node: Field) {
-    var names: SeenValues = SeenValues()
+    var names = SeenValues()
     for driver in node["spec"]["drivers"].items {
         driver["name"].checkDriverName()
         driver["name"].unique(in: &names)
         driver["nodeID"].require { $0.utf8.count > 256 ? ["may have at most 256 bytes"] : [] }
         driver["allocatable"].notNegative("count")
-        var keys: SeenValues = SeenValues()
+        var keys = SeenValues()
         for key in driver["topologyKeys"].texts {
             driver.holding(text: key).require(NameRules.qualifiedName)
             driver.holding(text: key).unique(in: &keys)

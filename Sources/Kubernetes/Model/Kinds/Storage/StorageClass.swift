@@ -23,16 +23,16 @@ private func validate(_ storage: Field) {
     storage["parameters"].checkDriverParameters()
     if !storage["reclaimPolicy"].isEmpty { storage["reclaimPolicy"].oneOf(["Delete", "Retain"]) }
     storage["volumeBindingMode"].oneOf(["Immediate", "WaitForFirstConsumer"])
-    var terms: SeenValues = SeenValues()
+    var terms = SeenValues()
     for term in storage["allowedTopologies"].items {
         term["matchLabelExpressions"].require()
         term["matchLabelExpressions"].unique(in: &terms)
-        var keys: SeenValues = SeenValues()
+        var keys = SeenValues()
         for expression in term["matchLabelExpressions"].items {
             expression["key"].check(NameRules.qualifiedName)
             expression["key"].unique(in: &keys)
             expression["values"].require()
-            var values: SeenValues = SeenValues()
+            var values = SeenValues()
             for value in expression["values"].items { value.unique(in: &values) }
         }
     }

@@ -81,7 +81,7 @@ public final class KindRegistry: Sendable {
 
     /// The object that a store key names. The namespace is empty for cluster-scoped kinds.
     public func parse(key: Bytes) -> (kind: ResourceKind, namespace: String, name: String)? {
-        let slash: UInt8 = UInt8(ascii: "/")
+        let slash = UInt8(ascii: "/")
         guard let last: Int = key.lastIndex(of: slash), last + 1 < key.count,
             let previous: Int = key[..<last].lastIndex(of: slash), previous + 1 < last,
             let name = String(validating: key[(last + 1)...], as: UTF8.self)

@@ -16,7 +16,7 @@ public struct StrategicMergePatch {
         guard case .object(let changes) = patch else {
             throw PatchError(.malformed, "cannot restore slice from map")
         }
-        var merger: StrategicMergePatch = StrategicMergePatch()
+        var merger = StrategicMergePatch()
         return .object(try merger.merge(changes, into: document, message))
     }
 

@@ -25,7 +25,7 @@ struct JSONOutline {
     /// Returns the end of the value.
     private mutating func add(_ text: Span<UInt8>, at start: Int, depth: Int) -> Int? {
         guard start < text.count else { return nil }
-        var node: Node = Node(first: text[start], start: start)
+        var node = Node(first: text[start], start: start)
         var end: Int = start + 1
         switch node.first {
         case UInt8(ascii: "{"), UInt8(ascii: "["): return addContainer(text, node, depth: depth)

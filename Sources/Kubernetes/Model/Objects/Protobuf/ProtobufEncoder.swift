@@ -38,21 +38,21 @@ public struct ProtobufEncoder {
 
     /// One item of this list, to send inside `frame`.
     public func encode(item: JSON) -> Bytes {
-        var writer: ProtobufWriter = ProtobufWriter()
+        var writer = ProtobufWriter()
         if let field = message.property("items") { writer.value(field.number, item, field.type) }
         return writer.bytes
     }
 
     /// What precedes and follows the encoded items of this list.
     public func frame(itemBytes: Int) -> (start: Bytes, end: Bytes) {
-        var start: ProtobufWriter = ProtobufWriter(bytes: ProtobufEnvelope.magic)
+        var start = ProtobufWriter(bytes: ProtobufEnvelope.magic)
         start.message(1) {
             $0.string(1, apiVersion)
             $0.string(2, kind)
         }
         start.varint(2 << 3 | 2)
         start.varint(UInt64(content.bytes.count + itemBytes))
-        var end: ProtobufWriter = ProtobufWriter()
+        var end = ProtobufWriter()
         end.string(3, "")
         end.string(4, "")
         return (start.bytes + content.bytes, end.bytes)
@@ -60,7 +60,7 @@ public struct ProtobufEncoder {
 
     /// The object in its envelope.
     public var bytes: Bytes {
-        var writer: ProtobufWriter = ProtobufWriter(bytes: ProtobufEnvelope.magic)
+        var writer = ProtobufWriter(bytes: ProtobufEnvelope.magic)
         writer.bytes.reserveCapacity(content.bytes.count + 128)
         writer.message(1) {
             $0.string(1, apiVersion)
@@ -74,7 +74,7 @@ public struct ProtobufEncoder {
 
     /// Appends the object as a frame of a watch: a big-endian length and a `WatchEvent`.
     public func appendEvent(_ type: String, to out: inout Bytes) {
-        var event: ProtobufWriter = ProtobufWriter()
+        var event = ProtobufWriter()
         event.bytes.reserveCapacity(content.bytes.count + 160)
         event.string(1, type)
         event.message(2) { $0.data(1, bytes) }

@@ -55,7 +55,7 @@ struct ProtobufTranscoder {
         guard text.first == UInt8(ascii: "{"), let outline = JSONOutline(text.span) else {
             return nil
         }
-        var run: ProtobufTranscoder = ProtobufTranscoder(text: text, nodes: outline.nodes)
+        var run = ProtobufTranscoder(text: text, nodes: outline.nodes)
         run.writer.bytes.reserveCapacity(text.count)
         if let number { run.value(number, 0, .message(message)) } else { run.fields(0, message) }
         return run.hasFailed ? nil : run.writer.bytes

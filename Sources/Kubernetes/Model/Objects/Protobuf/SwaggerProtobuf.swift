@@ -5,7 +5,7 @@ public import Documents
 /// It covers the keywords that the API server generates.
 public enum SwaggerProtobuf {
     public static func encode(_ document: JSON) -> Bytes {
-        var writer: ProtobufWriter = ProtobufWriter()
+        var writer = ProtobufWriter()
         writer.texts(document, ["swagger": 1])
         writer.message(2) { $0.texts(document["info"] ?? .null, ["title": 1, "version": 2]) }
         writer.message(8) { $0.named(2, document["paths"]) { $0.pathItem($1) } }

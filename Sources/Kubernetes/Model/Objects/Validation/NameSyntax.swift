@@ -33,7 +33,7 @@ package enum NameSyntax {
 
     private static func isDomain(_ bytes: Span<UInt8>, end: Int, allowsDots: Bool) -> Bool {
         guard end <= 253 else { return false }
-        var previous: UInt8 = UInt8(ascii: ".")
+        var previous = UInt8(ascii: ".")
         for index in 0..<end {
             let byte: UInt8 = bytes[index]
             if byte == UInt8(ascii: ".") {

@@ -37,7 +37,7 @@ public import Documents
 
     /// Runs rules on a document. Paths are built only in a second run, after an error was found.
     public static func errors(in json: JSON, _ rules: (ValidatedField) -> Void) -> [FieldError] {
-        let report: Report = Report()
+        let report = Report()
         defer { withExtendedLifetime(report) {} }
         rules(ValidatedField(root: json, report, tracksPaths: false))
         guard report.count > 0 else { return [] }

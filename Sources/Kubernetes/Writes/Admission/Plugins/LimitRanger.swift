@@ -100,7 +100,7 @@ struct LimitRanger: MutatingAdmission, ValidatingAdmission {
                 faults.append("\(rule), but the request or the limit is missing or zero")
                 continue
             }
-            let allowed: Int128 = Int128(request.milliValue) * Int128(bound.milliValue)
+            let allowed = Int128(request.milliValue) * Int128(bound.milliValue)
             if Int128(limit.milliValue) * 1000 > allowed {
                 faults.append("\(rule), but the limit is \(limit) and the request \(request)")
             }

@@ -32,7 +32,7 @@ struct QuotaLedger {
     /// Makes a quota that the commit writes apply to the commit's later writes.
     static func adopt(_ object: Object, _ session: AdmissionSession) async throws(APIError) {
         var ledger: QuotaLedger = try await load(object.namespace, session)
-        var quota: Quota = Quota(object)
+        var quota = Quota(object)
         if let index = ledger.quotas.firstIndex(where: { $0.object.name == object.name }) {
             quota.used = ledger.quotas[index].used
             ledger.quotas[index] = quota

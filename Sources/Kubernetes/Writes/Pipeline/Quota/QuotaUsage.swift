@@ -65,7 +65,7 @@ enum QuotaUsage {
     private static func add(
         _ claim: CoreV1.PersistentVolumeClaim, to usage: inout ResourceAmounts
     ) {
-        let allocated: Quantity = Quantity(claim.status.allocatedResources["storage"]) ?? .zero
+        let allocated = Quantity(claim.status.allocatedResources["storage"]) ?? .zero
         let size: Quantity = max(claim.requestedSize, allocated)
         usage["requests.storage"] = size
         guard let name = claim.storageClassForAdmission, !name.isEmpty else { return }

@@ -18,12 +18,12 @@ public struct WebhookEndpoint: Sendable {
     private let path: String
 
     public init(clientConfig: JSON) {
-        var url: URLComponents = URLComponents()
+        var url = URLComponents()
         var serverName: String? = nil
         if let service: JSON = clientConfig["service"] {
             let name: String = service["name"]?.stringValue ?? ""
             let namespace: String = service["namespace"]?.stringValue ?? ""
-            let port: Int = Int(service["port"]?.intValue ?? 443)
+            let port = Int(service["port"]?.intValue ?? 443)
             backend = .service(namespace: namespace, name: name, port: port)
             serverName = "\(name).\(namespace).svc"
             authority = "\(name).\(namespace).svc:\(port)"
@@ -49,7 +49,7 @@ public struct WebhookEndpoint: Sendable {
     public func post(
         _ review: JSON, using client: BackendClient, timeoutSeconds: Int64
     ) async throws(WebhookFailure) -> JSON {
-        let request: HTTPClientRequest = HTTPClientRequest(
+        let request = HTTPClientRequest(
             method: "POST", target: "\(path)?timeout=\(timeoutSeconds)s",
             headers: ["content-type": "application/json", "accept": "application/json"],
             authority: authority)

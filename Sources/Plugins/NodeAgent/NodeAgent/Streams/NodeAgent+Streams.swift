@@ -34,10 +34,10 @@ extension NodeAgent {
     private func serveCommand(_ request: StreamRequest) async throws {
         let route: [String] = request.route
         let wanted: [String] = request.values("stream")
-        let streams: CommandStreams = CommandStreams(
+        let streams = CommandStreams(
             stdin: wanted.contains("stdin"), stdout: wanted.contains("stdout"),
             stderr: wanted.contains("stderr"), tty: wanted.contains("tty"))
-        let session: CommandSession = try CommandSession(request.head.headers, streams: streams)
+        let session = try CommandSession(request.head.headers, streams: streams)
         let all: [RuntimeContainer] = await runtime.listContainers(sandbox: try sandboxID(route))
         guard let container = all.last(where: { $0.name == route[3] && $0.state == .running })
         else {

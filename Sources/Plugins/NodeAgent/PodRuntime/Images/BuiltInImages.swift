@@ -22,7 +22,7 @@ enum BuiltInImages {
         Files.remove(folder)
         try layOut(root: folder + "/root")
         try pack(["."], of: folder + "/root", to: folder + "/layer.tar")
-        let hash: Bytes = Bytes(SHA256.hash(data: try Files.read(folder + "/layer.tar")))
+        let hash = Bytes(SHA256.hash(data: try Files.read(folder + "/layer.tar")))
         let digest: String = hash.map { PodNetwork.hexadecimal(UInt64($0), digits: 2) }.joined()
         // The shell reaps orphans when a pod shares its process namespace.
         let pause: JSON = [

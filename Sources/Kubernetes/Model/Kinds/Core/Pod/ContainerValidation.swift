@@ -8,7 +8,7 @@ extension ValidatedField {
     func checkContainers(_ all: [Field]) {
         let volumes: JSONObject = self["volumes"].checkVolumes()
         self["containers"].require()
-        var names: SeenValues = SeenValues()
+        var names = SeenValues()
         for container in all {
             container["name"].requireUnique(NameRules.dnsLabel, in: &names)
             container.checkContainer(pod: self, volumes: volumes)
@@ -60,7 +60,7 @@ extension ValidatedField {
         self["image"].require()
         self["imagePullPolicy"].oneOf(["Always", "IfNotPresent", "Never"])
         self["terminationMessagePolicy"].oneOf(["FallbackToLogsOnError", "File"])
-        var portNames: SeenValues = SeenValues()
+        var portNames = SeenValues()
         for port in self["ports"].items {
             if !port["name"].isEmpty {
                 port["name"].requireUnique(NameRules.portName, in: &portNames)
@@ -77,7 +77,7 @@ extension ValidatedField {
         self["securityContext"].present?.checkContainerSecurity(pod: pod)
         checkRestartRules()
         let policies: Field = self["resizePolicy"]
-        var resized: SeenValues = SeenValues()
+        var resized = SeenValues()
         for policy in policies.items {
             policy.holding(policy["resourceName"].json).unique(in: &resized)
             policies.holding(policy["resourceName"].json).requireOneOf(["cpu", "memory"])
@@ -103,7 +103,7 @@ extension ValidatedField {
 
     /// Containers that run together cannot share a host port.
     private static func checkHostPorts(_ containers: [Field]) {
-        var taken: SeenValues = SeenValues()
+        var taken = SeenValues()
         for port in containers.lazy.flatMap({ $0["ports"].items })
         where port["hostPort"].number != 0 {
             let address: String =

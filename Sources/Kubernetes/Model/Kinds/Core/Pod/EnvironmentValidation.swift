@@ -59,7 +59,7 @@ extension ValidatedField {
         for map in ["labels", "annotations"] where field.text.hasSuffix("']") {
             let prefix: String = "metadata.\(map)['"
             guard field.text.hasPrefix(prefix) else { continue }
-            let key: String = String(field.text.dropFirst(prefix.count).dropLast(2))
+            let key = String(field.text.dropFirst(prefix.count).dropLast(2))
             return holding(text: map == "labels" ? key : key.lowercased()).check(
                 NameRules.qualifiedName)
         }

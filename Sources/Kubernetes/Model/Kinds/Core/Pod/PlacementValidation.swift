@@ -11,7 +11,7 @@ extension ValidatedField {
         self["nodeSelector"].checkLabels()
         self["tolerations"].checkTolerations()
         self["topologySpreadConstraints"].checkSpreadConstraints()
-        var gates: SeenValues = SeenValues()
+        var gates = SeenValues()
         for gate in self["schedulingGates"].items {
             gate.holding(gate["name"].json).check(NameRules.qualifiedName)
             gate.unique(in: &gates)
@@ -84,7 +84,7 @@ extension ValidatedField {
     }
 
     private func checkSpreadConstraints() {
-        var seen: SeenValues = SeenValues()
+        var seen = SeenValues()
         for constraint in items.reversed() {
             let action: Field = constraint["whenUnsatisfiable"]
             constraint["maxSkew"].orZero.atLeast(1)

@@ -113,7 +113,7 @@ extension ValidatedField {
     }
 
     private func checkResourceClaims(_ containers: [Field]) {
-        var names: SeenValues = SeenValues()
+        var names = SeenValues()
         for claim in self["resourceClaims"].items {
             claim["name"].requireUnique(NameRules.dnsLabel, in: &names)
             let sources: [Field] = claim.members(["resourceClaimName", "resourceClaimTemplateName"])
@@ -123,7 +123,7 @@ extension ValidatedField {
             for source in sources { source.check(NameRules.dnsSubdomain) }
         }
         for container in containers {
-            var used: SeenValues = SeenValues()
+            var used = SeenValues()
             for claim in container["resources"]["claims"].items {
                 guard !claim["name"].isEmpty else {
                     claim.required()

@@ -46,14 +46,14 @@ extension ValidatedField {
     }
 
     private func warnAboutContainer() {
-        var names: SeenValues = SeenValues()
+        var names = SeenValues()
         for variable in self["env"].items {
             let name: String = variable["name"].text
             if !names.insert(.string(name)), !variable["value"].text.contains("$(\(name))") {
                 variable.warn("hides an earlier variable of the same name")
             }
         }
-        var ports: SeenValues = SeenValues()
+        var ports = SeenValues()
         for port in self["ports"].items
         where self["ports"].count > 1 && !ports.insert(port.json.removing(["name"])) {
             port.warn("repeats an earlier port")

@@ -30,7 +30,7 @@ extension ValidatedField {
         context["fsGroupChangePolicy"].oneOf(["Always", "OnRootMismatch"])
         context["supplementalGroupsPolicy"].oneOf(["Merge", "Strict"])
         context["seLinuxChangePolicy"].oneOf(["Recursive"])
-        var names: SeenValues = SeenValues()
+        var names = SeenValues()
         for sysctl in context["sysctls"].items {
             sysctl["name"].requireUnique(sysctlProblems, in: &names)
         }

@@ -4,7 +4,7 @@ import Objects
 extension ValidatedField {
     /// Checks a pod's volumes and returns the valid ones by name.
     func checkVolumes() -> JSONObject {
-        var valid: JSONObject = JSONObject()
+        var valid = JSONObject()
         for volume in items {
             let before: Int = errorCount
             let name: Field = volume["name"]

@@ -38,7 +38,7 @@ enum ServiceValidation {
         }
         let policy: Field = spec["ipFamilyPolicy"]
         policy.oneOf(["PreferDualStack", "RequireDualStack", "SingleStack"])
-        var families: SeenValues = SeenValues()
+        var families = SeenValues()
         for family in spec["ipFamilies"].items {
             family.oneOf(["IPv4", "IPv6"])
             family.unique(in: &families)
@@ -55,8 +55,8 @@ enum ServiceValidation {
     }
 
     private static func validatePorts(_ ports: Field, _ view: CoreV1.ServiceSpec) {
-        var names: SeenValues = SeenValues()
-        var numbers: SeenValues = SeenValues()
+        var names = SeenValues()
+        var numbers = SeenValues()
         var nodeNumbers: Set<JSON> = []
         for port in ports.items {
             if ports.count > 1 || !port["name"].isEmpty {
