@@ -53,25 +53,249 @@ let asn1: Target.Dependency = .product(name: "SwiftASN1", package: "swift-asn1")
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let cryptoExtras: Target.Dependency = .product(name: "CryptoExtras", package: "swift-crypto")
 let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
+let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
+let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
+let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
 let arguments: Target.Dependency = .product(
     name: "ArgumentParser", package: "swift-argument-parser")
 
-// Dependencies that many targets share.
-let objects: [Target.Dependency] = ["Basics", "Keyspace", "Store", "Documents", "Views", "Objects"]
-let plugin: [Target.Dependency] =
-    objects + ["Host", "Kinds", "ObjectCache", "Admission", "Informers"]
-let network: [Target.Dependency] = ["HTTP", nioCore, nioPosix, nioHTTP1, nioTLS, nioSSL]
+/// The modules by folder of `Sources` (docs/ARCHITECTURE.md). Each names the modules directly below
+/// it, and may also import what those depend on.
+let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = [
+    "Support": [
+        "Basics": ["CMartlet", deque, heap, logging],
+        "Host": ["Basics", "CHost"],
+        "Documents": ["Basics", "CYAML"],
+        "RE2": ["CRE2"],
+        "HTTP": ["Basics", "CNGHTTP2", "CZlib", nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS],
+        "Streams": ["Documents", "HTTP", crypto, nioWebSocket],
+        "PKI": ["Basics", asn1, crypto, x509],
+    ],
+    "Storage": [
+        "Store": ["Basics"],
+        "RemoteStore": ["EtcdMessages", "HTTP"],
+        "LocalStore": ["Replica"],
+        "Raft": ["Basics"],
+        "LMDB": ["Basics", "CLMDB"],
+        "WriteAheadLog": ["Raft"],
+        "Keyspace": ["CZlib", "CZstd", "Host", "LMDB", "Store"],
+        "ReplicaCore": ["Keyspace", "WriteAheadLog"],
+        "Replica": ["HTTP", "ReplicaCore"],
+        "Backup": ["Keyspace", "WriteAheadLog"],
+    ],
+    "Etcd": [
+        "Bolt": ["Basics"],
+        "EtcdMessages": ["Documents", "Store"],
+        "EtcdAPI": ["Bolt", "CCrypt", "EtcdMessages", "LocalStore", crypto, cryptoExtras],
+    ],
+    "Kubernetes/Model": [
+        "Views": ["Documents"],
+        "Objects": ["Store", "Views"],
+        "CEL": ["Objects", "RE2"],
+        "CustomSchemas": ["CEL"],
+        "PodRules": ["Objects"],
+        "Kinds": ["CustomSchemas", "PodRules", asn1, x509],
+    ],
+    "Kubernetes/Writes": [
+        "FieldManagement": ["Objects"],
+        "Journal": ["Documents", "Store"],
+        "Pipeline": ["FieldManagement", "Identity", "Journal", "ObjectCache", "Streams"],
+        "Admission": ["Pipeline"],
+        "DynamicAdmission": ["Admission", "RBAC"],
+        "CustomResources": ["Pipeline"],
+        "History": ["Pipeline"],
+    ],
+    "Kubernetes/Access": [
+        "Identity": ["Objects"],
+        "Tokens": ["Pipeline"],
+        "RBAC": ["PKI", "Tokens"],
+        "Audit": ["Host", "Identity"],
+        "Encryption": ["Kinds", crypto],
+        "Fairness": ["Identity", "ObjectCache"],
+        "NodeGate": ["Pipeline"],
+    ],
+    "Kubernetes/PluginKit": [
+        "ObjectCache": ["Kinds"],
+        "Reconciling": ["Admission", "CCrashGuard", "CustomResources", "Host"],
+        "ViewRules": ["Reconciling"],
+    ],
+    "Plugins": [
+        "APIServer": ["Audit", "CustomResources", "DynamicAdmission", "Fairness", "History"],
+        "Controllers": ["RBAC", "ViewRules"],
+        "Scheduler": ["ViewRules"],
+        "ServiceProxy": ["ViewRules"],
+        "ClusterDNS": ["CLDNS", "ViewRules"],
+        "Ingress": ["CCrypt", "PKI", "Reconciling"],
+        "Dashboard": ["Backup", "Pipeline"],
+    ],
+    "Plugins/NodeAgent": [
+        "Resources": ["Host", "Kinds"],
+        "AgentCore": ["Resources"],
+        "CRIClient": ["HTTP", protobuf],
+        "PodRuntime": ["AgentCore", "CNode", "CRIClient", "Streams"],
+        "Volumes": ["PodRuntime", "Reconciling"],
+        "CRI": ["PodRuntime"],
+        "ProcessRuntime": ["Volumes"],
+        "NodeAgent": ["Volumes"],
+    ],
+    "Libraries": [
+        "MartletStore": ["LocalStore"],
+        "MartletPlugin": ["DynamicAdmission", "Reconciling", "RemoteStore"],
+    ],
+    "Programs": [
+        "Supervisor": ["Documents", "ReplicaCore"],
+        "Hosts": [
+            "APIServer", "Backup", "CRI", "ClusterDNS", "Controllers", "Encryption", "LocalStore",
+            "RemoteStore", "ServiceProxy", "Supervisor",
+        ],
+        "Server": [
+            "Dashboard", "EtcdAPI", "Hosts", "Ingress", "MartletPlugin", "NodeAgent", "NodeGate",
+            "ProcessRuntime", "Scheduler",
+        ],
+        "CLI": ["Server", arguments],
+    ],
+]
 
-/// One library target of a floor; a target imports only lower floors (docs/ARCHITECTURE.md).
-func floor(_ path: String, _ dependencies: [Target.Dependency]) -> Target {
-    .target(
-        name: String(path.split(separator: "/")[1]), dependencies: dependencies,
-        path: "Sources/" + path, swiftSettings: house)
+/// The folders of `Tests`, without that suffix. Tests/EndToEnd drives the built programs instead.
+let tests: KeyValuePairs<String, [Target.Dependency]> = [
+    "APIServer": ["APIServer", "TestSupport"],
+    "Admission": ["Audit", "Controllers", "Encryption", "NodeGate", "TestSupport"],
+    "Backup": ["Backup", "TestSupport"],
+    "Basics": ["Basics"],
+    "Bolt": ["Bolt"],
+    "CEL": ["CEL"],
+    "CLI": ["CLI"],
+    "ClusterDNS": ["ClusterDNS"],
+    "Controllers": ["Controllers", "Scheduler", "TestSupport"],
+    "CustomSchemas": ["CustomSchemas"],
+    "Dashboard": ["Dashboard", "TestSupport"],
+    "Documents": ["Documents"],
+    "EtcdAPI": ["EtcdAPI", "RemoteStore", "TestSupport"],
+    "EtcdMessages": ["EtcdMessages", "Keyspace"],
+    "ExtremeValues": ["AgentCore", "Controllers", "Scheduler", "TestSupport"],
+    "Fairness": ["Fairness"],
+    "FieldManagement": ["FieldManagement", "Kinds"],
+    "FuzzTargets": ["FuzzTargets", "ObjectFuzzTargets"],
+    "HTTP": ["PKI", "TestSupport"],
+    "History": ["History"],
+    "Host": ["Host"],
+    "Hosts": ["Hosts"],
+    "Ingress": ["Ingress", nioEmbedded],
+    "Keyspace": ["TestSupport"],
+    "Kinds": ["Kinds"],
+    "LMDB": ["LMDB"],
+    "MartletStore": ["MartletStore", "PKI"],
+    "NodeAgent": ["CRI", "NodeAgent", "ProcessRuntime"],
+    "ObjectCache": ["Reconciling", "TestSupport"],
+    "Objects": ["Kinds"],
+    "PKI": ["PKI"],
+    "RE2": ["RE2"],
+    "Raft": ["Raft"],
+    "Reconciling": ["Reconciling"],
+    "ReplicaCore": ["TestSupport"],
+    "Replica": ["PKI", "TestSupport"],
+    "Scheduler": ["Scheduler"],
+    "ServiceProxy": ["ServiceProxy"],
+    "Simulator": ["Simulator"],
+    "StoreJudgement": ["StoreJudgement"],
+    "Streams": ["PKI", "Streams"],
+    "WriteAheadLog": ["WriteAheadLog"],
+]
+
+/// The programs, and the libraries that only they and the tests use.
+let tools: [Target] = [
+    program("martlet", "Sources/Programs/martlet", ["CJemalloc", "CLI"], isStandalone: true),
+    library("TestSupport", "Tests/TestSupport", ["LocalStore"]),
+    library("ObjectFuzzTargets", "fuzz/ObjectFuzzTargets", ["CEL", "FieldManagement"]),
+    library("Simulator", "fuzz/Simulator", ["ReplicaCore"]),
+    library("FuzzTargets", "fuzz/Targets", ["Backup", "Bolt", "EtcdMessages", "ReplicaCore"]),
+    program("crash-images", "fuzz/crash-images", ["CRecorder", "ReplicaCore"]),
+    program(
+        "raft-fuzz", "fuzz/raft-fuzz", ["CJemalloc", "Simulator", arguments], isStandalone: true),
+    program("keyspace-bench", "tools/keyspace-bench", ["Keyspace", arguments]),
+    program(
+        "martlet-dump", "tools/martlet-dump", ["Backup", "Kinds", arguments], isStandalone: true),
+    program(
+        "node-load", "tools/node-load",
+        ["CJemalloc", "Host", "Objects", "PKI", "RemoteStore", arguments], isStandalone: true),
+    program("store-bench", "tools/store-bench", ["EtcdMessages", "HTTP", arguments]),
+    library("StoreJudgement", "tools/store-judgement", ["Simulator"]),
+    program("store-load", "tools/store-load", ["RemoteStore", "StoreJudgement", arguments]),
+]
+
+let cTargets: [Target] = [
+    .systemLibrary(
+        name: "CLMDB", path: "Sources/Support/CLMDB", pkgConfig: "lmdb",
+        providers: [.apt(["liblmdb-dev"])]),
+    .systemLibrary(
+        name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib",
+        providers: [.apt(["zlib1g-dev"])]),
+    .systemLibrary(
+        name: "CZstd", path: "Sources/Support/CZstd", pkgConfig: "libzstd",
+        providers: [.apt(["libzstd-dev"])]),
+    .systemLibrary(
+        name: "CNGHTTP2", path: "Sources/Support/CNGHTTP2", pkgConfig: "libnghttp2",
+        providers: [.apt(["libnghttp2-dev"])]),
+    .systemLibrary(
+        name: "CYAML", path: "Sources/Support/CYAML", pkgConfig: "yaml-0.1",
+        providers: [.apt(["libyaml-dev"])]),
+    .systemLibrary(
+        name: "CLDNS", path: "Sources/Support/CLDNS", pkgConfig: "ldns",
+        providers: [.apt(["libldns-dev"])]),
+    // Linked, and so in place of the C library's allocator: docs/decisions/0010-allocator.md.
+    .systemLibrary(
+        name: "CJemalloc", path: "Sources/Support/CJemalloc", pkgConfig: "jemalloc",
+        providers: [.apt(["libjemalloc-dev"])]),
+    // Of glibc's development files: `libcrypt-dev` comes with `libc6-dev`.
+    .systemLibrary(name: "CCrypt", path: "Sources/Support/CCrypt"),
+    .target(name: "CMartlet", path: "Sources/Support/CMartlet"),
+    .target(name: "CCrashGuard", path: "Sources/Support/CCrashGuard"),
+    .target(name: "CHost", path: "Sources/Support/CHost"),
+    .target(name: "CNode", path: "Sources/Support/CNode"),
+    .target(name: "CRE2", path: "Sources/Support/CRE2", linkerSettings: [.linkedLibrary("re2")]),
+    // Replaces calls of the C library in the one program that links it.
+    .target(name: "CRecorder", path: "fuzz/CRecorder"),
+    // C only: otherwise every pod's shim would load the Swift runtime.
+    .executableTarget(
+        name: "martlet-shim", path: "Sources/Programs/martlet-shim",
+        linkerSettings: [.unsafeFlags(["-static-stdlib", "-nostartfiles"])]),
+]
+
+/// Modules that no request, packet or pod start spends time in, and tests other than those that
+/// generate heavy load, take longer to optimize than to run.
+func settings(_ name: String) -> [SwiftSetting] {
+    let cold: Set<String> = [
+        "CLI", "Hosts", "Supervisor", "Dashboard", "CRIClient",
+    ]
+    let loadTests: Set<String> = [
+        "RaftTests", "LMDBTests", "WriteAheadLogTests", "KeyspaceTests", "ReplicaCoreTests",
+        "BackupTests", "ReplicaTests", "HTTPTests", "EtcdAPITests", "SimulatorTests",
+    ]
+    let isCold: Bool = cold.contains(name) || name.hasSuffix("Tests") && !loadTests.contains(name)
+    return house + (isCold ? [.unsafeFlags(["-Onone"], .when(configuration: .release))] : [])
 }
 
-/// The tests of one target.
-func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name + "Tests", dependencies: dependencies, swiftSettings: house)
+func library(_ name: String, _ path: String, _ dependencies: [Target.Dependency]) -> Target {
+    .target(
+        name: name, dependencies: dependencies, path: path,
+        exclude: name == "CRIClient" ? ["cri.proto"] : [], swiftSettings: settings(name))
+}
+
+func program(
+    _ name: String, _ path: String, _ dependencies: [Target.Dependency], isStandalone: Bool = false
+) -> Target {
+    .executableTarget(
+        name: name, dependencies: dependencies, path: path, swiftSettings: settings(name),
+        linkerSettings: isStandalone ? standalone : [])
+}
+
+let libraryTargets: [Target] = layers.flatMap { folder, modules in
+    modules.map { library($0.key, "Sources/\(folder)/\($0.key)", $0.value) }
+}
+let testTargets: [Target] = tests.map { name, dependencies in
+    .testTarget(
+        name: name + "Tests", dependencies: dependencies,
+        exclude: name == "Objects" ? ["Golden"] : [], swiftSettings: settings(name + "Tests"))
 }
 
 let package = Package(
@@ -97,324 +321,11 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-crypto.git", from: "4.5.0"),
         .package(url: "https://github.com/apple/swift-protobuf.git", from: "1.39.0"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.0"),
+        .package(url: "https://github.com/apple/swift-log.git", from: "1.16.0"),
+        .package(url: "https://github.com/apple/swift-collections.git", from: "1.6.0"),
     ],
-    targets: [
-        // Floor 0
-        .systemLibrary(
-            name: "CLMDB", path: "Sources/Support/CLMDB", pkgConfig: "lmdb",
-            providers: [.apt(["liblmdb-dev"])]),
-        .systemLibrary(
-            name: "CZlib", path: "Sources/Support/CZlib", pkgConfig: "zlib",
-            providers: [.apt(["zlib1g-dev"])]),
-        .systemLibrary(
-            name: "CZstd", path: "Sources/Support/CZstd", pkgConfig: "libzstd",
-            providers: [.apt(["libzstd-dev"])]),
-        .systemLibrary(
-            name: "CNGHTTP2", path: "Sources/Support/CNGHTTP2", pkgConfig: "libnghttp2",
-            providers: [.apt(["libnghttp2-dev"])]),
-        .systemLibrary(
-            name: "CYAML", path: "Sources/Support/CYAML", pkgConfig: "yaml-0.1",
-            providers: [.apt(["libyaml-dev"])]),
-        .systemLibrary(
-            name: "CLDNS", path: "Sources/Support/CLDNS", pkgConfig: "ldns",
-            providers: [.apt(["libldns-dev"])]),
-        // Linked, and so in place of the C library's allocator: docs/decisions/0010-allocator.md.
-        .systemLibrary(
-            name: "CJemalloc", path: "Sources/Support/CJemalloc", pkgConfig: "jemalloc",
-            providers: [.apt(["libjemalloc-dev"])]),
-        // Of glibc's development files: `libcrypt-dev` comes with `libc6-dev`.
-        .systemLibrary(name: "CCrypt", path: "Sources/Support/CCrypt"),
-        .target(name: "CMartlet", path: "Sources/Support/CMartlet"),
-        .target(name: "CCrashGuard", path: "Sources/Support/CCrashGuard"),
-        floor("Support/Basics", ["CMartlet"]),
-        // Floor 1
-        floor("Storage/Raft", ["Basics"]),
-        floor("Storage/LMDB", ["CLMDB", "CMartlet", "Basics"]),
-        floor("Support/Documents", ["Basics"]),
-        floor("Etcd/Bolt", ["Basics"]),
-        // Floor 2
-        floor("Storage/WriteAheadLog", ["CMartlet", "Basics", "Raft"]),
-        floor("Storage/Keyspace", ["CMartlet", "CZlib", "CZstd", "Basics", "LMDB"]),
-        // Floor 2.5
-        floor("Storage/ReplicaCore", ["Basics", "Raft", "WriteAheadLog", "Keyspace"]),
-        floor("Storage/Backup", ["Basics", "Raft", "WriteAheadLog", "Keyspace"]),
-        // Floor 3
-        floor(
-            "Support/HTTP",
-            ["CNGHTTP2", "CZlib", "Basics", nioCore, nioPosix, nioHTTP1, nioTLS, nioSSL]),
-        floor("Support/Streams", network + ["CZlib", "Basics", "Documents", nioWebSocket, crypto]),
-        floor("Etcd/EtcdMessages", ["Basics", "Keyspace"]),
-        floor(
-            "Storage/Replica",
-            [
-                "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "ReplicaCore",
-                "HTTP", nioCore, nioPosix, nioTLS, nioSSL,
-            ]),
-        // Floor 4
-        floor(
-            "Storage/Store",
-            ["Basics", "Keyspace", "ReplicaCore", "HTTP", "EtcdMessages", "Replica", nioCore]),
-        // Floor 5
-        floor(
-            "Etcd/EtcdAPI",
-            [
-                "CCrypt", "Basics", "Documents", "Keyspace", "ReplicaCore", "HTTP", "EtcdMessages",
-                "Store", "Bolt", nioCore, nioPosix, crypto, cryptoExtras,
-            ]),
-        floor("Support/PKI", ["Basics", x509, asn1, crypto]),
-        .target(name: "CHost", path: "Sources/Support/CHost"),
-        floor("Support/Host", ["CHost", "Basics"]),
-        .target(
-            name: "CRE2", path: "Sources/Support/CRE2", linkerSettings: [.linkedLibrary("re2")]),
-        floor("Support/RE2", ["CRE2"]),
-        // Kubernetes libraries
-        floor("Kubernetes/Views", ["Basics", "Documents"]),
-        floor(
-            "Kubernetes/Objects", ["Basics", "Documents", "Keyspace", "Store", "Views", "CYAML"]),
-        floor("Kubernetes/CEL", ["Basics", "Documents", "Objects", "RE2"]),
-        floor("Kubernetes/CustomSchemas", ["Basics", "Documents", "Objects", "CEL", "RE2"]),
-        floor("Kubernetes/Kinds", objects + ["CEL", "CustomSchemas", x509, asn1]),
-        floor("Kubernetes/FieldManagement", objects),
-        floor("Kubernetes/ObjectCache", objects + ["Kinds"]),
-        floor(
-            "Kubernetes/Admission",
-            objects + ["Kinds", "FieldManagement", "ObjectCache", "HTTP", "Streams"]),
-        floor(
-            "Kubernetes/CustomResources",
-            objects + ["CustomSchemas", "Kinds", "ObjectCache", "Admission", "Streams"]),
-        floor(
-            "Kubernetes/Access",
-            objects + ["Host", "Kinds", "ObjectCache", "Admission", "PKI", crypto]),
-        floor("Kubernetes/NodeResources", objects + ["Host", "Kinds"]),
-        floor(
-            "Kubernetes/NodeGate",
-            objects + ["Kinds", "NodeResources", "ObjectCache", "Admission"]),
-        floor(
-            "Kubernetes/Informers",
-            objects + [
-                "CCrashGuard", "Host", "Kinds", "ObjectCache", "Admission", "CustomResources",
-                "Streams",
-            ]),
-        floor(
-            "Kubernetes/History",
-            objects + ["Kinds", "FieldManagement", "ObjectCache", "Admission"]),
-        floor(
-            "Kubernetes/Joining",
-            objects + network + ["Kinds", "ObjectCache", "Admission", "PKI", crypto]),
-        floor(
-            "Kubernetes/DynamicAdmission",
-            objects + [
-                "CEL", "Kinds", "FieldManagement", "ObjectCache", "Admission", "Access", "Streams",
-            ]),
-        floor("Kubernetes/Fairness", objects + ["Kinds", "ObjectCache", "Admission"]),
-        // Plugins
-        floor(
-            "Plugins/Dashboard",
-            objects + ["Host", "Backup", "HTTP", "Kinds", "Admission", crypto]),
-        floor(
-            "Plugins/APIServer",
-            objects + [
-                "DynamicAdmission", "Fairness",
-                "Kinds", "ObjectCache", "Access", "Admission", "FieldManagement", "HTTP", "Streams",
-                "History", "CustomResources", nioPosix, nioCore,
-            ]),
-        floor("Plugins/Controllers", plugin + ["Access", "PKI"]),
-        floor("Plugins/Scheduler", plugin + network + ["Streams"]),
-        .target(name: "CNode", path: "Sources/Support/CNode"),
-        .target(
-            name: "CRI", dependencies: ["Basics", "HTTP", nioCore, protobuf],
-            path: "Sources/Plugins/CRI", exclude: ["cri.proto"], swiftSettings: house),
-        floor("Plugins/PodModel", objects + ["Host", "Kinds", "NodeResources"]),
-        floor(
-            "Plugins/NodeAgent",
-            plugin + network
-                + ["CMartlet", "CNode", "CRI", "Streams", "NodeResources", "PodModel", crypto]),
-        floor("Plugins/ServiceProxy", plugin + network + [crypto]),
-        floor("Plugins/Ingress", plugin + network + ["PKI", "RE2", "CCrypt", crypto]),
-        floor("Plugins/ClusterDNS", plugin + ["CLDNS", nioCore, nioPosix]),
-        // C only: otherwise every pod's shim would load the Swift runtime.
-        .executableTarget(
-            name: "martlet-shim", path: "Sources/Programs/martlet-shim",
-            linkerSettings: [.unsafeFlags(["-static-stdlib", "-nostartfiles"])]),
-        floor(
-            "Libraries/MartletStore",
-            network + ["Basics", "Host", "Keyspace", "ReplicaCore", "Replica", "Store"]),
-        floor("Libraries/MartletPlugin", plugin + network + ["Streams", "DynamicAdmission"]),
-        // Floor 8
-        floor(
-            "Programs/Cluster",
-            [
-                "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "HTTP",
-                "ReplicaCore", "Replica", "EtcdMessages", "Store", "EtcdAPI", "PKI", "Documents",
-                "Objects",
-                "Access", "APIServer", "Informers", "Backup", "MartletPlugin", "Joining",
-                "Dashboard",
-                "Controllers", "Scheduler", "NodeAgent", "NodeGate", "ServiceProxy", "ClusterDNS",
-                "Ingress", nioCore, nioPosix, nioSSL,
-            ]),
-        floor(
-            "Programs/CLI",
-            objects + network + ["History", "Host", "Scheduler"]
-                + ["Cluster", "Backup", "EtcdAPI", "Replica", "NodeAgent", arguments]),
-        .executableTarget(
-            name: "martlet", dependencies: ["CLI", "CJemalloc"], path: "Sources/Programs/martlet",
-            swiftSettings: house,
-            linkerSettings: standalone),
-        .executableTarget(
-            name: "martlet-dump",
-            dependencies: [
-                "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "Backup",
-                "Store", "Documents", "Objects", "Kinds", arguments,
-            ], path: "tools/martlet-dump", swiftSettings: house, linkerSettings: standalone),
-        .executableTarget(
-            name: "store-load",
-            dependencies: [
-                "Basics", "Keyspace", "HTTP", "Store", "Simulator", "StoreJudgement", arguments,
-                nioCore, nioPosix,
-            ], path: "tools/store-load", swiftSettings: house),
-        // Apart from the program that loads, so that tests can give it histories made by hand.
-        .target(
-            name: "StoreJudgement", dependencies: ["Basics", "Keyspace", "Simulator"],
-            path: "tools/store-judgement", swiftSettings: house),
-        .executableTarget(
-            name: "store-bench",
-            dependencies: [
-                "Basics", "Keyspace", "HTTP", "EtcdMessages", arguments, nioCore, nioPosix,
-            ], path: "tools/store-bench", swiftSettings: house),
-        .executableTarget(
-            name: "node-load",
-            dependencies: objects + network + ["Host", "PKI", "CJemalloc", arguments],
-            path: "tools/node-load", swiftSettings: house, linkerSettings: standalone),
-        .executableTarget(
-            name: "keyspace-bench", dependencies: ["Basics", "Keyspace", arguments],
-            path: "tools/keyspace-bench", swiftSettings: house),
-        .target(
-            name: "Simulator",
-            dependencies: [
-                "CMartlet", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "ReplicaCore",
-            ], path: "fuzz/Simulator", swiftSettings: house),
-        // Replaces calls of the C library in the one program that links it.
-        .target(name: "CRecorder", path: "fuzz/CRecorder"),
-        .executableTarget(
-            name: "crash-images",
-            dependencies: [
-                "CRecorder", "Basics", "Raft", "WriteAheadLog", "Keyspace", "ReplicaCore",
-            ], path: "fuzz/crash-images", swiftSettings: house),
-        .executableTarget(
-            name: "raft-fuzz", dependencies: ["Basics", "Simulator", "CJemalloc", arguments],
-            path: "fuzz/raft-fuzz", swiftSettings: house, linkerSettings: standalone),
-        .target(
-            name: "FuzzTargets",
-            dependencies: [
-                "Basics", "Raft", "LMDB", "Bolt", "WriteAheadLog", "Keyspace", "ReplicaCore",
-                "Backup", "EtcdMessages",
-            ], path: "fuzz/Targets", swiftSettings: house),
-        .target(
-            name: "ObjectFuzzTargets",
-            dependencies: ["Basics", "Documents", "Objects", "FieldManagement", "CEL"],
-            path: "fuzz/ObjectFuzzTargets", swiftSettings: house),
-        .target(
-            name: "TestSupport", dependencies: ["Basics", "Keyspace", "Store"],
-            path: "Tests/TestSupport", swiftSettings: house),
-        // Tests: one target each; Tests/EndToEnd drives the built binaries from outside.
-        tests("Basics", ["Basics"]),
-        tests("RE2", ["RE2"]),
-        tests("MartletStore", ["MartletStore", "Basics", "Host", "PKI"]),
-        tests("Streams", network + ["Streams", "Basics", "PKI"]),
-        tests("Host", ["Host"]),
-        tests("Raft", ["Raft", "Basics"]),
-        tests("LMDB", ["LMDB", "Basics"]),
-        tests("WriteAheadLog", ["WriteAheadLog", "Basics", "Raft"]),
-        tests("Keyspace", ["Keyspace", "TestSupport", "Basics", "LMDB"]),
-        tests(
-            "ReplicaCore",
-            ["ReplicaCore", "TestSupport", "Basics", "Raft", "WriteAheadLog", "Keyspace"]),
-        tests(
-            "Backup",
-            ["Backup", "TestSupport", "Basics", "Raft", "WriteAheadLog", "Keyspace"]),
-        tests(
-            "HTTP",
-            ["HTTP", "TestSupport", "Basics", "PKI", nioCore, nioPosix, nioEmbedded, nioSSL]),
-        tests("EtcdMessages", ["EtcdMessages", "Basics", "Keyspace"]),
-        tests(
-            "Replica",
-            [
-                "Replica", "ReplicaCore", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace",
-                "HTTP", "PKI", "Store", "TestSupport",
-                nioCore, nioPosix, nioEmbedded, nioSSL,
-            ]),
-        tests(
-            "EtcdAPI",
-            [
-                "EtcdAPI", "TestSupport", "Basics", "Keyspace", "HTTP", "EtcdMessages", "Store",
-                "Bolt", nioCore, nioPosix, nioEmbedded, crypto, cryptoExtras,
-            ]),
-        tests("Documents", ["Documents", "Basics"]),
-        tests("FieldManagement", objects + ["Kinds", "FieldManagement"]),
-        tests("ObjectCache", plugin + ["TestSupport"]),
-        tests("Admission", plugin + ["Access", "Controllers", "NodeGate", "PKI", "TestSupport"]),
-        tests("ExtremeValues", plugin + ["TestSupport", "Controllers", "Scheduler", "NodeAgent"]),
-        tests("CEL", ["CEL", "Basics", "Documents", "RE2"]),
-        tests("History", objects + ["History", "Admission"]),
-        tests("Dashboard", ["Dashboard", "Basics", "Admission", "TestSupport"]),
-        tests("CustomSchemas", ["CustomSchemas", "Documents", "Objects"]),
-        tests("Fairness", ["Fairness", "Basics"]),
-        tests("Bolt", ["Bolt", "Basics"]),
-        tests("Kinds", objects + ["Kinds"]),
-        tests("PKI", ["PKI", "Basics"]),
-        .testTarget(
-            name: "ObjectsTests",
-            dependencies: objects + ["Kinds"],
-            exclude: ["Golden"], swiftSettings: house),
-        tests(
-            "APIServer",
-            [
-                "APIServer", "TestSupport", "Basics", "HTTP", "Keyspace", "Store", "EtcdAPI",
-                "Documents", "Objects", nioCore, nioPosix, nioEmbedded,
-            ]),
-        tests("Informers", ["Informers", "Basics", "Keyspace", "Store", "Documents", "Objects"]),
-        tests(
-            "Controllers",
-            [
-                "Controllers", "Scheduler", "TestSupport", "Basics", "Keyspace", "Store",
-                "Documents", "Objects",
-                "Informers", "Kinds", "Views",
-            ]),
-        tests(
-            "Scheduler",
-            ["Scheduler", "Basics", "Keyspace", "Store", "Documents", "Objects", "Informers"]),
-        tests(
-            "NodeAgent",
-            [
-                "NodeAgent", "Basics", "CMartlet", "CRI", "Kinds", "HTTP", "Keyspace", "Store",
-                "Documents",
-                "Objects",
-                "Informers", "Host", "NodeResources", "Views", nioCore, nioPosix, nioEmbedded,
-            ]),
-        tests("ServiceProxy", plugin + ["ServiceProxy"]),
-        tests("ClusterDNS", objects + ["ClusterDNS"]),
-        tests("Joining", ["Joining"]),
-        tests("Ingress", plugin + network + ["Ingress", nioEmbedded]),
-        tests("CLI", ["CLI", "Basics", "Store"]),
-        tests("FuzzTargets", ["FuzzTargets", "ObjectFuzzTargets", "Basics"]),
-        tests("StoreJudgement", ["StoreJudgement", "Simulator", "Basics", "Keyspace"]),
-        tests(
-            "Simulator",
-            [
-                "Simulator", "Basics", "Raft", "WriteAheadLog", "LMDB", "Keyspace", "ReplicaCore",
-            ]),
-    ]
+    targets: cTargets + libraryTargets + tools + testTargets
 )
-
-// Optimizing test code takes longer than running it, except where tests generate heavy load.
-// The modules under test are optimized either way.
-let loadTests: Set<String> = [
-    "RaftTests", "LMDBTests", "WriteAheadLogTests", "KeyspaceTests", "ReplicaCoreTests",
-    "BackupTests", "ReplicaTests", "HTTPTests", "EtcdAPITests", "SimulatorTests",
-]
-for target in package.targets where target.isTest && !loadTests.contains(target.name) {
-    target.swiftSettings?.append(.unsafeFlags(["-Onone"], .when(configuration: .release)))
-}
 
 // MARTLET_TESTS=Objects,Scheduler builds only those test targets and what they import.
 if let selection: String = Context.environment["MARTLET_TESTS"] {

@@ -1,7 +1,6 @@
 import APIServer
 import Basics
 import Documents
-import Keyspace
 import Objects
 import Store
 import TestSupport

@@ -1,15 +1,18 @@
-import Access
-import Admission
+import Audit
 import Basics
 import Documents
+import Encryption
 import Host
-import Keyspace
+import Identity
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
+import RBAC
 import Store
 import TestSupport
 import Testing
+import Tokens
 import Views
 
 @Suite struct AccessTests {
@@ -117,9 +120,8 @@ import Views
         try Host.Files.makeDirectories(folder)
         defer { Host.Files.remove(folder) }
         let logs: [AuditLog] = try (0..<2).map { _ in
-            try AuditLog(path: folder + "/log", policy: AuditPolicy(), bytesMax: 1, backups: 2) {
-                _ in
-            }
+            try AuditLog(
+                path: folder + "/log", policy: AuditPolicy(), bytesMax: 1, backups: 2, log: .silent)
         }
         for number in 0..<5 {
             AuditRecord(

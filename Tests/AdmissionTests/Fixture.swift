@@ -1,10 +1,11 @@
 import Admission
 import Basics
 import Documents
-import Keyspace
+import Identity
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
 import Store
 import TestSupport
 import Testing
@@ -21,7 +22,8 @@ struct Fixture: Sendable {
         let store = try KeyspaceStore()
         defer { store.close() }
         let fixture = Fixture(
-            store: store, pipeline: WritePipeline(cache: ObjectCache(store: store)))
+            store: store,
+            pipeline: WritePipeline(cache: ObjectCache(store: store), plugins: .standard))
         try await fixture.create(.namespace, "ns")
         try await body(fixture)
     }

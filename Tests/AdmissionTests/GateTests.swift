@@ -1,7 +1,5 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
 import Kinds
 import NodeGate
 import Objects

@@ -1,10 +1,9 @@
-import Admission
 import Basics
 import Controllers
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import TestSupport
 import Testing
 

@@ -1,7 +1,7 @@
-import Admission
 import Documents
 import Kinds
 import Objects
+import Pipeline
 import Testing
 
 @Suite(.timeLimit(.minutes(2)))

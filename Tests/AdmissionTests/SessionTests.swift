@@ -1,9 +1,9 @@
-import Admission
 import Basics
 import Documents
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
 import Testing
 
 @Suite(.timeLimit(.minutes(1))) struct AdmissionSessionTests {

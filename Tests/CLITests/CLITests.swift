@@ -1,5 +1,6 @@
 import Basics
 import CLI
+import Supervisor
 import Testing
 
 @Suite struct RestartPolicyTests {

@@ -1,6 +1,7 @@
 import Basics
 import CLI
 import Foundation
+import Server
 import Testing
 
 @Suite struct EtcdFlagsTests {

@@ -1,6 +1,6 @@
-import Cluster
 import Documents
 import ReplicaCore
+import Server
 import Store
 import Testing
 

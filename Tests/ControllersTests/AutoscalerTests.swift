@@ -1,7 +1,6 @@
 import Basics
 import Controllers
 import Documents
-import Informers
 import Kinds
 import Objects
 import Testing

@@ -1,12 +1,12 @@
-import Admission
 import Basics
 import Controllers
 import Documents
 import Glibc
 import Host
-import Informers
 import Kinds
 import Objects
+import Pipeline
+import Reconciling
 import TestSupport
 import Testing
 

@@ -1,8 +1,8 @@
 import Controllers
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Testing
 
 @Suite struct EdgeCaseTests {

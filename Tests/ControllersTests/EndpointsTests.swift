@@ -1,10 +1,11 @@
 import Basics
 import Controllers
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Testing
+import ViewRules
 import Views
 
 extension TestCluster {

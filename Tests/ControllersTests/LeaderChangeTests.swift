@@ -2,10 +2,9 @@ import Basics
 import Controllers
 import Documents
 import Glibc
-import Informers
-import Keyspace
 import Kinds
 import Objects
+import Reconciling
 import Scheduler
 import Store
 import Testing

@@ -1,10 +1,10 @@
 import Basics
 import Controllers
 import Documents
-import Informers
-import Keyspace
 import Kinds
 import Objects
+import Reconciling
+import Store
 import Testing
 import Views
 

@@ -1,7 +1,6 @@
 import Basics
 import Controllers
 import Documents
-import Keyspace
 import Kinds
 import Objects
 import Scheduler

@@ -1,10 +1,10 @@
 import Controllers
 import Documents
-import Informers
 import Kinds
 import Objects
 import Scheduler
 import Testing
+import ViewRules
 
 extension TestCluster {
     fileprivate static func storage(local: Bool) -> TestCluster {

@@ -1,6 +1,6 @@
-import Admission
 import Basics
 import Dashboard
+import Identity
 import TestSupport
 import Testing
 

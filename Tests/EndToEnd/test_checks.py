@@ -17,6 +17,9 @@ FAULTS = [
     ("tools/new/New.swift", "let  x = 1\n", "Spacing"),
     ("Sources/Plugins/Ingress/New.swift", "public import Scheduler\n", "not in a lower layer"),
     ("Sources/Plugins/Unknown/New.swift", "import Basics\n", "Unknown is not listed"),
+    ("Sources/Support/Scheduler/New.swift", "import Basics\n", "not listed under Support"),
+    ("Sources/Plugins/ClusterDNS/New.swift", "import Keyspace\n", "part of the storage engine"),
+    ("Sources/Plugins/Scheduler/New.swift", "import AgentCore\n", "part of another plugin"),
     ("docs/file.md", "[a](missing.md)\n", "no such file"),
     ("docs/heading.md", "# One\n[a](#two)\n", "no such heading"),
 ]

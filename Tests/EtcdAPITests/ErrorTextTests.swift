@@ -2,6 +2,7 @@ import EtcdAPI
 import HTTP
 import Keyspace
 import ReplicaCore
+import Store
 import Testing
 
 /// Errors are etcd's (`api/v3/v3rpc/rpctypes`), code and text: clients compare both.

@@ -1,5 +1,6 @@
 import Basics
 import Bolt
+import Documents
 import EtcdAPI
 import EtcdMessages
 import Glibc

@@ -1,7 +1,7 @@
 import Basics
 import EtcdAPI
 import HTTP
-import Keyspace
+import RemoteStore
 import Store
 import Testing
 

@@ -2,6 +2,7 @@ import Basics
 import EtcdAPI
 import HTTP
 import Keyspace
+import RemoteStore
 import Store
 import TestSupport
 import Testing

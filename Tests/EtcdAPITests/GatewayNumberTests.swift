@@ -1,5 +1,4 @@
 import HTTP
-import Keyspace
 import NIOPosix
 import Store
 import TestSupport

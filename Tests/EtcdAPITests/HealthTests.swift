@@ -1,9 +1,10 @@
 import Basics
+import Documents
 import EtcdAPI
 import EtcdMessages
 import HTTP
-import Keyspace
 import NIOPosix
+import Store
 import TestSupport
 import Testing
 

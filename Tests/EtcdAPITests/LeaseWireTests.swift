@@ -1,4 +1,5 @@
 import Basics
+import Documents
 import EtcdAPI
 import EtcdMessages
 import HTTP

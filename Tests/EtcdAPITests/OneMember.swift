@@ -1,5 +1,6 @@
 import Basics
 import Keyspace
+import LocalStore
 import ReplicaCore
 import Store
 import TestSupport

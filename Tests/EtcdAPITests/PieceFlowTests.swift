@@ -1,6 +1,6 @@
 import Basics
 import EtcdAPI
-import Keyspace
+import Store
 import Testing
 
 /// Pieces of a range on their way to a client that takes them one by one.

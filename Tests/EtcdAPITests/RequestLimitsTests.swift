@@ -3,7 +3,6 @@ import Documents
 import EtcdAPI
 import EtcdMessages
 import HTTP
-import Keyspace
 import NIOPosix
 import Store
 import TestSupport

@@ -1,8 +1,8 @@
 import Basics
+import Documents
 import EtcdAPI
 import EtcdMessages
 import HTTP
-import Keyspace
 import NIOCore
 import NIOPosix
 import Store

@@ -4,6 +4,7 @@ import EtcdMessages
 import HTTP
 import Keyspace
 import NIOPosix
+import RemoteStore
 import Store
 import TestSupport
 

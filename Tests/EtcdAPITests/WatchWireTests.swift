@@ -1,8 +1,10 @@
 import Basics
+import Documents
 import EtcdAPI
 import EtcdMessages
 import HTTP
 import Keyspace
+import LocalStore
 import NIOCore
 import NIOPosix
 import Store

@@ -1,10 +1,10 @@
-import Admission
 import Basics
 import Documents
 import Glibc
-import Informers
 import Kinds
 import Objects
+import Pipeline
+import Reconciling
 import TestSupport
 import Testing
 

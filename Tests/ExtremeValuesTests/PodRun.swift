@@ -1,8 +1,8 @@
+import AgentCore
 import Basics
 import Documents
-import NodeAgent
-import NodeResources
 import Objects
+import Resources
 import Testing
 
 /// Takes a pod through the agent's pure parts, from admission to removal.

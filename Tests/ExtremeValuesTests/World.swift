@@ -2,11 +2,12 @@ import Admission
 import Basics
 import Controllers
 import Documents
-import Informers
-import Keyspace
+import Identity
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
+import Reconciling
 import Scheduler
 import Store
 import Testing
@@ -21,7 +22,7 @@ struct World {
     private let pipeline: WritePipeline
     private var reconcilers: [any Reconciler] =
         ControllerService.reconcilers() + [LoadBalancerController(), Scheduler()]
-    private var queue = Informers.WorkQueue<WorkKey>()
+    private var queue = Reconciling.WorkQueue<WorkKey>()
     private(set) var view = ClusterView(kinds: Kinds.all)
     var now = WallTime(seconds: 1_800_000_000)
     var random: SeededRandom
@@ -33,7 +34,7 @@ struct World {
         let container: JSON = ["name": "main", "usage": ["cpu": "8E", "memory": "7Ei"]]
         let sample: JSON = ["metadata": ["name": "bystander"], "containers": [container]]
         reconcilers.append(Autoscaler { _, _ in .success(["items": [sample]]) })
-        pipeline = WritePipeline(cache: ObjectCache(store: store))
+        pipeline = WritePipeline(cache: ObjectCache(store: store), plugins: .standard)
         random = SeededRandom(seed: seed)
     }
 

@@ -1,6 +1,7 @@
 import Basics
 import Dispatch
 import HTTP
+import Logging
 import NIOCore
 import Testing
 
@@ -104,7 +105,9 @@ struct HTTP1Tests {
 
     @Test func `What is not HTTP gets one line of log and a closed connection`() async throws {
         let lines = Locked<[String]>([])
-        try await withServer(describing, log: { line in lines.withLock { $0.append(line) } }) {
+        try await withServer(
+            describing, log: Logger(lines: { line in lines.withLock { $0.append(line) } })
+        ) {
             server, _ in
             for garbage in ["\u{16}\u{3}\u{1}garbage\r\n\r\n", "hello\r\n\r\n"] {
                 _ = try await ask(garbage, port: server.port)

@@ -135,7 +135,7 @@ struct HTTP2IsolationTests {
         let listener = try await ServerBootstrap(group: group).childChannelInitializer { child in
             child.eventLoop.makeCompletedFuture {
                 _ = try HTTP2ServerConnection(
-                    channel: child, limits: HTTPLimits(), handler: router, log: { _ in })
+                    channel: child, limits: HTTPLimits(), handler: router, log: .silent)
             }
         }.bind(unixDomainSocketPath: path).get()
         #expect(await call(channel, [2]).wait() == .success([2]))

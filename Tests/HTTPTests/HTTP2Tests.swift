@@ -1,5 +1,6 @@
 import Basics
 import HTTP
+import Logging
 import NIOCore
 import Testing
 
@@ -175,7 +176,7 @@ struct HTTP2Tests {
             ("a line end in a value", request("GET", "/", ["x-a": "1\r\nx-b: 2"])),
         ]
         let lines = Locked([String]())
-        let log = { @Sendable (line: String) in lines.withLock { $0.append(line) } }
+        let log = Logger(lines: { line in lines.withLock { $0.append(line) } })
         try await withServer(describing, log: log) { server, group in
             let client = try await connect(server, group)
             let good = request("POST", "/", ["content-length": "3", "te": "trailers"])

@@ -1,5 +1,6 @@
 import Basics
 import HTTP
+import Logging
 import NIOCore
 import Testing
 
@@ -189,7 +190,8 @@ struct OverloadTests {
         var router = GRPCRouter()
         router.unary("/test.S/Echo") { message, _, reply in reply(message) }
         try await withServer(
-            limits: limits, router, log: { line in lines.withLock { $0.append(line) } }
+            limits: limits, router,
+            log: Logger(lines: { line in lines.withLock { $0.append(line) } })
         ) { server, group in
             let first = try await HTTPClientConnection.connect(
                 host: "127.0.0.1", port: server.port, group: group)

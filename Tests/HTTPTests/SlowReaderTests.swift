@@ -1,5 +1,6 @@
 import Basics
 import HTTP
+import Logging
 import NIOCore
 import NIOPosix
 import Testing
@@ -86,7 +87,7 @@ struct SlowReaderTests {
         let lines = Locked<[String]>([])
         try await withServer(
             limits: limits(writeTimeoutSeconds: 1), endless(gone),
-            log: { line in lines.withLock { $0.append(line) } }
+            log: Logger(lines: { line in lines.withLock { $0.append(line) } })
         ) { server, _ in
             let client = try await ask(server, version: version, ByteCounter()).get()
             #expect(await gone.wait())
@@ -105,7 +106,7 @@ struct SlowReaderTests {
         let lines = Locked<[String]>([])
         try await withServer(
             limits: limits(writeTimeoutSeconds: 2, firstLook: 3), big,
-            log: { line in lines.withLock { $0.append(line) } }
+            log: Logger(lines: { line in lines.withLock { $0.append(line) } })
         ) { server, _ in
             let counter = ByteCounter()
             let client = try await ask(server, version: version, counter)
@@ -128,7 +129,7 @@ struct SlowReaderTests {
         let lines = Locked<[String]>([])
         try await withServer(
             limits: limits(writeTimeoutSeconds: 1), endless(gone),
-            log: { line in lines.withLock { $0.append(line) } }
+            log: Logger(lines: { line in lines.withLock { $0.append(line) } })
         ) { server, group in
             let client = try await HTTPClientConnection.connect(
                 host: "127.0.0.1", port: server.port, group: group)

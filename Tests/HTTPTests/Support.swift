@@ -1,5 +1,6 @@
 import Basics
 import HTTP
+import Logging
 import NIOCore
 import NIOPosix
 
@@ -26,7 +27,7 @@ func text(_ bytes: Bytes) -> String { String(decoding: bytes, as: UTF8.self) }
 /// Serves for the length of `body`.
 func withServer<Result>(
     tls: TLSServerOptions? = nil, limits: HTTPLimits = HTTPLimits(), _ handler: any HTTPHandler,
-    onTunnel: HTTPServer.OnTunnel? = nil, log: @escaping @Sendable (String) -> Void = { _ in },
+    onTunnel: HTTPServer.OnTunnel? = nil, log: Logger = .silent,
     _ body: (HTTPServer, any EventLoopGroup) async throws -> Result
 ) async throws -> Result {
     let group = MultiThreadedEventLoopGroup.singleton

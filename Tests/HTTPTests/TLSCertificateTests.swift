@@ -1,5 +1,6 @@
 import Basics
 import HTTP
+import Logging
 import NIOCore
 import PKI
 import TestSupport
@@ -16,7 +17,7 @@ struct TLSCertificateTests {
         let lines = lines
         return try TLSCertificate(
             chainPath: folder.path + "/crt", keyPath: folder.path + "/key", isWatched: false,
-            log: { line in lines.withLock { $0.append(line) } })
+            log: Logger(lines: { line in lines.withLock { $0.append(line) } }))
     }
 
     /// Another file each time, as a rename makes it.

@@ -1,9 +1,11 @@
-import Admission
 import Basics
 import Documents
 import History
-import Keyspace
+import Identity
+import Journal
 import Objects
+import Pipeline
+import Store
 import Testing
 
 struct HistoryTests {

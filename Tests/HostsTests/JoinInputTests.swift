@@ -1,4 +1,4 @@
-import Joining
+import Hosts
 import Testing
 
 struct JoinInputTests {

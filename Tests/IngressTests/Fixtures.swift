@@ -1,9 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Ingress
 import Kinds
 import Objects
+import Reconciling
 import Views
 
 func object(_ kind: ResourceKind, _ name: String, _ json: JSON) -> Object {

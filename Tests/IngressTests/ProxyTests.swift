@@ -33,7 +33,7 @@ struct ProxyTests {
             servers.append(server)
             objects.append(slice(of: "s", port: server.port))
         }
-        let proxy = Proxy(group: loop) { _ in }
+        let proxy = Proxy(group: loop, log: .silent)
         await proxy.update(makePlan(objects).router)
         let listener = try await proxy.listen(host: "127.0.0.1", port: 0, isTLS: false)
         try await listener.setOption(.autoRead, value: true).get()

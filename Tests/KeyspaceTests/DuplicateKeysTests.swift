@@ -1,5 +1,5 @@
 import Basics
-import Keyspace
+import Store
 import Testing
 
 /// Which transactions are refused because they write a key twice.

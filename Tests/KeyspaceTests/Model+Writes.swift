@@ -1,5 +1,5 @@
 import Basics
-import Keyspace
+import Store
 
 extension Model {
     mutating func apply(

@@ -1,5 +1,5 @@
 import Basics
-import Keyspace
+import Store
 
 /// MVCC in the dumbest way: every change ever, and reads that look at all of them.
 struct Model {

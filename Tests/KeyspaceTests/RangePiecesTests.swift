@@ -1,5 +1,6 @@
 import Basics
 import Keyspace
+import Store
 import TestSupport
 import Testing
 

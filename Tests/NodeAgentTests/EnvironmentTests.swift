@@ -1,7 +1,7 @@
+import AgentCore
 import Basics
 import Documents
 import Kinds
-import NodeAgent
 import Objects
 import Testing
 

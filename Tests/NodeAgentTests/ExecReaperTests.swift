@@ -1,4 +1,4 @@
-import NodeAgent
+import CRI
 import Testing
 
 struct ExecReaperTests {

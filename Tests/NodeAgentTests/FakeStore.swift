@@ -1,5 +1,4 @@
 import Basics
-import Keyspace
 import Store
 
 /// A store in memory, with as much as the agent uses: ranges, guarded commits, watches, leases.

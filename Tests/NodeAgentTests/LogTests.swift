@@ -1,5 +1,6 @@
+import AgentCore
 import Basics
-import NodeAgent
+import PodRuntime
 import Testing
 
 @Suite struct LogTests {

@@ -2,8 +2,9 @@ import Basics
 import Documents
 import Host
 import Kinds
-import NodeResources
 import Objects
+import PodRules
+import Resources
 import Testing
 import Views
 

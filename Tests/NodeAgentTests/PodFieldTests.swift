@@ -1,6 +1,6 @@
+import AgentCore
 import Documents
 import Kinds
-import NodeAgent
 import Objects
 import Testing
 

@@ -1,10 +1,13 @@
+import AgentCore
 import Basics
 import CRI
+import CRIClient
 import Documents
 import Kinds
 import NodeAgent
-import NodeResources
 import Objects
+import PodRuntime
+import Resources
 import Testing
 import Views
 

@@ -1,6 +1,6 @@
+import AgentCore
 import Basics
 import Documents
-import NodeAgent
 import Objects
 import Testing
 

@@ -1,9 +1,11 @@
+import AgentCore
 import CRI
+import CRIClient
 import Documents
 import Host
-import NodeAgent
-import NodeResources
 import Objects
+import PodRuntime
+import Resources
 import Testing
 import Views
 

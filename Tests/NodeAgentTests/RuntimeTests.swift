@@ -1,11 +1,12 @@
+import AgentCore
 import Basics
 import Documents
 import Glibc
-import Keyspace
 import Kinds
 import NIOPosix
 import NodeAgent
 import Objects
+import ProcessRuntime
 import Store
 import Testing
 

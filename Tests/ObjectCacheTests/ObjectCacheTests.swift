@@ -1,10 +1,9 @@
 import Basics
 import Documents
-import Informers
-import Keyspace
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
 import Store
 import TestSupport
 import Testing

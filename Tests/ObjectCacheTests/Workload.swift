@@ -1,6 +1,5 @@
 import Basics
 import Documents
-import Keyspace
 import Kinds
 import ObjectCache
 import Objects

@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Keyspace
 import Kinds
 import Objects
+import Store
 import Testing
 
 @Suite struct ValueTests {

@@ -1,9 +1,9 @@
 import Basics
 import Documents
-import Informers
-import Keyspace
 import Kinds
 import Objects
+import Reconciling
+import Store
 import Testing
 
 struct ClusterViewTests {

@@ -1,5 +1,5 @@
 import Basics
-import Informers
+import Reconciling
 import Testing
 
 struct WorkQueueTests {

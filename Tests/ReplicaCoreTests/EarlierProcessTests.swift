@@ -1,5 +1,4 @@
 import Basics
-import Keyspace
 import ReplicaCore
 import Testing
 

@@ -1,6 +1,7 @@
 import Basics
 import Keyspace
 import ReplicaCore
+import Store
 import TestSupport
 import Testing
 

@@ -1,5 +1,5 @@
 import Basics
-import Keyspace
+import LocalStore
 import Replica
 import ReplicaCore
 import Store

@@ -3,6 +3,7 @@ import Keyspace
 import Raft
 import Replica
 import ReplicaCore
+import Store
 import Testing
 import WriteAheadLog
 

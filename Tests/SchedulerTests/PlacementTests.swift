@@ -1,10 +1,10 @@
 import Basics
 import Documents
-import Informers
-import Keyspace
 import Kinds
 import Objects
+import Reconciling
 import Scheduler
+import Store
 import Testing
 
 private let hostname = "kubernetes.io/hostname"

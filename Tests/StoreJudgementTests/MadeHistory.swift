@@ -1,6 +1,7 @@
 import Basics
 import Keyspace
 import Simulator
+import Store
 import StoreJudgement
 import Testing
 

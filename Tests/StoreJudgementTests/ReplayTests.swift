@@ -1,5 +1,5 @@
-import Keyspace
 import Simulator
+import Store
 import StoreJudgement
 import Testing
 

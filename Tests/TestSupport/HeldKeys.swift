@@ -1,5 +1,5 @@
 public import Basics
-public import Keyspace
+public import Store
 
 /// Keeps the keys of an answer to a range instead of encoding them.
 public final class HeldKeys: RangeEncoding {

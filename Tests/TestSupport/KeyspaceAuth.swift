@@ -1,4 +1,5 @@
 public import Keyspace
+public import LocalStore
 public import Store
 
 /// The users and roles of a `KeyspaceStore`.

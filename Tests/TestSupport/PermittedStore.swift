@@ -1,5 +1,6 @@
 import Basics
 import Keyspace
+import LocalStore
 import Store
 
 /// A `KeyspaceStore` as it is open to somebody, whose rights are looked at before each call.

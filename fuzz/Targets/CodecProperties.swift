@@ -1,4 +1,5 @@
 import Basics
+import Documents
 import EtcdMessages
 import Keyspace
 import Raft

@@ -1,35 +1,64 @@
-"""Checks that every module under Sources imports only modules of lower layers."""
+"""Checks that every module under Sources is in its folder and imports only lower layers."""
 
 import re
 from collections.abc import Iterator
 from pathlib import Path
 
-# From the bottom up. C modules contain no Swift, so they are below all of these.
+# C modules contain no Swift, so they are not listed.
+FOLDERS = {
+    "Support": "Basics Host Documents RE2 HTTP Streams PKI",
+    "Storage": "Store RemoteStore LocalStore Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica "
+               "Backup",
+    "Etcd": "Bolt EtcdMessages EtcdAPI",
+    "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules Kinds",
+    "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
+                         "CustomResources History",
+    "Kubernetes/Access": "Identity Tokens RBAC Audit Encryption Fairness NodeGate",
+    "Kubernetes/PluginKit": "ObjectCache Reconciling ViewRules",
+    "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Dashboard",
+    "Plugins/NodeAgent": "Resources AgentCore CRIClient PodRuntime Volumes CRI ProcessRuntime "
+                         "NodeAgent",
+    "Libraries": "MartletStore MartletPlugin",
+    "Programs": "Supervisor Hosts Server CLI martlet",
+}
+# From the bottom up.
 LAYERS = [
     "Basics RE2",
-    "Raft LMDB Documents Bolt Host",
-    "WriteAheadLog Keyspace",
-    "ReplicaCore Backup",
-    "HTTP EtcdMessages",
-    "Replica Streams",
-    "Store",
-    "EtcdAPI PKI Views CRI",
-    "Objects",
-    "CEL",
+    "Host Documents Store Raft LMDB Bolt HTTP PKI",
+    "WriteAheadLog Keyspace EtcdMessages Streams Views",
+    "ReplicaCore Backup RemoteStore",
+    "Replica",
+    "LocalStore",
+    "EtcdAPI Objects",
+    "CEL PodRules Identity Journal FieldManagement",
     "CustomSchemas",
-    "Kinds FieldManagement",
-    "ObjectCache NodeResources",
-    "Admission PodModel",
-    "CustomResources",
-    "Access NodeGate Informers History Joining",
-    "DynamicAdmission Fairness",
+    "Kinds",
+    "ObjectCache Audit Encryption",
+    "Pipeline",
+    "Admission CustomResources Tokens Fairness",
+    "RBAC",
+    "DynamicAdmission",
+    "Reconciling NodeGate History",
+    "ViewRules",
+    "Resources CRIClient",
+    "AgentCore",
+    "PodRuntime",
+    "Volumes",
+    "CRI ProcessRuntime",
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",
-    "MartletStore MartletPlugin",
-    "Cluster",
+    "MartletStore MartletPlugin Supervisor",
+    "Hosts",
+    "Server",
     "CLI",
     "martlet",
 ]
+# What only a process with a replica needs. Everything else works through the Store protocol.
+ENGINE = set("Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica Backup LocalStore EtcdAPI".split())
+# The dashboard lists the replica's backups.
+ENGINE_USERS = ENGINE | {"Dashboard", "MartletStore", *FOLDERS["Programs"].split()}
+
+FOLDER = {module: folder for folder, line in FOLDERS.items() for module in line.split()}
 LAYER = {module: number for number, line in enumerate(LAYERS) for module in line.split()}
 IMPORT = re.compile(
     r"(?m)^ *(?:@\S+ )*(?:(?:public|package|internal|fileprivate|private) )?"
@@ -37,11 +66,16 @@ IMPORT = re.compile(
 
 
 def layer_violations(source: Path) -> Iterator[str]:
-    """`source` is a Swift file at Sources/GROUP/MODULE/..."""
-    module = source.parts[:3][-1]
-    if module not in LAYER:
-        yield f"{source}: module {module} is not listed in tools/checks/layers.py"
+    """`source` is a Swift file at Sources/FOLDER/MODULE/..., where FOLDER has one or two parts."""
+    depth = 3 if "/".join(source.parts[1:3]) in FOLDERS else 2
+    folder, module = "/".join(source.parts[1:depth]), source.parts[:depth + 1][-1]
+    if module not in LAYER or FOLDER.get(module) != folder:
+        yield f"{source}: module {module} is not listed under {folder} in tools/checks/layers.py"
         return
     for imported in IMPORT.findall(source.read_text()):
         if LAYER.get(imported, -1) >= LAYER[module]:
             yield f"{source}: {module} imports {imported}, which is not in a lower layer"
+        elif imported in ENGINE and module not in ENGINE_USERS:
+            yield f"{source}: {module} imports {imported}, which is part of the storage engine"
+        elif FOLDER.get(imported) == "Plugins/NodeAgent" and folder == "Plugins":
+            yield f"{source}: {module} imports {imported}, which is part of another plugin"

@@ -1,7 +1,6 @@
 import Basics
 import Documents
 import HTTP
-import Keyspace
 import Objects
 import Store
 

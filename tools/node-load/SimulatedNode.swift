@@ -1,9 +1,9 @@
 import Basics
 import Documents
 import HTTP
-import Keyspace
 import NIOCore
 import Objects
+import RemoteStore
 import Store
 
 /// The connections, watches and heartbeats of an agent on a joined host.

@@ -1,8 +1,9 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
 import NIOCore
+import Store
 
 /// Watchers of one prefix, and writers: how many events arrive a second, and how late.
 ///

@@ -1,6 +1,7 @@
 import Basics
+import Documents
 import EtcdMessages
-import Keyspace
+import Store
 
 /// What the clients ask for.
 struct Workload: Sendable {

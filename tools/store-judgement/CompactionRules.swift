@@ -1,5 +1,5 @@
-import Keyspace
 import Simulator
+import Store
 
 /// The compact revision only rises, so that intervals are enough to judge what it explains: it is
 /// at least what was acknowledged before a call, and at most what was asked for before the answer.

@@ -1,5 +1,5 @@
-public import Keyspace
 public import Simulator
+public import Store
 
 /// Whether what clients and watchers saw has an explanation.
 public struct HistoryJudgement: Sendable {

@@ -1,5 +1,5 @@
-import Keyspace
 import Simulator
+import Store
 
 /// Leases by the simulator's oracle, with the clients' clock.
 ///

@@ -1,5 +1,5 @@
 public import Basics
-public import Keyspace
+public import Store
 
 /// One call of a client and what came of it, as the client saw it.
 public struct LoadOperation: Sendable {

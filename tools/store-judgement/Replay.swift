@@ -1,6 +1,7 @@
 import Basics
 import Keyspace
 import Simulator
+import Store
 
 /// The simulator's dumb keyspace, led through all that took effect in the order of revisions.
 ///

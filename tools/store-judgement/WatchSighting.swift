@@ -1,4 +1,4 @@
-public import Keyspace
+public import Store
 
 /// A batch as it came to a watcher.
 public struct WatchSighting: Sendable {

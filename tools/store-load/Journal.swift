@@ -1,5 +1,5 @@
 import Basics
-import Keyspace
+import Store
 import StoreJudgement
 
 /// What every client saw, in the order of calls and answers across all of them.

@@ -1,5 +1,5 @@
 import Basics
-import Keyspace
+import RemoteStore
 import Store
 import StoreJudgement
 

@@ -1,5 +1,5 @@
 import Basics
-import Keyspace
+import Store
 
 extension LoadClient {
     /// Every transaction writes `value` under a key of the client's own too, so that its revision

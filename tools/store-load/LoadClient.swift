@@ -1,5 +1,6 @@
 import Basics
 import Keyspace
+import RemoteStore
 import Simulator
 import Store
 import StoreJudgement

@@ -4,6 +4,7 @@ import Glibc
 import HTTP
 import NIOCore
 import NIOPosix
+import RemoteStore
 import Store
 
 /// Clients and watchers that keep what they saw, against a running store that is being tormented,

@@ -1,6 +1,6 @@
 import Basics
 import HTTP
-import Keyspace
+import LocalStore
 import ReplicaCore
 import Store
 

@@ -1,7 +1,7 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
 import Store
 
 /// `etcdserverpb.Cluster` and `etcdserverpb.Maintenance`, as far as they are built.

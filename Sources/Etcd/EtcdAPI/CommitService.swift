@@ -1,7 +1,7 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
 import Store
 
 /// `/martlet.Store/Commit`: plugin commits, which etcd's wire has no word for.

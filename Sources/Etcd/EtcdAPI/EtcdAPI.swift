@@ -1,5 +1,6 @@
 public import Basics
 public import HTTP
+public import LocalStore
 import NIOCore
 public import Store
 

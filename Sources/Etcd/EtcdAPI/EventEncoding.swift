@@ -1,7 +1,7 @@
 package import Basics
 import EtcdMessages
-package import Keyspace
 import NIOCore
+package import Store
 
 /// Events as bytes of an answer, kept for the next watcher: those that are alike get the same
 /// array, one behind the other.

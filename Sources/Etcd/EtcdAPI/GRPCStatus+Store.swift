@@ -1,6 +1,6 @@
 import Basics
 public import HTTP
-public import Keyspace
+public import Store
 
 extension GRPCStatus {
     /// A store's error with the gRPC code that etcd gives it.

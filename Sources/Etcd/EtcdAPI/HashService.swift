@@ -1,7 +1,9 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
 import Keyspace
+import LocalStore
 import Store
 
 /// `Maintenance.Hash` and `HashKV`: `etcdctl endpoint hashkv`. The numbers are not etcd's, but

@@ -1,7 +1,7 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
 import Store
 
 /// `etcdserverpb.KV`. An object, so that its closures hold one reference.

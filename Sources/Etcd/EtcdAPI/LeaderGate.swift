@@ -1,6 +1,5 @@
 import Basics
 import HTTP
-import Keyspace
 import NIOCore
 import Store
 

@@ -1,5 +1,5 @@
 public import Basics
-public import Keyspace
+public import Store
 
 /// Reads the pieces of a range ahead of the client: while it takes a piece, the next ones are
 /// read, at the same time but for where they begin. Pieces that wait for the client count as

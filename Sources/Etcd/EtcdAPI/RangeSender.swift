@@ -1,6 +1,6 @@
 import Basics
 import HTTP
-import Keyspace
+import Store
 
 /// Sends a message that nobody holds because of the keys in it: its length first, then the keys as
 /// the client takes them.

@@ -1,7 +1,8 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
+import Store
 
 /// Sends the messages of `RangeStream`: the keys in pieces, then header, `more` and `count`. The
 /// pieces merged are the answer that `Range` would have given.

@@ -1,6 +1,6 @@
 public import Basics
 import HTTP
-import Keyspace
+import Store
 
 /// What one server takes of its clients. It is said at the door only: replicas have to do the same
 /// with what is in the log, whatever their servers' limits are.

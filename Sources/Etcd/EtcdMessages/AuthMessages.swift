@@ -1,5 +1,6 @@
 public import Basics
-public import Keyspace
+public import Documents
+public import Store
 
 /// The requests of `Auth` that are about one user or role, and at most one thing more: a password,
 /// or the other's name. Their fields do not collide.

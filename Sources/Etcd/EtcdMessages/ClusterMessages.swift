@@ -1,4 +1,5 @@
 public import Basics
+public import Documents
 
 /// etcd's `Member`.
 public struct MemberMessage: Sendable, ProtobufEncodable, ProtobufDecodable {

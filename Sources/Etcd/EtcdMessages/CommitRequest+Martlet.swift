@@ -1,5 +1,6 @@
 public import Basics
-public import Keyspace
+public import Documents
+public import Store
 
 /// The messages of `/martlet.Store/Commit`, Martlet's own beside etcd's:
 /// docs/formats/store-commit.md.

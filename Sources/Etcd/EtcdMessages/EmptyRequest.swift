@@ -1,4 +1,5 @@
 public import Basics
+public import Documents
 
 /// Any of etcd's requests without fields: `AuthEnableRequest`, `StatusRequest`, `SnapshotRequest`
 /// and others. Fields that nobody knows are passed over, as in every message.

@@ -1,5 +1,6 @@
 public import Basics
-public import Keyspace
+import Documents
+public import Store
 
 /// The fields of a `TxnResponse` behind its header, for answers that nobody holds.
 extension EtcdRangeEncoding: TransactionEncoding {

@@ -1,5 +1,6 @@
 public import Basics
-public import Keyspace
+import Documents
+public import Store
 
 /// The keys of a `RangeResponse`, written without a `KeyValue` that holds them.
 public struct EtcdRangeEncoding: RangeEncoding {

@@ -1,4 +1,5 @@
 public import Basics
+public import Documents
 
 /// What `Maintenance.HashKV` is asked; `Maintenance.Hash` is asked nothing.
 public struct HashKVRequest: Sendable, ProtobufDecodable {

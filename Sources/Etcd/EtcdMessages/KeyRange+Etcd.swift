@@ -1,5 +1,5 @@
 public import Basics
-public import Keyspace
+public import Store
 
 extension KeyRange {
     /// From etcd's `key` and `range_end`: none is one key, `"\0"` is everything from `key` on.

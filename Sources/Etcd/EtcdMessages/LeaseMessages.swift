@@ -1,4 +1,5 @@
 public import Basics
+public import Documents
 
 /// Any of etcd's lease requests: they differ only in which of these fields they have.
 public struct LeaseRequest: Sendable {

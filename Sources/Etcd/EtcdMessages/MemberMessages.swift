@@ -1,4 +1,5 @@
 public import Basics
+public import Documents
 
 /// The requests of `Cluster` that change members and `Maintenance.MoveLeader`'s, whose fields do
 /// not collide: `MemberAddRequest` (peer URLs, learner flag), `MemberRemoveRequest` and

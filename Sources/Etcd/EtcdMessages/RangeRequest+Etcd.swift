@@ -1,5 +1,6 @@
 public import Basics
-public import Keyspace
+public import Documents
+public import Store
 
 extension RangeRequest: ProtobufEncodable, ProtobufDecodable {
     public static var messageName: String { "RangeRequest" }

@@ -1,5 +1,6 @@
 public import Basics
-public import Keyspace
+public import Documents
+public import Store
 
 /// Any request of `v3lockpb` and `v3electionpb`, in one shape: a name or the key of a claim, the
 /// lease that the claim hangs on, and a value.

@@ -1,4 +1,5 @@
 public import Basics
+public import Documents
 
 /// What etcd puts on every answer.
 public struct ResponseHeader: Sendable, Hashable, ProtobufEncodable, ProtobufDecodable {

@@ -1,5 +1,6 @@
 public import Basics
-public import Keyspace
+public import Documents
+public import Store
 
 /// What a client says on a watch stream.
 public enum WatchStreamRequest: Sendable, ProtobufEncodable, ProtobufDecodable {

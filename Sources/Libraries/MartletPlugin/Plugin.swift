@@ -1,11 +1,12 @@
 @_exported public import Basics
 @_exported public import Documents
 import Glibc
-@_exported public import Informers
 @_exported public import Kinds
+import Logging
 import NIOCore
 import NIOPosix
 @_exported public import Objects
+@_exported public import Reconciling
 import Store
 @_exported public import Views
 
@@ -38,7 +39,9 @@ public enum Plugin {
             socketFolder: folder, isOnEtcd: CommandLine.arguments.contains("--on-etcd"))
         var configuration = PluginHost.Configuration(
             plugin: "plugin-" + name, kinds: Array(Set(kinds)))
-        configuration.log = { _ = unsafe write(STDERR_FILENO, $0 + "\n", $0.utf8.count + 1) }
+        configuration.log = Logger(lines: {
+            _ = unsafe write(STDERR_FILENO, $0 + "\n", $0.utf8.count + 1)
+        })
         configuration.environment = server.environment(
             namesOnly: kinds.contains(.event) ? [] : [.event], log: configuration.log)
         configuration.environment.crashDirectory = value("--crash-dir")

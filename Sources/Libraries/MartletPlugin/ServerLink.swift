@@ -1,15 +1,16 @@
-import Admission
 package import Documents
 import DynamicAdmission
 import Glibc
 import HTTP
 import Host
-package import Informers
+package import Logging
 import NIOCore
 import NIOPosix
 import ObjectCache
 package import Objects
-package import Store
+import Reconciling
+package import RemoteStore
+import Store
 package import Streams
 
 /// What a plugin process gets from its server: the store, and the way to the nodes.
@@ -47,7 +48,7 @@ package struct ServerLink: Sendable {
     }
 
     package func environment(
-        namesOnly: [ResourceKind], log: @escaping @Sendable (String) -> Void
+        namesOnly: [ResourceKind], log: Logger
     ) -> PluginEnvironment {
         let cache = ObjectCache(store: store, namesOnly: namesOnly, log: log)
         var environment = PluginEnvironment()

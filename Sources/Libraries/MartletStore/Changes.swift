@@ -1,4 +1,4 @@
-import Keyspace
+import LocalStore
 import Store
 
 /// A watch. It holds a position instead of a buffer, so a slow reader costs no memory.

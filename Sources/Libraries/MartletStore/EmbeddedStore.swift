@@ -1,6 +1,7 @@
 import Basics
 import Host
 import Keyspace
+import LocalStore
 import NIOPosix
 import Replica
 import ReplicaCore

@@ -1,4 +1,4 @@
-import Keyspace
+import Store
 
 public struct EmbeddedStoreError: Error, CustomStringConvertible {
     public enum Code: Sendable {

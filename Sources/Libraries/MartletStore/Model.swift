@@ -1,4 +1,4 @@
-import Keyspace
+import Store
 
 /// A key with its value at one revision.
 public struct Entry: Sendable, Hashable {

@@ -1,8 +1,10 @@
 public import Basics
-public import Informers
+public import Logging
 public import NIOCore
 import NIOPosix
 import Objects
+public import Reconciling
+import ViewRules
 import Views
 
 /// The cluster's DNS server, on UDP and TCP.
@@ -16,7 +18,7 @@ public struct DNSPlugin: Sendable {
     public static func start(
         address: IPAddress, port: Int, zone: ClusterZone, loop: any EventLoop,
         upstreams: @escaping @Sendable () -> [DNSUpstream],
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) async throws -> DNSPlugin {
         let service: NIOLoopBound<DNSService> = try await loop.submit {
             let forwarder = Forwarder(loop: loop, upstreams: upstreams, log: log)
@@ -30,7 +32,8 @@ public struct DNSPlugin: Sendable {
                 service: service, listeners: [udp, try await listenTCP(local, service)])
         } catch {
             // Beside a server on 0.0.0.0:53, only the UDP port can be bound.
-            log("cluster DNS answers only by UDP: cannot listen on \(address):\(port): \(error)")
+            log.warning(
+                "cluster DNS answers only by UDP: cannot listen on \(address):\(port): \(error)")
             return DNSPlugin(service: service, listeners: [udp])
         }
     }

@@ -1,10 +1,12 @@
-public import Access
+import Basics
 import Documents
-public import Informers
 import Kinds
+public import Logging
 import Objects
 public import PKI
+public import Reconciling
 public import Store
+public import Tokens
 
 /// All controllers of the cluster: one view, one leader among the processes, one task.
 public struct ControllerService: Sendable {
@@ -25,7 +27,7 @@ public struct ControllerService: Sendable {
         /// Whether the default StorageClass and its provisioner exist.
         public var providesLocalStorage: Bool = false
         public var leaseSeconds: Int64 = 3
-        public var log: @Sendable (String) -> Void = { _ in }
+        public var log: Logger = .silent
 
         public init() {}
     }

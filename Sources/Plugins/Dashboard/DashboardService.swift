@@ -1,9 +1,10 @@
-public import Admission
 import Basics
 import Documents
 public import HTTP
-import Keyspace
+public import Identity
 import Objects
+import Pipeline
+import Store
 
 /// Serves `/dashboard/`: the files, sign-in and the store page. For everything else the browser
 /// calls the Kubernetes API with the user's bearer token.

@@ -1,9 +1,8 @@
-public import Admission
 package import Basics
 import Crypto
 import Documents
 import FoundationEssentials
-import Keyspace
+public import Identity
 public import Store
 
 /// Sign-in links and sessions. They live in the store, so they hold on every server and across

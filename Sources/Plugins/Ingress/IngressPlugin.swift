@@ -1,8 +1,9 @@
 import Basics
 import HTTP
-import Informers
+public import Logging
 public import NIOCore
 public import ObjectCache
+import Reconciling
 public import Store
 
 public struct IngressOptions: Sendable {
@@ -39,7 +40,7 @@ public struct IngressPlugin: Sendable {
     private let store: any Store
     private let cache: ObjectCache
     private let proxy: Proxy
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private var listeners: [any Channel] = []
     /// The ports as bound.
     public private(set) var port: Int?
@@ -49,7 +50,7 @@ public struct IngressPlugin: Sendable {
     /// Binds the ports that it can, and lists the others in `failures`.
     public static func start(
         _ options: IngressOptions, store: any Store, cache: ObjectCache, group: any EventLoopGroup,
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) async -> IngressPlugin {
         var plugin = IngressPlugin(
             options: options, store: store, cache: cache, proxy: Proxy(group: group, log: log),

@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Views
 
 /// One plan in the making, and what its earlier decisions mean for later ones.

@@ -1,9 +1,10 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 public import ObjectCache
 public import Objects
+public import Reconciling
+import ViewRules
 import Views
 
 /// Assigns pods to nodes, many in one commit.

@@ -1,6 +1,8 @@
-public import Informers
+import Basics
 import Kinds
+public import Logging
 import Objects
+public import Reconciling
 public import Store
 
 /// The cluster's scheduler: one view of nodes and pods, one leader among the processes.
@@ -11,7 +13,7 @@ public struct SchedulerService: Sendable {
         public var file: String?
         public var metrics: SchedulerMetrics?
         public var leaseSeconds: Int64 = 3
-        public var log: @Sendable (String) -> Void = { _ in }
+        public var log: Logger = .silent
 
         public init() {}
     }
@@ -47,11 +49,13 @@ public struct SchedulerService: Sendable {
             do {
                 let settings = try SchedulerConfiguration(file: path)
                 for warning in settings.warnings {
-                    configuration.log("scheduler: \(path): \(warning)")
+                    configuration.log.warning("scheduler: \(path): \(warning)")
                 }
                 return settings
             } catch {
-                if error.description != reported { configuration.log("scheduler: \(error)") }
+                if error.description != reported {
+                    configuration.log.warning("scheduler: \(error)")
+                }
                 reported = error.description
             }
             try? await Task.sleep(for: .seconds(1))

@@ -1,9 +1,11 @@
 import Basics
 import Host
-public import Informers
 import Kinds
+public import Logging
 public import NIOCore
 import Objects
+public import Reconciling
+import ViewRules
 import Views
 
 /// Keeps the kernel's rules in step with Services and EndpointSlices.
@@ -25,12 +27,12 @@ public final class ProxyPlugin: Sendable {
     public let metrics: ProxyMetrics = ProxyMetrics()
     private let host: Locked<HostTopology>
     private let backend: any ProxyBackend
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private let work: Locked<Work> = Locked(Work())
     private let wakeups: Mailbox<Void> = Mailbox()
 
     public init(
-        host: HostTopology, backend: any ProxyBackend, log: @escaping @Sendable (String) -> Void
+        host: HostTopology, backend: any ProxyBackend, log: Logger
     ) {
         self.host = Locked(host)
         self.backend = backend
@@ -98,7 +100,9 @@ public final class ProxyPlugin: Sendable {
             if succeeded != (failure == nil) { report(failure) }
             succeeded = failure == nil
             if failure == nil, !flows.isEmpty {
-                do { try await flows.delete() } catch { log("stale UDP flows remain: \(error)") }
+                do { try await flows.delete() } catch {
+                    log.warning("stale UDP flows remain: \(error)")
+                }
                 flows = StaleFlows()
             }
         }
@@ -111,11 +115,11 @@ public final class ProxyPlugin: Sendable {
         do {
             try await backend.update(from: old, to: new)
         } catch {
-            log("rewriting all Service rules: \(error)")
+            log.warning("rewriting all Service rules: \(error)")
             return false
         }
         guard verifying, await !backend.isIntact() else { return true }
-        log("rewriting all Service rules: another program has removed them")
+        log.warning("rewriting all Service rules: another program has removed them")
         return false
     }
 

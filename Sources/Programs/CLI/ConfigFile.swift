@@ -3,6 +3,7 @@ import Basics
 import Documents
 import Host
 import Objects
+import Supervisor
 
 /// Turns the keys of `--config FILE` into flags, so that both are parsed and checked alike.
 enum ConfigFile {
@@ -94,7 +95,7 @@ enum ConfigFile {
         let json: JSON
         let lines: [Substring]
         do {
-            let text: String = try decode(try Host.Files.read(path))
+            let text: String = try decode(try Files.read(path))
             lines = text.split(whereSeparator: \.isNewline).filter { (line: Substring) -> Bool in
                 !"#%".contains(line.first { !$0.isWhitespace } ?? "#")
             }

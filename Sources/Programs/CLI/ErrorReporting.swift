@@ -1,6 +1,7 @@
 import ArgumentParser
 import Basics
 import Glibc
+import Supervisor
 
 /// Runs a command's work and turns what goes wrong into one line and an exit code; a supervisor
 /// hears of it too.

@@ -1,5 +1,6 @@
 public import ArgumentParser
 import CMartlet
+import Supervisor
 
 /// The `martlet` command.
 public struct Martlet: AsyncParsableCommand {

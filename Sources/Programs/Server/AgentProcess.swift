@@ -1,16 +1,21 @@
 import Basics
+import CRI
 import Documents
 import HTTP
-import Joining
-import Keyspace
+package import Hosts
 import Kinds
+package import Logging
 import NIOCore
 import NIOPosix
 import NodeAgent
-import NodeResources
 import Objects
 import PKI
+import PodRuntime
+import ProcessRuntime
+import RemoteStore
+import Resources
 import Store
+package import Supervisor
 
 /// One node agent: it reaches the store through the gate on the API ports, and holds a tunnel to
 /// every API server, over which logs are asked for.
@@ -18,7 +23,7 @@ package struct AgentProcess {
     package let directory: DataDirectory
     package let layout: ClusterLayout
     package let node: String
-    package let log: ProcessLog
+    package let log: Logger
     package let link: SupervisorLink?
     package let kubernetes: KubernetesOptions
 
@@ -51,7 +56,7 @@ package struct AgentProcess {
         configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, channel: channel)
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
-        configuration.log = { [log] in log.warning($0) }
+        configuration.log = log
         let agent = NodeAgent(configuration, store: store, runtime: runtime)
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await agent.run() }
@@ -82,7 +87,7 @@ package struct AgentProcess {
             return try await CRIRuntime(
                 backend, directory: directory.nodePath(node), nodeName: node,
                 clusterID: hexadecimal(layout.clusterID),
-                podRange: podRange, node: network, group: group, log: { [log] in log.warning($0) })
+                podRange: podRange, node: network, group: group, log: log)
         }
         let program = try executablePath()
         let folder = program.prefix(upTo: program.lastIndex(of: "/") ?? program.startIndex)
@@ -148,7 +153,7 @@ package struct AgentProcess {
     }
 
     package init(
-        directory: DataDirectory, layout: ClusterLayout, node: String, log: ProcessLog,
+        directory: DataDirectory, layout: ClusterLayout, node: String, log: Logger,
         link: SupervisorLink?, kubernetes: KubernetesOptions
     ) {
         self.directory = directory

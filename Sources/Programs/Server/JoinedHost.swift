@@ -1,6 +1,7 @@
 import Basics
 import Host
-import Joining
+package import Hosts
+import Supervisor
 
 /// One host of a cluster of several: prepares its data directory and supervises its processes.
 package struct JoinedHost {
@@ -17,13 +18,13 @@ package struct JoinedHost {
         guard NetworkSettings.hasHostAddress else {
             throw CommandError("a cluster of several hosts needs root and the package iproute2")
         }
-        try Host.Files.makeDirectories(directory.path)
+        try Files.makeDirectories(directory.path)
         let lock = try DirectoryLock(path: directory.lockPath, holder: "martlet")
         defer { lock.release() }
         var setup = try HostSetup(directory, options)
         try await setup.run()
         let folder: String = setup.host.cniConfiguration
-        if setup.host.podNetwork == .cni, Host.Files.list(folder).isEmpty {
+        if setup.host.podNetwork == .cni, Files.list(folder).isEmpty {
             say("the node stays NotReady until \(folder) holds a CNI configuration")
         }
         try supervise(setup.host)

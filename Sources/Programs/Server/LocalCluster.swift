@@ -1,5 +1,8 @@
 import Basics
 import Glibc
+import Host
+package import Hosts
+import Supervisor
 
 /// A whole cluster on this machine: prepares its data directory and supervises its processes.
 package struct LocalCluster {
@@ -26,11 +29,11 @@ package struct LocalCluster {
         }
         // What is wrong with these is told before anything is laid out.
         if let store = shape.externalStore { _ = (try store.addresses(), try store.tls()) }
-        try Files.makeDirectory(directory.path, mode: 0o700)
+        try Files.ensureDirectory(directory.path, mode: 0o700)
         let lock = try DirectoryLock(path: directory.lockPath)
         defer { lock.release() }
         // Fails here once, rather than in every restart of every server.
-        _ = try kubernetes.access.openAuditLog(ProcessLog())
+        _ = try kubernetes.access.openAuditLog(.process)
         var network: NetworkSettings?
         if !shape.isStoreOnly {
             network = try RangeSelection().settings(
@@ -74,7 +77,7 @@ package struct LocalCluster {
         var children: [ChildProcess] = []
         for replica in layout.replicas {
             let path = directory.replicaPath(replica.number)
-            try Files.makeDirectory(path, mode: 0o700)
+            try Files.ensureDirectory(path, mode: 0o700)
             children.append(
                 ChildProcess(
                     name: replica.name, role: .server(replica: replica.number),
@@ -86,7 +89,7 @@ package struct LocalCluster {
         }
         for node in layout.nodes {
             let path = directory.nodePath(node)
-            try Files.makeDirectory(path, mode: 0o700)
+            try Files.ensureDirectory(path, mode: 0o700)
             children.append(
                 ChildProcess(
                     name: node, role: .agent,

@@ -1,6 +1,9 @@
+import AgentCore
+package import Hosts
 import NIOCore
 import NIOPosix
-package import NodeAgent
+package import PodRuntime
+import Supervisor
 
 /// The image stores of a running local cluster.
 package enum LocalImages {

@@ -1,7 +1,9 @@
 import Basics
 import HTTP
+import Logging
 import NIOCore
 import NIOPosix
+import Supervisor
 
 /// Serves a component's `/metrics` on loopback.
 enum MetricsPort {
@@ -23,7 +25,7 @@ enum MetricsPort {
                     host: "127.0.0.1", port: port, group: MultiThreadedEventLoopGroup.singleton,
                     handler: handler)
             } catch {
-                if !hasWarned { ProcessLog().warning("metrics are not served yet: \(error)") }
+                if !hasWarned { Logger.process.warning("metrics are not served yet: \(error)") }
                 hasWarned = true
                 try? await Task.sleep(for: .seconds(1))
             }

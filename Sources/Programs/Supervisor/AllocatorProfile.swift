@@ -1,8 +1,8 @@
-import Glibc
+package import Glibc
 import Host
 
 /// jemalloc's settings for a child process. A `MALLOC_CONF` that the user has set takes precedence.
-enum AllocatorProfile {
+package enum AllocatorProfile {
     case standard
     /// For a process with few busy threads, where more arenas only hold more free memory.
     case compact
@@ -17,7 +17,7 @@ enum AllocatorProfile {
     }
 
     /// Calls `spawn` with this process's environment and the settings.
-    func withEnvironment(_ spawn: ([UnsafeMutablePointer<CChar>?]) -> pid_t) -> pid_t {
+    package func withEnvironment(_ spawn: ([UnsafeMutablePointer<CChar>?]) -> pid_t) -> pid_t {
         let variables: [String] = variables
         return unsafe withCStrings(variables) { added in
             var all: [UnsafeMutablePointer<CChar>?] = unsafe []

@@ -1,13 +1,14 @@
 import Basics
 import CMartlet
 import Glibc
+import Host
 
 /// One supervised process, and the socket that ties it to its supervisor.
 ///
 /// The child writes one line on the socket when it serves, or why it ends; the socket's end tells
 /// the child that the supervisor is gone.
-struct ChildProcess {
-    enum Role: Equatable {
+package struct ChildProcess {
+    package enum Role: Equatable {
         case server(replica: Int)
         case agent
         /// Stops after the agents, so that terminating pods still have Services and DNS.
@@ -26,7 +27,7 @@ struct ChildProcess {
     let role: Role
     let arguments: [String]
     let logPath: String
-    let pidPath: String
+    package let pidPath: String
     var state = State.stopped
     var restarts = RestartPolicy()
     /// The supervisor's end of the socket; -1 without a running child.
@@ -38,7 +39,7 @@ struct ChildProcess {
     /// The part of a line that has come so far.
     private var unread = Bytes()
 
-    init(name: String, role: Role, arguments: [String], logPath: String, pidPath: String) {
+    package init(name: String, role: Role, arguments: [String], logPath: String, pidPath: String) {
         self.name = name
         self.role = role
         self.arguments = arguments
@@ -67,12 +68,12 @@ struct ChildProcess {
         var ends: [Int32] = [-1, -1]
         let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard unsafe socketpair(AF_UNIX, type, 0, &ends) == 0 else {
-            throw CommandError("cannot make a socket pair: \(systemMessage(errno))")
+            throw CommandError("cannot make a socket pair: \(errnoText(errno))")
         }
         defer { close(ends[1]) }
         // The folder may have been removed since: its replica comes back as one that lost it.
         let folder = logPath.prefix(upTo: logPath.lastIndex(of: "/") ?? logPath.startIndex)
-        if !folder.isEmpty { try Files.makeDirectory(String(folder), mode: 0o700) }
+        if !folder.isEmpty { try Files.ensureDirectory(String(folder), mode: 0o700) }
         let log = unsafe open(logPath, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard log >= 0 else {
             close(ends[0])
@@ -89,13 +90,13 @@ struct ChildProcess {
         }
         guard child > 0 else {
             close(ends[0])
-            throw CommandError("cannot start \(name): \(systemMessage(errno))")
+            throw CommandError("cannot start \(name): \(errnoText(errno))")
         }
         link = ends[0]
         unread = []
         lastWords = nil
         state = .starting(pid: child)
-        try Files.write(pidPath, text: "\(child)\n", mode: 0o644)
+        try Files.save(pidPath, text: "\(child)\n", mode: 0o644)
     }
 
     /// Reads what the child has said, without waiting.
@@ -132,7 +133,7 @@ struct ChildProcess {
 }
 
 /// Calls `body` with a null-ended array of C strings.
-func withCStrings<Result>(
+package func withCStrings<Result>(
     _ strings: [String],
     _ body: (UnsafePointer<UnsafeMutablePointer<CChar>?>) -> Result
 ) -> Result {

@@ -1,5 +1,5 @@
-import Keyspace
 import ReplicaCore
+import Store
 
 /// One clear line for the person at the terminal, and the exit code that goes with it.
 package struct CommandError: Error, CustomStringConvertible {

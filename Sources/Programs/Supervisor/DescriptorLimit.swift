@@ -1,12 +1,12 @@
 import Glibc
 
 /// How many files and connections a process may have open at once.
-enum DescriptorLimit {
+package enum DescriptorLimit {
     /// For log, keyspace, snapshots and peers, whatever clients do; etcd keeps as many back.
     static let reserved = 150
 
     /// Takes as many as the system lets the process have.
-    static func raise() {
+    package static func raise() {
         var limit = rlimit()
         guard unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else {
             return
@@ -16,10 +16,10 @@ enum DescriptorLimit {
     }
 
     /// The API port gets the larger share, because every host holds three connections to it.
-    static var apiConnectionsMax: Int { connectionsMax / 4 * 3 }
+    package static var apiConnectionsMax: Int { connectionsMax / 4 * 3 }
 
     /// Connections that all ports together may have.
-    static var connectionsMax: Int {
+    package static var connectionsMax: Int {
         var limit = rlimit()
         guard unsafe getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else {
             return .max

@@ -1,4 +1,5 @@
 import Glibc
+import Host
 
 /// Keeps two supervisors off one data directory; the kernel lets go of it with the process.
 package struct DirectoryLock {

@@ -1,7 +1,8 @@
 import Glibc
+import Host
 
 /// Where this program's file is.
-func executablePath() throws(CommandError) -> String {
+package func executablePath() throws(CommandError) -> String {
     var buffer = [CChar](repeating: 0, count: 4096)
     let count = unsafe readlink("/proc/self/exe", &buffer, buffer.count)
     guard count > 0 else { throw Files.failure("cannot resolve", "/proc/self/exe") }
@@ -14,9 +15,9 @@ package func isIPv4Address(_ text: String) -> Bool {
 }
 
 /// Why nothing can listen on this port of an address of this machine; nil when it is free.
-func whyPortIsTaken(_ port: Int, of host: String) -> String? {
+package func whyPortIsTaken(_ port: Int, of host: String) -> String? {
     let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-    guard descriptor >= 0 else { return systemMessage(errno) }
+    guard descriptor >= 0 else { return errnoText(errno) }
     defer { close(descriptor) }
     var yes: Int32 = 1
     unsafe setsockopt(
@@ -32,5 +33,5 @@ func whyPortIsTaken(_ port: Int, of host: String) -> String? {
             unsafe bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size))
         }
     }
-    return result == 0 ? nil : systemMessage(errno)
+    return result == 0 ? nil : errnoText(errno)
 }

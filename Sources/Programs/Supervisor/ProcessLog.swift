@@ -1,32 +1,31 @@
 package import Basics
 import Documents
 import Glibc
+package import Logging
 
 /// Lines on standard error, which a supervised process has in its log file.
-package struct ProcessLog: Sendable {
-    package enum Level: Sendable, Comparable {
-        case info, warning, error
-    }
-
+package enum ProcessLog {
     /// Set once, from the flags.
-    package static let settings: Locked<(least: Level, isJSON: Bool)> = Locked((.info, false))
+    package static let settings: Locked<(least: Logger.Level, isJSON: Bool)> = Locked(
+        (.info, false))
 
-    package init() {}
-
-    package func line(_ text: String) { write(.info, text) }
-    package func warning(_ text: String) { write(.warning, text) }
-    package func error(_ text: String) { write(.error, text) }
-
-    private func write(_ level: Level, _ text: String) {
-        let (least, isJSON) = Self.settings.withLock { $0 }
+    @Sendable fileprivate static func write(_ level: Logger.Level, _ text: String) {
+        let (least, isJSON) = settings.withLock { $0 }
         guard level >= least else { return }
         let time: String = WallTime.now().rfc3339Micro
         let record: JSON = [
-            "ts": .string(time), "level": .string("\(level)"), "msg": .string(text),
+            "ts": .string(time), "level": .string(level.rawValue), "msg": .string(text),
         ]
-        let label: String = level == .info ? "" : "\(level): "
+        let label: String = level == .info ? "" : "\(level.rawValue): "
         let bytes: Bytes =
             isJSON ? record.bytes() + [0x0a] : Bytes("\(time) \(label)\(text)\n".utf8)
         _ = unsafe Glibc.write(STDERR_FILENO, bytes, bytes.count)
+    }
+}
+
+extension Logger {
+    /// The log of this process.
+    package static let process: Logger = Logger(label: "martlet") { _ in
+        LineHandler(ProcessLog.write)
     }
 }

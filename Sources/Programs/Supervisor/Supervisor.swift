@@ -1,17 +1,18 @@
 import Basics
 import CMartlet
 import Glibc
+import Host
 
 /// Runs the cluster's processes: starts them, starts again what dies, stops all in order.
 ///
 /// One thread, one `poll`: signals arrive as a descriptor, children speak on their sockets.
-struct Supervisor {
+package struct Supervisor {
     /// Servers have to be gone this long after the first signal, unless the agents took longer.
     static let stopMilliseconds: UInt64 = 7_500
     /// Agents end their pods first, while the servers still take their last status.
-    var agentStopMilliseconds: UInt64 = 4_500
+    package var agentStopMilliseconds: UInt64 = 4_500
     /// Whether to exit when a child stops for good at the start, or is removed from its cluster.
-    var needsEveryChild: Bool = false
+    package var needsEveryChild: Bool = false
     /// The longest pause between two calls of `upkeep`.
     private static let upkeepMilliseconds: UInt64 = 3_600_000
 
@@ -26,11 +27,11 @@ struct Supervisor {
     private let whenReady: () throws(CommandError) -> Void
     private var hasBeenReady = false
     /// Printed just before the ready line, so that whatever delays the start comes first.
-    var notices: [String] = []
+    package var notices: [String] = []
     /// Called again and again while the children run.
     private let upkeep: () -> Void
 
-    init(
+    package init(
         program: String, dataDirectory: String, children: [ChildProcess],
         whenServing: @escaping () throws(CommandError) -> Void,
         whenReady: @escaping () throws(CommandError) -> Void, upkeep: @escaping () -> Void
@@ -43,13 +44,13 @@ struct Supervisor {
         self.upkeep = upkeep
         signals = martlet_signal_descriptor(true)
         guard signals >= 0 else {
-            throw CommandError("cannot watch signals: \(systemMessage(errno))")
+            throw CommandError("cannot watch signals: \(errnoText(errno))")
         }
         _ = fcntl(signals, F_SETFL, O_NONBLOCK)
     }
 
     /// Returns after a signal, when every child has ended.
-    mutating func run() throws(CommandError) {
+    package mutating func run() throws(CommandError) {
         do {
             for index in children.indices { try children[index].start(program: program) }
             while try !step() {}

@@ -1,8 +1,9 @@
 import CMartlet
 import Glibc
+import Host
 
 /// Runs `body` on a detached thread with this name.
-func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
+package func startThread(_ name: String, _ body: @escaping @Sendable () -> Void) {
     final class Box: Sendable {
         let name: String
         let body: @Sendable () -> Void
@@ -31,7 +32,7 @@ package enum StopSignals {
     /// Calls `action` at each SIGINT, SIGTERM or SIGHUP.
     package static func whenRaised(_ action: @escaping @Sendable () -> Void) {
         let descriptor = martlet_signal_descriptor(false)
-        precondition(descriptor >= 0, "no pipe for signals: \(systemMessage(errno))")
+        precondition(descriptor >= 0, "no pipe for signals: \(errnoText(errno))")
         startThread("signals") {
             var byte: UInt8 = 0
             while true {

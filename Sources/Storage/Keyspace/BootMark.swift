@@ -1,5 +1,6 @@
 import Basics
 import Glibc
+import Host
 
 /// Whether the keyspace file of a directory can be trusted after the last stop.
 ///
@@ -28,7 +29,7 @@ public enum BootMark {
         if let override = unsafe getenv("MARTLET_BOOT_ID_FILE") {
             path = unsafe String(cString: override)
         }
-        guard let bytes = try Files.read(path) else {
+        guard let bytes = try Files.readIfPresent(path) else {
             throw KeyspaceError(.inputOutput, "no boot id in \(path)")
         }
         return String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
@@ -46,7 +47,9 @@ public enum BootMark {
         guard crashes < CrashCount.crashesMax else {
             return .damaged("the process crashed \(crashes) times with the file open")
         }
-        guard let mark = try Files.read(directory + "/" + fileName) else { return .unsynced }
+        guard let mark = try Files.readIfPresent(directory + "/" + fileName) else {
+            return .unsynced
+        }
         let lines = String(decoding: mark, as: UTF8.self).split(separator: "\n", maxSplits: 1)
         let words = lines.first?.split(separator: " ") ?? []
         guard words.count == 2 else { return .unsynced }
@@ -66,7 +69,7 @@ public enum BootMark {
 
     /// After `Keyspace.sync` and the last apply.
     public static func markClean(directory: String) throws(KeyspaceError) {
-        try Files.remove(directory + "/" + CrashCount.fileName)
+        try Files.unlinkIfPresent(directory + "/" + CrashCount.fileName)
         try write(clean, directory)
     }
 
@@ -82,7 +85,7 @@ public enum BootMark {
     public static func discard(directory: String) throws(KeyspaceError) {
         // The mark goes last: without it a file that is left is not trusted.
         for name in [Keyspace.fileName, "lock.mdb", CrashCount.fileName, fileName] {
-            try Files.remove(directory + "/" + name)
+            try Files.unlinkIfPresent(directory + "/" + name)
         }
         try Files.syncDirectory(directory)
     }
@@ -91,6 +94,6 @@ public enum BootMark {
         _ word: String, _ directory: String, then rest: String = ""
     ) throws(KeyspaceError) {
         let text = "\(word) \(try currentBootID())\n\(rest)"
-        try Files.replace(directory + "/" + fileName, Bytes(text.utf8))
+        try Files.save(directory + "/" + fileName, Bytes(text.utf8))
     }
 }

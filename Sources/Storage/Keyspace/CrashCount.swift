@@ -1,6 +1,7 @@
 import Basics
 import CMartlet
 import Glibc
+import Host
 
 /// Counts how often the process crashed while a keyspace was open: a damaged page of LMDB ends in
 /// an assertion, a segmentation fault or a bus error, which no code here can catch.
@@ -39,7 +40,7 @@ public final class CrashCount: Sendable {
     static func read(_ directory: String) throws(KeyspaceError) -> Int {
         let path = directory + "/" + fileName
         if isOld(path) { return 0 }
-        return try Files.read(path)?.count ?? 0
+        return try Files.readIfPresent(path)?.count ?? 0
     }
 
     private static func isOld(_ path: String) -> Bool {

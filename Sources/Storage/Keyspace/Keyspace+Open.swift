@@ -1,5 +1,6 @@
 import Basics
 import Glibc
+import Host
 import LMDB
 
 extension Keyspace {

@@ -1,4 +1,5 @@
 public import Basics
+import Host
 import LMDB
 
 /// Reads a keyspace file, in use or not, without changing anything: for `martlet-dump`.

@@ -1,5 +1,5 @@
 import Basics
-public import Keyspace
+public import Store
 
 /// A commit, cut into transactions that etcd can take (decision 9).
 ///

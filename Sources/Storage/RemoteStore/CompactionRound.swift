@@ -1,5 +1,5 @@
 public import Basics
-public import Keyspace
+public import Store
 
 /// One server's part in compacting an etcd that several API servers share, ours and
 /// kube-apiserver's: who finds the key `compact_rev_key` as its last round left it does the

@@ -1,8 +1,9 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
 import NIOCore
+import Store
 
 /// One `LeaseKeepAlive` stream for every keep-alive of a store, opened when there is one to send.
 final class RemoteKeepAlives: Sendable {

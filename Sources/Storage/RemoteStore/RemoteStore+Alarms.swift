@@ -1,5 +1,6 @@
+import Documents
 import EtcdMessages
-public import Keyspace
+public import Store
 
 /// `Maintenance.Alarm`.
 extension RemoteStore {

@@ -1,7 +1,8 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-public import Keyspace
+public import Store
 
 extension RemoteStore {
     public func commit(_ request: CommitRequest, _ done: @escaping Completion<CommitResponse>) {

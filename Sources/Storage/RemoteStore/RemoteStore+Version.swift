@@ -1,5 +1,5 @@
 import EtcdMessages
-public import Keyspace
+public import Store
 
 /// The part of `Maintenance.Status` that one asks a stranger.
 extension RemoteStore {

@@ -1,8 +1,9 @@
 import Basics
+import Documents
 import EtcdMessages
 public import HTTP
-public import Keyspace
 import NIOCore
+public import Store
 
 /// A `Store` at the other end of etcd's v3 wire: Martlet's client port, an API server's gate, or
 /// a real etcd cluster.

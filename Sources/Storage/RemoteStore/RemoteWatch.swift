@@ -1,8 +1,9 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
 import NIOCore
+import Store
 
 /// One watcher on a gRPC stream of its own, so that HTTP/2's window holds back what is not pulled.
 ///

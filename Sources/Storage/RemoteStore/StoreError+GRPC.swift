@@ -1,5 +1,5 @@
 import HTTP
-import Keyspace
+import Store
 
 extension StoreError {
     /// Reads an error off the wire; the code alone does not tell etcd's errors apart.

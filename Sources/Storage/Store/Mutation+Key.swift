@@ -1,8 +1,7 @@
-import Basics
-import Keyspace
+package import Basics
 
 extension CommitRequest.Mutation {
-    var key: Bytes {
+    package var key: Bytes {
         switch self {
         case .put(let key, _, _), .delete(let key): key
         }

@@ -1,11 +1,11 @@
-import Basics
+package import Basics
 
 /// Keys in order, to be searched.
-struct SortedKeys {
+package struct SortedKeys {
     let keys: [Bytes]
 
     /// - Parameter keys: in order.
-    init(_ keys: [Bytes]) {
+    package init(_ keys: [Bytes]) {
         self.keys = keys
     }
 
@@ -19,7 +19,7 @@ struct SortedKeys {
         return low
     }
 
-    func places(of range: KeyRange) -> Range<Int> {
+    package func places(of range: KeyRange) -> Range<Int> {
         let start = place(of: range.start)
         let end =
             switch range.end {

@@ -1,5 +1,4 @@
 public import Basics
-public import Keyspace
 
 /// What everything above floor 4 knows of the store.
 ///
@@ -208,7 +207,7 @@ extension WatchStream {
 }
 
 /// Bridges a completion to `await`; used from floor 6 up, where a hop costs less than the work.
-func answer<Value: Sendable>(
+package func answer<Value: Sendable>(
     _ start: (@escaping @Sendable (Result<Value, StoreError>) -> Void) -> Void
 ) async throws(StoreError) -> Value {
     let result = await withCheckedContinuation { continuation in

@@ -23,7 +23,7 @@ extension TransactionRequest {
     }
 
     /// Whether either branch, or one below it, puts anything.
-    var puts: Bool {
+    package var puts: Bool {
         contains { operation in
             if case .put = operation { true } else { false }
         }

@@ -1,14 +1,12 @@
-import Documents
-
 /// How large a value is once its shared parts are written out.
-struct Extent {
-    private(set) var nodes: Int = 0
+package struct Extent {
+    package private(set) var nodes: Int = 0
     /// Roughly the length of its JSON text.
-    private(set) var bytes: Int = 0
+    package private(set) var bytes: Int = 0
     /// Levels of arrays and objects.
-    private(set) var depth: Int = 0
+    package private(set) var depth: Int = 0
 
-    init(_ json: JSON) { add(json, level: 1) }
+    package init(_ json: JSON) { add(json, level: 1) }
 
     private mutating func add(_ json: JSON, level: Int) {
         nodes += 1

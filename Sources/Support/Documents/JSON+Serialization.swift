@@ -13,7 +13,7 @@ extension JSON {
     }
 
     /// Shortest digits that read back the same; exponents only below 1e-6 and from 1e21 on.
-    static func write(_ value: Double, to out: inout Bytes) {
+    package static func write(_ value: Double, to out: inout Bytes) {
         guard value.isFinite, value != 0 else {
             out.append(UInt8(ascii: "0"))
             return

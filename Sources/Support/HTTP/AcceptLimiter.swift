@@ -1,3 +1,4 @@
+public import Logging
 public import NIOCore
 
 /// Stands on a listening socket: accepts no more connections than it may, and rests for a while
@@ -9,12 +10,12 @@ public final class AcceptLimiter: ChannelInboundHandler {
     private static let restMilliseconds: Int64 = 250
 
     private let connectionsMax: Int
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private var open = 0
     private var isResting = false
     private var isPaused = false
 
-    public init(connectionsMax: Int = .max, log: @escaping @Sendable (String) -> Void) {
+    public init(connectionsMax: Int = .max, log: Logger) {
         self.connectionsMax = connectionsMax
         self.log = log
     }
@@ -48,7 +49,7 @@ public final class AcceptLimiter: ChannelInboundHandler {
         let mustPause = isResting || open >= connectionsMax
         guard mustPause != isPaused, context.channel.isActive else { return }
         isPaused = mustPause
-        if mustPause { log("no more connections are accepted for now: \(reason)") }
+        if mustPause { log.warning("no more connections are accepted for now: \(reason)") }
         try? context.channel.syncOptions?.setOption(.autoRead, value: !mustPause)
     }
 }

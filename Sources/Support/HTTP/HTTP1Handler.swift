@@ -1,4 +1,5 @@
 import Basics
+import Logging
 import NIOCore
 import NIOHTTP1
 
@@ -13,7 +14,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     let mailbox: LoopMailbox
     private let limits: HTTPLimits
     private let service: HTTP2Connection.Service
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private var context: ChannelHandlerContext?
     private var current: HTTP1Stream?
     private var isReadHeld = false
@@ -29,7 +30,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
 
     init(
         mailbox: LoopMailbox, limits: HTTPLimits, service: HTTP2Connection.Service,
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) {
         self.mailbox = mailbox
         self.limits = limits
@@ -256,7 +257,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
 
     private func complain(_ what: String) {
         let address = context?.remoteAddress.map { "\($0)" } ?? "a peer"
-        log("HTTP/1.1 from \(address): \(what); closing")
+        log.warning("HTTP/1.1 from \(address): \(what); closing")
     }
 
     /// Closes the connection that says nothing, or takes nothing, for too long.

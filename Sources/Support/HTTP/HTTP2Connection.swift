@@ -1,4 +1,5 @@
 import Basics
+import Logging
 import NIOCore
 
 /// One HTTP/2 connection under NIO, in either role.
@@ -32,7 +33,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     /// For requests that this side makes.
     let authority: String
     let scheme: String
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
 
     private(set) var session: HTTP2Session?
     private var context: ChannelHandlerContext?
@@ -70,7 +71,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     /// A server, if `service` is given.
     init(
         mailbox: LoopMailbox, limits: HTTPLimits, service: Service?, authority: String = "",
-        scheme: String = "http", log: @escaping @Sendable (String) -> Void = { _ in }
+        scheme: String = "http", log: Logger = .silent
     ) {
         self.mailbox = mailbox
         eventLoop = mailbox.eventLoop
@@ -117,7 +118,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         guard !hasComplained else { return }
         hasComplained = true
         let peer = context?.remoteAddress.map { "\($0)" } ?? "a peer"
-        log("HTTP/2 from \(peer): \(what)" + (closes ? "; closing" : ""))
+        log.warning("HTTP/2 from \(peer): \(what)" + (closes ? "; closing" : ""))
     }
 
     /// TLS may say that HTTP/2 comes, and then nothing does.

@@ -1,3 +1,4 @@
+package import Logging
 package import NIOCore
 
 /// Serves HTTP/2 on a channel that the caller accepted. Used on the channel's event loop.
@@ -7,7 +8,7 @@ package struct HTTP2ServerConnection {
     /// Adds the protocol's handler to the end of the channel's pipeline.
     package init(
         channel: any Channel, limits: HTTPLimits, handler: any HTTPHandler,
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) throws {
         connection = HTTP2Connection(
             mailbox: LoopMailbox(channel.eventLoop), limits: limits,

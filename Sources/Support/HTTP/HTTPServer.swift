@@ -1,3 +1,5 @@
+public import Basics
+public import Logging
 public import NIOCore
 import NIOPosix
 import NIOSSL
@@ -23,7 +25,7 @@ public final class HTTPServer: Sendable {
         host: String, port: Int, unixPath: String? = nil, tls: TLSServerOptions? = nil,
         group: any EventLoopGroup,
         limits: HTTPLimits = HTTPLimits(), handler: any HTTPHandler, onTunnel: OnTunnel? = nil,
-        log: @escaping @Sendable (String) -> Void = { _ in }
+        log: Logger = .silent
     ) async throws(HTTPError) -> HTTPServer {
         var tls = tls
         if onTunnel != nil { tls?.applicationProtocols.append(ProtocolSelector.tunnelProtocol) }

@@ -1,4 +1,5 @@
 import Basics
+import Logging
 import NIOCore
 
 /// What the connections of one port share.
@@ -17,13 +18,13 @@ final class HTTPServerCore: Sendable {
     let handler: any HTTPHandler
     let onTunnel: HTTPServer.OnTunnel?
     let limits: HTTPLimits
-    private let throttledLog: ThrottledLog
+    let log: Logger
     private let state = Locked(State())
     private let mailboxes: [ObjectIdentifier: LoopMailbox]
 
     init(
         handler: any HTTPHandler, onTunnel: HTTPServer.OnTunnel?, limits: HTTPLimits,
-        group: any EventLoopGroup, log: @escaping @Sendable (String) -> Void
+        group: any EventLoopGroup, log: Logger
     ) {
         mailboxes = Dictionary(
             uniqueKeysWithValues: group.makeIterator().map {
@@ -32,7 +33,7 @@ final class HTTPServerCore: Sendable {
         self.handler = handler
         self.onTunnel = onTunnel
         self.limits = limits
-        throttledLog = ThrottledLog(log)
+        self.log = Logger(lines: ThrottledLog(log).line)
     }
 
     /// What the port's connections on an event loop share.
@@ -41,8 +42,6 @@ final class HTTPServerCore: Sendable {
     }
 
     /// One line about a peer; not each, when there are many.
-    @Sendable func log(_ line: String) { throttledLog.line(line) }
-
     /// Remembers a connection until it closes; on its event loop.
     func add(_ connection: Connection, _ channel: any Channel) {
         let id: Int? = state.withLock {

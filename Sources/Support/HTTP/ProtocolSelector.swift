@@ -1,3 +1,4 @@
+import Logging
 import NIOCore
 import NIOHTTP1
 import NIOSSL
@@ -40,7 +41,7 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
         let peer = context.remoteAddress.map { "\($0)" } ?? "a peer"
         let awaited = isTLS && !isSecured ? "TLS handshake" : "request"
         let seconds = server.limits.handshakeTimeoutSeconds
-        server.log("connection from \(peer): no \(awaited) in \(seconds) s; closing")
+        server.log.warning("connection from \(peer): no \(awaited) in \(seconds) s; closing")
         context.close(promise: nil)
     }
 
@@ -79,7 +80,7 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         let address = context.remoteAddress.map { "\($0)" } ?? "a peer"
         let what = isTLS ? "TLS" : "connection"
-        server.log("\(what) from \(address): \(TLSFailure.text(error)); closing")
+        server.log.warning("\(what) from \(address): \(TLSFailure.text(error)); closing")
         context.close(promise: nil)
     }
 
@@ -90,7 +91,7 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
         timer?.cancel()
         do {
             let pipeline = context.pipeline.syncOperations
-            let log: @Sendable (String) -> Void = { [server] line in server.log(line) }
+            let log: Logger = server.log
             let service = HTTP2Connection.Service(
                 handler: server.handler, peer: peer, remoteAddress: context.remoteAddress?.ipAddress
             )
@@ -111,7 +112,7 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
                 server.add(.http1(handler), context.channel)
             case .tunnel:
                 guard let peer, let onTunnel = server.onTunnel else {
-                    server.log("tunnel without a client certificate refused")
+                    server.log.warning("tunnel without a client certificate refused")
                     return context.close(promise: nil)
                 }
                 let connection = HTTP2Connection(
@@ -124,7 +125,7 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
             }
         } catch {
             let peer = context.remoteAddress.map { "\($0)" } ?? "a peer"
-            server.log("connection from \(peer): \(error); closing")
+            server.log.warning("connection from \(peer): \(error); closing")
             return context.close(promise: nil)
         }
         if pending.readableBytes > 0 {

@@ -1,4 +1,5 @@
 import Basics
+public import Logging
 
 /// A certificate with its chain and its key, which may be replaced while it is in use.
 ///
@@ -14,12 +15,12 @@ public final class TLSCertificate: Sendable {
     private let latest: Locked<Pair>
     /// nil: the pair stays as it is. Locked for as long as reading takes.
     private let files: Locked<TLSCertificateFiles>?
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
 
     public init(chainPEM: String, keyPEM: String) {
         latest = Locked(Pair(chainPEM: chainPEM, keyPEM: keyPEM))
         files = nil
-        log = { _ in }
+        log = .silent
     }
 
     /// Reads the files, and reads them again when others have taken their place. What is wrong with
@@ -28,7 +29,7 @@ public final class TLSCertificate: Sendable {
     /// - Parameter isWatched: If not, nobody looks at the files but who calls `look`.
     public init(
         chainPath: String, keyPath: String, isWatched: Bool = true,
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) throws(HTTPError) {
         let files = try TLSCertificateFiles(chainPath: chainPath, keyPath: keyPath, now: .now())
         latest = Locked(files.pair)
@@ -48,7 +49,7 @@ public final class TLSCertificate: Sendable {
             return (files.pair, news)
         }
         latest.withLock { $0 = pair }
-        if let news { log(news) }
+        if let news { log.info(news) }
     }
 
     /// Makes something of the pair: once, and again of every pair that takes its place.

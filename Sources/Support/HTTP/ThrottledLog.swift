@@ -1,4 +1,5 @@
 import Basics
+package import Logging
 
 /// A log that peers cannot fill: so many lines at once and a second, and then a count of the rest.
 package final class ThrottledLog: Sendable {
@@ -7,10 +8,10 @@ package final class ThrottledLog: Sendable {
         var dropped = 0
     }
 
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private let state: Locked<State>
 
-    package init(_ log: @escaping @Sendable (String) -> Void) {
+    package init(_ log: Logger) {
         self.log = log
         state = Locked(
             State(
@@ -19,7 +20,7 @@ package final class ThrottledLog: Sendable {
                     now: .now())))
     }
 
-    package func line(_ text: String) {
+    @Sendable package func line(_ text: String) {
         let dropped = state.withLock { state -> Int? in
             guard state.bucket.take(1, now: .now()) else {
                 state.dropped += 1
@@ -29,6 +30,6 @@ package final class ThrottledLog: Sendable {
             return state.dropped
         }
         guard let dropped else { return }
-        log(dropped == 0 ? text : "\(text) (and \(dropped) such lines before)")
+        log.warning(dropped == 0 ? text : "\(text) (and \(dropped) such lines before)")
     }
 }

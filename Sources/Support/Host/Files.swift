@@ -23,7 +23,7 @@ public func errnoText(_ code: Int32) -> String {
         decoding: buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
 }
 
-/// Blocking file operations; called on the agent's own threads, never on an event loop.
+/// Blocking file operations; never call them on an event loop.
 public enum Files {
     public static func exists(_ path: String) -> Bool {
         unsafe access(path, F_OK) == 0
@@ -43,8 +43,36 @@ public enum Files {
         if let slash = path.utf8.lastIndex(of: UInt8(ascii: "/")), slash != path.startIndex {
             try makeDirectories(String(decoding: path.utf8[..<slash], as: UTF8.self), mode: mode)
         }
+        try makeDirectory(path, mode: mode)
+    }
+
+    /// Makes one directory; one that exists is left as it is.
+    public static func makeDirectory(_ path: String, mode: mode_t) throws(FileError) {
         guard unsafe mkdir(path, mode) == 0 || errno == EEXIST else {
             throw FileError(operation: "mkdir", path: path, code: errno)
+        }
+    }
+
+    /// The directory that holds `path`.
+    public static func folder(of path: String) -> String {
+        guard let slash = path.lastIndex(of: "/") else { return "." }
+        return slash == path.startIndex ? "/" : String(path[..<slash])
+    }
+
+    /// The device and inode that the path names now; nil if it names nothing.
+    public static func identity(_ path: String) -> [UInt64]? {
+        var status = stat()
+        guard unsafe stat(path, &status) == 0 else { return nil }
+        return [UInt64(status.st_dev), UInt64(status.st_ino)]
+    }
+
+    /// Makes the renames and removals in a directory survive a power cut.
+    public static func sync(directory path: String) throws(FileError) {
+        let descriptor = unsafe open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
+        defer { close(descriptor) }
+        guard fsync(descriptor) == 0 else {
+            throw FileError(operation: "sync", path: path, code: errno)
         }
     }
 
@@ -70,8 +98,9 @@ public enum Files {
         (try? read(path)).map { String(decoding: $0, as: UTF8.self) }
     }
 
+    /// With `syncs`, the content is on the disk when this returns.
     public static func write(
-        _ bytes: Bytes, to path: String, mode: mode_t = 0o600
+        _ bytes: Bytes, to path: String, mode: mode_t = 0o600, syncs: Bool = false
     ) throws(FileError) {
         let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
         guard descriptor >= 0 else {
@@ -89,14 +118,19 @@ public enum Files {
             guard count > 0 else { throw FileError(operation: "write", path: path, code: errno) }
             offset += count
         }
+        if syncs, fsync(descriptor) != 0 {
+            throw FileError(operation: "sync", path: path, code: errno)
+        }
     }
 
-    /// A reader sees the old content or the new one, never a part.
+    /// A reader sees the old content or the new one, never a part. With `syncs` that also holds
+    /// after a power cut, and the new content is on the disk when this returns.
     public static func replace(
-        _ path: String, with bytes: Bytes, mode: mode_t = 0o600
+        _ path: String, with bytes: Bytes, mode: mode_t = 0o600, syncs: Bool = false
     ) throws(FileError) {
-        try write(bytes, to: path + ".new", mode: mode)
+        try write(bytes, to: path + ".new", mode: mode, syncs: syncs)
         try rename(path + ".new", to: path)
+        if syncs { try sync(directory: folder(of: path)) }
     }
 
     public static func rename(_ path: String, to target: String) throws(FileError) {
@@ -129,7 +163,14 @@ public enum Files {
 
     /// Names in the directory, sorted, without `.` and `..`; empty if there is no directory.
     public static func list(_ path: String) -> [String] {
-        guard let directory = unsafe opendir(path) else { return [] }
+        (try? entries(path)) ?? []
+    }
+
+    /// As `list`, but a directory that cannot be read is an error.
+    public static func entries(_ path: String) throws(FileError) -> [String] {
+        guard let directory = unsafe opendir(path) else {
+            throw FileError(operation: "open", path: path, code: errno)
+        }
         defer { unsafe closedir(directory) }
         var names: [String] = []
         while let entry = unsafe readdir(directory) {

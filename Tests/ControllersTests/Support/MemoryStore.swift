@@ -1,5 +1,4 @@
 import Basics
-import Keyspace
 import Store
 
 /// A store in memory for tests of what runs on one: commits, watches, leases that end by hand.

@@ -1,9 +1,9 @@
 import Basics
 import Controllers
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Testing
 import Views
 

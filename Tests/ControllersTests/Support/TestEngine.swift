@@ -1,5 +1,5 @@
 import Basics
-import Keyspace
+import Store
 
 /// The commits of the store, in memory and without history's depth: enough to run plans on.
 struct TestEngine: Sendable {

@@ -1,6 +1,7 @@
 import Basics
 import HTTP
 import Keyspace
+import LocalStore
 import Store
 
 /// Who a call is made by, and what of the store is open to them.

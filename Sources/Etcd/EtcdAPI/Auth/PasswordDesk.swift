@@ -1,7 +1,7 @@
 import Basics
 import Crypto
-import Keyspace
 import NIOPosix
+import Store
 
 /// Hashes and checks passwords on threads of their own: a hash takes longer than a thousand
 /// requests.

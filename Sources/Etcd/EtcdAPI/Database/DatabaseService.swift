@@ -1,7 +1,8 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
+import LocalStore
 import NIOCore
 import Store
 

@@ -1,5 +1,6 @@
 import Basics
 import Bolt
+import Documents
 import EtcdMessages
 import Keyspace
 

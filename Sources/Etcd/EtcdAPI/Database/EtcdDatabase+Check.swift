@@ -1,7 +1,6 @@
 import Basics
 import Bolt
 import Glibc
-import Keyspace
 
 /// Why a database file cannot be taken, with its name and the place.
 public struct EtcdDatabaseError: Error, Sendable, CustomStringConvertible {

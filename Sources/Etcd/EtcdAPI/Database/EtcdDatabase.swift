@@ -1,6 +1,7 @@
 import Basics
 import Bolt
 import Crypto
+import Documents
 import EtcdMessages
 import Glibc
 public import Keyspace

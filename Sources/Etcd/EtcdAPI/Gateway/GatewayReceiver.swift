@@ -1,8 +1,8 @@
 import Basics
 import Documents
 import HTTP
-import Keyspace
 import NIOCore
+import Store
 
 /// Takes the JSON of one request and hands it, as protobuf, to the method of its route.
 ///

@@ -1,7 +1,7 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
 import Store
 
 /// `v3electionpb.Election`: leaders of names, told and followed by the server.

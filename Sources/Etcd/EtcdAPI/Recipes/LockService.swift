@@ -1,7 +1,7 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
-import Keyspace
 import Store
 
 /// `v3lockpb.Lock`: locks that the server waits for.

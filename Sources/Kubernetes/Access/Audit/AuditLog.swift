@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Glibc
 import Host
+public import Logging
 
 /// A file of audit events, one JSON object a line, rotated by size.
 ///
@@ -16,13 +17,13 @@ public final class AuditLog: Sendable {
     private let path: String
     private let bytesMax: Int
     private let backups: Int
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private let file = Locked(File())
 
     /// Rotated files are named `path.1` (the newest) to `path.BACKUPS`.
     public init(
         path: String, policy: AuditPolicy, bytesMax: Int, backups: Int,
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) throws {
         self.path = path
         self.policy = policy
@@ -45,7 +46,7 @@ public final class AuditLog: Sendable {
                 try write(line, to: &file)
                 file.hasFailed = false
             } catch {
-                if !file.hasFailed { log("audit events are being lost: \(error)") }
+                if !file.hasFailed { log.warning("audit events are being lost: \(error)") }
                 file.hasFailed = true
             }
         }

@@ -1,5 +1,6 @@
-public import Admission
+public import Basics
 public import Documents
+public import Identity
 
 /// An `audit.k8s.io/v1` Policy: the first matching rule decides what is logged of a request.
 public struct AuditPolicy: Sendable {

@@ -1,6 +1,6 @@
-public import Admission
 import Basics
 public import Documents
+public import Identity
 import Objects
 
 /// The `audit.k8s.io/v1` Event of one request, written once for each stage.

@@ -1,5 +1,4 @@
 import Basics
-public import Keyspace
 import Kinds
 import Objects
 public import Store

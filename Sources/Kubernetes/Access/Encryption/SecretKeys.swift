@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import Crypto
 import Documents
 import FoundationEssentials

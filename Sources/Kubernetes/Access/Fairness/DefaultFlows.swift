@@ -1,5 +1,5 @@
-import Admission
 import Documents
+import Identity
 import Kinds
 public import Objects
 

@@ -1,5 +1,5 @@
-public import Admission
 import Basics
+public import Identity
 import Kinds
 import ObjectCache
 public import Objects

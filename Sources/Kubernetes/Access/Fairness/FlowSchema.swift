@@ -1,5 +1,5 @@
-import Admission
 import Documents
+import Identity
 import Objects
 import Views
 

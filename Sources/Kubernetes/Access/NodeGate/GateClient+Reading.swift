@@ -1,9 +1,9 @@
-import Admission
 import Basics
-import Keyspace
 import Kinds
 import ObjectCache
 import Objects
+import PodRules
+import Store
 import Views
 
 extension GateClient {

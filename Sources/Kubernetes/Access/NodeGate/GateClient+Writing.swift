@@ -1,10 +1,10 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
 import Kinds
-import NodeResources
 import Objects
+import Pipeline
+import PodRules
+import Store
 import Views
 
 extension GateClient {

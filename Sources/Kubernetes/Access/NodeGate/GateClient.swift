@@ -1,6 +1,7 @@
-public import Admission
+public import Identity
 import Kinds
 import Objects
+import Pipeline
 
 /// A process that reaches the store through the gate.
 public enum GateClient: Sendable, Hashable {

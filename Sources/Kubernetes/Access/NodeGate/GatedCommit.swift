@@ -1,10 +1,9 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
 import Store
 
 /// One commit on its way through the gate: authorized, admitted, and guarded by what was read.

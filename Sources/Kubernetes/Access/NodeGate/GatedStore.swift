@@ -1,9 +1,8 @@
-public import Admission
 public import Basics
-public import Keyspace
 import Kinds
 import ObjectCache
 import Objects
+public import Pipeline
 public import Store
 
 /// The store as an agent or a network process may use it. See docs/reference/node-gate.md.

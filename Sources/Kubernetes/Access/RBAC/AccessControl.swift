@@ -1,9 +1,11 @@
-public import Admission
 import Basics
 public import Documents
+public import Identity
 import Kinds
 public import ObjectCache
 public import Objects
+public import Pipeline
+public import Tokens
 import Views
 
 /// The authentication and authorization of one API server, and the review APIs that expose them.

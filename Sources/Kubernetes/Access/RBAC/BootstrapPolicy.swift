@@ -1,10 +1,10 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
+import Identity
 import Kinds
 public import ObjectCache
 public import Objects
+import Pipeline
 import Store
 import Views
 

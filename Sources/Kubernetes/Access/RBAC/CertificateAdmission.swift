@@ -1,9 +1,10 @@
-import Admission
 import Basics
 import Documents
+import Identity
 import Kinds
 import Objects
 import PKI
+import Pipeline
 import Views
 
 /// Records who made a CertificateSigningRequest, and checks who approves or signs it.

@@ -1,8 +1,9 @@
-public import Admission
 import Basics
-import Keyspace
+public import Identity
 public import ObjectCache
 public import Objects
+import Pipeline
+import Store
 
 /// Authorizes by RBAC, from the object cache.
 ///

@@ -1,8 +1,9 @@
-import Admission
 import Documents
+import Identity
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
 import Views
 
 /// Users grant only the permissions that they hold, unless they may `escalate` or `bind`.

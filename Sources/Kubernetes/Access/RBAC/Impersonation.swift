@@ -1,4 +1,4 @@
-public import Admission
+public import Identity
 public import Objects
 
 extension AccessControl {

@@ -1,5 +1,5 @@
-public import Admission
 public import Documents
+public import Identity
 import Views
 
 /// One rule of a Role or ClusterRole.

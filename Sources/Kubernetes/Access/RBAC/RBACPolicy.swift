@@ -1,5 +1,5 @@
-public import Admission
 import Documents
+public import Identity
 import Kinds
 public import Objects
 import Views

@@ -1,6 +1,6 @@
-import Admission
 public import Basics
 import Documents
+import Identity
 import Kinds
 public import Objects
 

@@ -1,9 +1,10 @@
-public import Admission
 public import Basics
 public import Documents
+public import Identity
 import Kinds
 import ObjectCache
 public import Objects
+import Pipeline
 import Views
 
 extension TokenService {

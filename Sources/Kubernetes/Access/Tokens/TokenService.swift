@@ -1,8 +1,8 @@
-public import Admission
 public import Basics
-import Keyspace
+public import Identity
 public import ObjectCache
 public import Objects
+import Pipeline
 
 /// Issues and verifies ServiceAccount tokens.
 ///

@@ -1,3 +1,4 @@
+import Documents
 import Objects
 
 /// The position of a walk through a document. Text is built only for errors.

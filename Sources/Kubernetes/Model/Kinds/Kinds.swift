@@ -1,7 +1,7 @@
 public import Basics
 import Documents
-public import Keyspace
 public import Objects
+public import Store
 
 /// The kinds that this process knows: the built-in ones and those registered at run time.
 public enum Kinds {

@@ -1,8 +1,11 @@
-import Documents
-import Objects
-package import Views
+package import Documents
+package import Objects
+public import Views
 
 extension CoreV1.PodSpec {
+    /// Without ephemeral containers, which have no resources or ports.
+    public var allContainers: [CoreV1.Container] { initContainers + containers }
+
     /// Init, regular and ephemeral containers.
     package var containersOfAllTypes: [CoreV1.Container] {
         let ephemeral: [CoreV1.Container] = ephemeralContainers.map { CoreV1.Container($0.json) }
@@ -10,7 +13,7 @@ extension CoreV1.PodSpec {
     }
 
     /// Changes every init and regular container.
-    mutating func updateContainers(_ change: (inout CoreV1.Container) -> Void) {
+    package mutating func updateContainers(_ change: (inout CoreV1.Container) -> Void) {
         for list in ["containers", "initContainers"] {
             json.updateEach(list) { element in
                 var container = CoreV1.Container.absent
@@ -22,26 +25,27 @@ extension CoreV1.PodSpec {
     }
 
     /// The most that the pod requests, or is limited to, at any time, without its overhead.
-    func peak(_ side: (CoreV1.ResourceRequirements) -> JSONObject) -> ResourceAmounts {
-        var running: ResourceAmounts = [:]
-        var peak: ResourceAmounts = [:]
+    package func peakQuantities(_ side: (CoreV1.ResourceRequirements) -> JSONObject) -> ResourceList
+    {
+        var running: ResourceList = [:]
+        var peak: ResourceList = [:]
         for container in initContainers {
-            let during = running.merging(amounts(side(container.resources))) { $0 + $1 }
+            let during = running.merging(quantities(side(container.resources))) { $0 + $1 }
             if container.restartPolicy == "Always" { running = during }
             peak.merge(during) { max($0, $1) }
         }
         for container in containers {
-            running.merge(amounts(side(container.resources))) { $0 + $1 }
+            running.merge(quantities(side(container.resources))) { $0 + $1 }
         }
         peak.merge(running) { max($0, $1) }
-        return peak.merging(amounts(side(resources))) { _, podLevel in podLevel }
+        return peak.merging(quantities(side(resources))) { _, podLevel in podLevel }
     }
 }
 
-typealias ResourceAmounts = [String: Quantity]
+package typealias ResourceList = [String: Quantity]
 
-func amounts(_ list: JSONObject) -> ResourceAmounts {
-    var result: ResourceAmounts = [:]
+package func quantities(_ list: JSONObject) -> ResourceList {
+    var result: ResourceList = [:]
     for member in list { result[member.key] = Quantity(member.value) }
     return result
 }

@@ -1,7 +1,6 @@
 import Basics
-public import Keyspace
 import Objects
-import Store
+public import Store
 
 extension ObjectCache {
     /// Every change of the selected objects after `revision`.

@@ -1,8 +1,8 @@
 public import Basics
 public import Documents
-public import Keyspace
 import Kinds
 public import Objects
+public import Store
 
 /// One revision of an object: its stored value and the fields that indexes need.
 ///

@@ -1,5 +1,5 @@
 import Basics
-import Keyspace
+import Logging
 import Objects
 import Store
 
@@ -11,14 +11,14 @@ final class Feed: Sendable {
     private let range: KeyRange
     private let namesOnly: [ResourceKind]
     private let limits: ObjectCache.Limits
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private let state: Locked<FeedState>
     private let stream: Locked<(any WatchStream)?> = Locked(nil)
     private let wakeup: Wakeup = Wakeup()
 
     init(
         store: any Store, range: KeyRange, namesOnly: [ResourceKind], limits: ObjectCache.Limits,
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) {
         self.store = store
         self.range = range
@@ -68,7 +68,7 @@ final class Feed: Sendable {
                 withState { $0.interrupt($0.isLive || error.code == .compacted ? nil : error) }
                 if started.advanced(milliseconds: 30_000) < .now() { (pause, reported) = (10, nil) }
                 if error != reported, !Task.isCancelled {
-                    log("cache: listing \(range.start.readable) again: \(error)")
+                    log.warning("cache: listing \(range.start.readable) again: \(error)")
                 }
                 reported = error
                 try? await Task.sleep(for: .milliseconds(pause))

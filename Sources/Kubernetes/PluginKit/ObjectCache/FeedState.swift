@@ -1,6 +1,6 @@
 import Basics
-import Keyspace
 import Objects
+import Store
 
 /// The cached kinds of one store watch, all at one revision. It does no IO.
 struct FeedState: Sendable {

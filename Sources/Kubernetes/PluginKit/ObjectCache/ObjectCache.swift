@@ -1,5 +1,5 @@
-import Basics
-public import Keyspace
+public import Basics
+public import Logging
 public import Objects
 public import Store
 
@@ -49,13 +49,13 @@ public final class ObjectCache: Sendable {
     private let scope: Scope
     private let namesOnly: [ResourceKind]
     private let limits: Limits
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private let feeds: Locked<[ResourceKind?: Running]> = Locked([:])
 
     /// The values of the kinds in `namesOnly` are not kept.
     public init(
         store: any Store, scope: Scope = .registry, namesOnly: [ResourceKind] = [],
-        limits: Limits = Limits(), log: @escaping @Sendable (String) -> Void = { _ in }
+        limits: Limits = Limits(), log: Logger = .silent
     ) {
         self.store = store
         self.scope = scope

@@ -1,5 +1,5 @@
-public import Keyspace
 public import Objects
+public import Store
 
 /// The objects of one kind that a list or watch asks for. A nil field matches everything.
 public struct ObjectSelector: Sendable {

@@ -1,4 +1,3 @@
-public import Keyspace
 public import Store
 
 extension ObjectCache {

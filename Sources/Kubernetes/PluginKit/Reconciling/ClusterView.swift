@@ -1,8 +1,8 @@
 import Basics
-public import Keyspace
 import Kinds
 public import ObjectCache
 public import Objects
+public import Store
 
 /// The objects of some kinds, all as they stood at one revision of the store.
 ///

@@ -1,6 +1,6 @@
 public import Basics
-public import Keyspace
 import ObjectCache
+public import Store
 
 /// Several plans that were made at one revision of the view and do not touch each other, to be
 /// committed as one.

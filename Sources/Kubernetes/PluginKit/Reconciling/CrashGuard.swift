@@ -1,8 +1,8 @@
-import Basics
+public import Basics
 import CCrashGuard
 import Glibc
 import Host
-import Keyspace
+public import Logging
 public import Objects
 import Store
 
@@ -18,13 +18,15 @@ public final class CrashGuard: Sendable {
     private let warned: Locked<Set<String>> = Locked([])
 
     /// Keeps its records in `directory/NAME.crashes`. Without a directory it records nothing.
-    public init(directory: String?, name: String, log: (String) -> Void = { _ in }) {
+    public init(directory: String?, name: String, log: Logger = .silent) {
         let path: String? = directory.map { "\($0)/\(name).crashes" }
         var file: Int32 = -1
         if let directory, let path {
             try? Files.makeDirectories(directory)
             file = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-            if file < 0 { log("\(name): cannot record crashes in \(path): \(errnoText(errno))") }
+            if file < 0 {
+                log.warning("\(name): cannot record crashes in \(path): \(errnoText(errno))")
+            }
         }
         self.name = name
         self.path = path

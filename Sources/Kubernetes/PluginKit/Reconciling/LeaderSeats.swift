@@ -1,5 +1,4 @@
 import Basics
-import Keyspace
 public import Store
 
 /// Tells whether some plugins have leaders, without campaigning.

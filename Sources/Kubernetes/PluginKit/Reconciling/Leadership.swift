@@ -1,5 +1,4 @@
 import Basics
-import Keyspace
 import Store
 
 /// One holder of a plugin among all processes: a key on a lease, which its commits are fenced by.

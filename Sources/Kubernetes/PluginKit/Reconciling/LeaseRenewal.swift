@@ -1,6 +1,5 @@
 import Basics
 import Dispatch
-import Keyspace
 import ObjectCache
 import Store
 

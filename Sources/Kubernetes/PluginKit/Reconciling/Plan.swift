@@ -1,8 +1,8 @@
-public import Admission
 public import Basics
 public import Documents
-public import Keyspace
 public import Objects
+public import Pipeline
+public import Store
 
 /// What one reconcile wants: a commit of several objects, and what it depends on.
 ///

@@ -1,8 +1,8 @@
-import Admission
 import Basics
-import Keyspace
 import ObjectCache
 import Objects
+import Pipeline
+import Store
 
 /// Passes the writes of one plan through the write pipeline.
 ///

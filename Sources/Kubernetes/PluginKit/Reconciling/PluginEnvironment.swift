@@ -1,5 +1,6 @@
-public import Admission
+import Admission
 public import ObjectCache
+public import Pipeline
 public import Streams
 
 /// What the plugins of one process share.
@@ -10,8 +11,6 @@ public struct PluginEnvironment: Sendable {
     public var admission: AdmissionChain = .standard
     /// Reaches conversion webhooks.
     public var backends: BackendClient?
-    /// Gets routine messages instead of the plugin's log, which then has only problems.
-    public var notice: (@Sendable (String) -> Void)?
     /// Where crashes are recorded; nil for nowhere.
     public var crashDirectory: String?
     /// Called with true when a plugin starts leading, and with false when it stops.

@@ -1,8 +1,7 @@
-import Admission
 import Basics
-import Keyspace
 import ObjectCache
 import Objects
+import Pipeline
 import Store
 
 /// If a create is rejected, the key is reconciled a second time with the same random names, and

@@ -1,9 +1,10 @@
-import Admission
 import Basics
-import Keyspace
+import Identity
+import Journal
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
 import Store
 
 extension PluginHost {

@@ -1,10 +1,10 @@
-import Admission
 import Basics
 import CustomResources
-import Keyspace
 import Kinds
+public import Logging
 import ObjectCache
 public import Objects
+import Pipeline
 public import Store
 
 /// The shell round the reconcilers of one plugin: leads, keeps the view, commits their plans.
@@ -29,7 +29,7 @@ public final class PluginHost {
         public var batchPlansMax = 256
         /// Bytes of values in one commit, about.
         public var batchBytesMax = 1 << 20
-        public var log: @Sendable (String) -> Void = { _ in }
+        public var log: Logger = .silent
 
         public init(plugin: String, kinds: [ResourceKind]) {
             self.plugin = plugin
@@ -39,7 +39,7 @@ public final class PluginHost {
 
     struct LeadershipLost: Error {}
 
-    let store: any Store
+    package let store: any Store
     let configuration: Configuration
     let cache: ObjectCache
     let pipeline: WritePipeline
@@ -106,7 +106,7 @@ public final class PluginHost {
             do {
                 try await crashGuard.share(through: store)
                 let term = try await leadership.acquire()
-                (configuration.environment.notice ?? configuration.log)(
+                configuration.log.info(
                     "\(configuration.plugin): leads")
                 configuration.environment.onLeadership(true)
                 defer { configuration.environment.onLeadership(false) }
@@ -243,6 +243,6 @@ public final class PluginHost {
     }
 
     func log(_ text: String) {
-        configuration.log("\(configuration.plugin): \(text)")
+        configuration.log.warning("\(configuration.plugin): \(text)")
     }
 }

@@ -1,3 +1,4 @@
+public import Logging
 public import ObjectCache
 public import Objects
 public import Store
@@ -18,7 +19,7 @@ public struct ViewFollower: Sendable {
 
     /// Uses a cache of its own, which works through the node gate.
     public init(
-        store: any Store, kinds: [ResourceKind], log: @escaping @Sendable (String) -> Void
+        store: any Store, kinds: [ResourceKind], log: Logger
     ) {
         self.init(cache: ObjectCache(store: store, scope: .perKind, log: log), kinds: kinds)
     }

@@ -1,6 +1,7 @@
 import Kinds
 import ObjectCache
 public import Objects
+public import Reconciling
 
 /// The labels that tie Services, their endpoints and Nodes together.
 public enum ServiceLabels {

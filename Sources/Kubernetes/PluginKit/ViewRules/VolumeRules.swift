@@ -2,6 +2,7 @@ import Documents
 import Kinds
 public import ObjectCache
 public import Objects
+public import Reconciling
 import Views
 
 /// How claims, volumes and pods relate. The storage controllers and the scheduler must agree.

@@ -1,6 +1,6 @@
-import Admission
 import Documents
 import Objects
+import Pipeline
 import Streams
 
 /// Converts custom resources between versions with ConversionReview requests.

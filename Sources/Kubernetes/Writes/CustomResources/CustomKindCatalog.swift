@@ -1,9 +1,10 @@
 import Basics
 import Documents
-public import Keyspace
 import Kinds
+public import Logging
 public import ObjectCache
 import Objects
+public import Store
 public import Streams
 
 /// Keeps the kind registry in step with the established CustomResourceDefinitions.
@@ -21,7 +22,7 @@ public final class CustomKindCatalog: Sendable {
 
     private let cache: ObjectCache
     private let backends: BackendClient?
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     /// By name. The lock is held while definitions are decoded, which `applied` does not wait for.
     private let entries: Locked<[String: Entry]> = Locked([:])
     /// The cache's version that the registry reflects.
@@ -30,7 +31,7 @@ public final class CustomKindCatalog: Sendable {
 
     /// Conversion webhooks fail without `backends`.
     public init(
-        cache: ObjectCache, backends: BackendClient?, log: @escaping @Sendable (String) -> Void
+        cache: ObjectCache, backends: BackendClient?, log: Logger
     ) {
         self.cache = cache
         self.backends = backends
@@ -113,7 +114,7 @@ public final class CustomKindCatalog: Sendable {
         do {
             try Kinds.registry.register(versions: kinds)
         } catch {
-            log("\(source.name) is not served: \(error)")
+            log.warning("\(source.name) is not served: \(error)")
         }
         return Entry(source: source, definition: definition, kind: kinds.first)
     }

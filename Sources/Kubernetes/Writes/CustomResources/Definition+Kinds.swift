@@ -1,9 +1,9 @@
-import Admission
 import Basics
 import CustomSchemas
 import Documents
-import Keyspace
 import Objects
+import Pipeline
+import Store
 
 extension Definition {
     /// A kind for each version, including those that are not served.

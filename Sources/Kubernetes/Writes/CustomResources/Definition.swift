@@ -1,9 +1,9 @@
 import Basics
 import CustomSchemas
 import Documents
-import Keyspace
 import ObjectCache
 import Objects
+import Store
 import Streams
 
 /// One spec of an established CustomResourceDefinition, shared by the kinds of its versions.

@@ -1,11 +1,13 @@
-import Access
-public import Admission
-import Basics
+import Admission
+public import Basics
 public import Documents
-import Keyspace
 import Kinds
+public import Logging
 public import ObjectCache
 public import Objects
+public import Pipeline
+import RBAC
+import Store
 public import Streams
 
 /// Applies the cluster's admission webhooks and policies.
@@ -13,11 +15,11 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
     private let cache: ObjectCache
     private let backends: BackendClient
     private let authorizer: ClusterAuthorizer
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private let compiled: Locked<Configuration?> = Locked(nil)
 
     public init(
-        cache: ObjectCache, backends: BackendClient, log: @escaping @Sendable (String) -> Void
+        cache: ObjectCache, backends: BackendClient, log: Logger
     ) {
         self.cache = cache
         self.backends = backends
@@ -114,7 +116,7 @@ extension AdmissionChain {
     /// Everything that a plugin's writes must pass. `backends` reaches the webhooks.
     public static func forPlugins(
         cache: ObjectCache, backends: BackendClient,
-        log: @escaping @Sendable (String) -> Void = { _ in }
+        log: Logger = .silent
     ) -> AdmissionChain {
         DynamicAdmission(cache: cache, backends: backends, log: log).extending(.standard)
     }

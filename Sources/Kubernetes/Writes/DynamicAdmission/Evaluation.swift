@@ -1,7 +1,7 @@
-import Admission
 import Basics
 import CEL
 import Documents
+import Identity
 import Objects
 
 /// An expression of a stored object. If it does not compile, evaluating it fails.

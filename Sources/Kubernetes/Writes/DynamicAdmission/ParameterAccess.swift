@@ -1,7 +1,8 @@
-import Admission
 import Documents
+import Identity
 import Kinds
 import Objects
+import Pipeline
 import Views
 
 /// A policy can reveal its parameters in messages, so its author must be allowed to read them.

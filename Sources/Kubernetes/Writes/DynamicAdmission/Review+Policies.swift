@@ -1,10 +1,11 @@
-import Admission
 import Basics
 import CEL
 import Documents
 import FieldManagement
+import Identity
 import Kinds
 import Objects
+import Pipeline
 import Views
 
 extension Review {

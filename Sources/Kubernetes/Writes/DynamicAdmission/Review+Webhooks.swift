@@ -1,8 +1,9 @@
-import Admission
 import Basics
 import CEL
 import Documents
+import Identity
 import Objects
+import Pipeline
 import Streams
 
 extension Review {
@@ -86,7 +87,7 @@ extension Review {
             let message: String = "failed calling webhook \"\(webhook.name)\": \(failure)"
             // A client must not get past a webhook by hanging up.
             guard webhook.failsOpen, !Task.isCancelled else { throw .internalError(message) }
-            log("ignored: " + message)
+            log.warning("ignored: " + message)
             AuditAnnotations.add(webhook.name + "/failed-open", failure.description)
             return nil
         case .success(let response):

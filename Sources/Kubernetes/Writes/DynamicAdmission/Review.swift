@@ -1,8 +1,9 @@
-import Access
-import Admission
 import Documents
 import Kinds
+import Logging
 import Objects
+import Pipeline
+import RBAC
 import Streams
 
 /// Takes one request through the mutating or the validating phase.
@@ -10,7 +11,7 @@ final class Review {
     var request: ReviewedRequest
     let session: AdmissionSession
     let backends: BackendClient
-    let log: @Sendable (String) -> Void
+    let log: Logger
     private let authorizer: ClusterAuthorizer
     /// The request's version of the resource, and then all of them.
     private let versions: [ResourceKind]
@@ -19,7 +20,7 @@ final class Review {
 
     init(
         _ request: ReviewedRequest, _ session: AdmissionSession, backends: BackendClient,
-        authorizer: ClusterAuthorizer, log: @escaping @Sendable (String) -> Void
+        authorizer: ClusterAuthorizer, log: Logger
     ) {
         self.request = request
         self.session = session

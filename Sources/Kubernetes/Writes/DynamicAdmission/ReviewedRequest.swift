@@ -1,7 +1,8 @@
-public import Admission
 public import Documents
+import Identity
 import Kinds
 public import Objects
+public import Pipeline
 import Views
 
 /// A request as webhooks and policies see it.

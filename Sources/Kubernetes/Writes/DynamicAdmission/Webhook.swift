@@ -1,9 +1,9 @@
-import Admission
 import Basics
 import CEL
 import Documents
 import Kinds
 import Objects
+import Pipeline
 import Streams
 import Views
 

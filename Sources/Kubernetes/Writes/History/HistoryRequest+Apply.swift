@@ -1,9 +1,10 @@
-import Admission
 import Basics
 import Documents
 import FieldManagement
+import Identity
 import Kinds
 import Objects
+import Pipeline
 import Store
 
 extension HistoryRequest {

@@ -1,9 +1,10 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
+import Identity
+import Journal
 import Kinds
 import Objects
+import Store
 
 extension HistoryRequest {
     private static let itemsMax: Int = 5000

@@ -1,9 +1,10 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
+import Identity
+import Journal
 import Kinds
 import Objects
+import Pipeline
 import Store
 
 extension HistoryRequest {

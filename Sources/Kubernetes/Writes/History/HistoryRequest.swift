@@ -1,9 +1,10 @@
-public import Admission
 public import Basics
 public import Documents
+public import Identity
 import Kinds
 import ObjectCache
 public import Objects
+public import Pipeline
 import Store
 
 /// One call of the API under `/martlet/v1/`. See docs/reference/history.md.

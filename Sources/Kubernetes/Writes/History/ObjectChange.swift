@@ -1,7 +1,7 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
+import Identity
+import Journal
 import Kinds
 import Objects
 

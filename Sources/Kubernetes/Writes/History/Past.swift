@@ -1,9 +1,9 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
+import Journal
 import Kinds
 import Objects
+import Pipeline
 import Store
 
 /// The retained revisions of the store, as one request sees them. It does not authorize.

@@ -1,9 +1,9 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
+import Identity
 import Kinds
 import Objects
+import Pipeline
 import Store
 import Views
 

@@ -1,10 +1,11 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
+import Identity
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
+import Store
 
 /// The admitted writes of one apply or undo.
 final class StagedCommit {

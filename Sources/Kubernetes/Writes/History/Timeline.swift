@@ -1,6 +1,6 @@
 import Basics
-import Keyspace
 import Objects
+import Store
 
 /// The changes of one name, newest first, across deletions.
 struct Timeline {

@@ -1,6 +1,6 @@
 public import Basics
 import Documents
-public import Keyspace
+public import Store
 
 /// When a commit was made, and who wrote which of its keys. See docs/formats/journal.md.
 ///
@@ -13,9 +13,9 @@ public struct JournalEntry: Sendable, Equatable {
         /// A component of the cluster, as opposed to an API client.
         public let isController: Bool
 
-        public init(_ options: WriteOptions, isController: Bool) {
-            user = options.user.name
-            manager = options.fieldManager
+        public init(user: String, manager: String, isController: Bool) {
+            self.user = user
+            self.manager = manager
             self.isController = isController
         }
 
@@ -103,14 +103,5 @@ public struct JournalEntry: Sendable, Equatable {
         var result: CommitRequest = request
         result.mutations.insert(.put(key: Self.key, value: text, lease: 0), at: 0)
         return result
-    }
-}
-
-extension CommitRequest {
-    /// The commit with a journal entry that names one author.
-    public func journaled(_ options: WriteOptions, isController: Bool = false) -> CommitRequest {
-        var entry = JournalEntry(time: .now())
-        entry.add(mutations, by: JournalEntry.Author(options, isController: isController))
-        return entry.leading(self)
     }
 }

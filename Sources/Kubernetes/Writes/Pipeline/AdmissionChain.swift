@@ -37,17 +37,4 @@ public struct AdmissionChain: Sendable {
     public var validators: [any ValidatingAdmission] = []
 
     public init() {}
-
-    /// The plugins that apply to every writer.
-    public static var standard: AdmissionChain {
-        var chain = AdmissionChain()
-        chain.mutators = [
-            NamespaceLifecycle(), LimitRanger(), ServiceAccountAdmission(), PodPriority(),
-            DefaultTolerations(), RuntimeClassAdmission(), DefaultClasses(), StorageProtection(),
-        ]
-        chain.validators = [
-            NodeRestriction(), LimitRanger(), PodSecurity(), SingleDefaultPriority(), ClaimResize(),
-        ]
-        return chain
-    }
 }

@@ -1,7 +1,8 @@
 public import Documents
-public import Keyspace
+public import Identity
 public import Objects
-import Views
+public import Store
+package import Views
 
 /// One write, as admission plugins see it.
 public struct AdmissionRequest: Sendable {
@@ -22,12 +23,12 @@ public struct AdmissionRequest: Sendable {
     public var user: UserInfo { options.user }
     public var name: String { metadata.name }
     public var namespace: String { metadata.namespace }
-    var metadata: MetaV1.ObjectMeta { MetaV1.ObjectMeta(object["metadata"] ?? .null) }
+    package var metadata: MetaV1.ObjectMeta { MetaV1.ObjectMeta(object["metadata"] ?? .null) }
 
-    var podSpec: CoreV1.PodSpec { CoreV1.Pod(object).spec }
+    package var podSpec: CoreV1.PodSpec { CoreV1.Pod(object).spec }
 
     /// Changes a pod's spec without copying it.
-    mutating func updatePodSpec(_ change: (inout CoreV1.PodSpec) -> Void) {
+    package mutating func updatePodSpec(_ change: (inout CoreV1.PodSpec) -> Void) {
         object.update("spec") { json in
             var spec: CoreV1.PodSpec = .absent
             swap(&spec.json, &json)

@@ -1,8 +1,8 @@
 import Basics
-public import Keyspace
 import Kinds
 public import ObjectCache
 public import Objects
+public import Store
 
 /// The state that the writes of one commit share: what they read, and the quota they use.
 public final class AdmissionSession {
@@ -58,7 +58,7 @@ public final class AdmissionSession {
 
     /// The objects that configure a plugin: all of them, or the one with a name. The writes of a
     /// batch mostly ask for the same ones, so the result is kept.
-    func settings(
+    package func settings(
         _ kind: ResourceKind, namespace: String? = nil, name: String? = nil
     ) async throws(APIError) -> [Object] {
         if let index: Int = recent.firstIndex(where: { $0.kind === kind }) {

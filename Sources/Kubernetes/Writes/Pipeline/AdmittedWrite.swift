@@ -1,7 +1,7 @@
 public import Basics
 import Documents
-public import Keyspace
 public import Objects
+public import Store
 
 /// A write that has passed admission and waits for its commit.
 public struct AdmittedWrite: Sendable {

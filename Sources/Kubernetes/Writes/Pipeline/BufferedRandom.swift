@@ -2,12 +2,14 @@ import Basics
 import Glibc
 
 /// The kernel's random numbers, without a system call for each one.
-struct BufferedRandom: RandomNumberGenerator {
+package struct BufferedRandom: RandomNumberGenerator {
     /// `getentropy` returns at most 256 bytes.
     private static let wordsPerCall: Int = 32
     private static let unused: Locked<[UInt64]> = Locked([])
 
-    func next() -> UInt64 {
+    package init() {}
+
+    package func next() -> UInt64 {
         if let word: UInt64 = Self.unused.withLock({ $0.popLast() }) { return word }
         var words: [UInt64] = Array(repeating: 0, count: Self.wordsPerCall)
         guard unsafe getentropy(&words, Self.wordsPerCall * 8) == 0 else {

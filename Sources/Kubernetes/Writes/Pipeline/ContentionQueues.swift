@@ -1,6 +1,6 @@
 import Basics
-import Keyspace
 import Objects
+import Store
 
 /// Lets the writers that lost a race for one key retry in turn instead of racing again.
 final class ContentionQueues: Sendable {

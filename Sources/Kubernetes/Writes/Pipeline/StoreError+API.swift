@@ -1,6 +1,6 @@
 import Documents
-public import Keyspace
 public import Objects
+public import Store
 
 extension APIError {
     /// What a failure of the store looks like to API clients.

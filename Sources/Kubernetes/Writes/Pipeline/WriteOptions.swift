@@ -1,6 +1,7 @@
 public import Basics
-public import Keyspace
+public import Identity
 public import Objects
+public import Store
 
 /// Who writes, and how.
 public struct WriteOptions: Sendable {

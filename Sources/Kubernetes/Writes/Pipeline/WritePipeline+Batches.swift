@@ -1,8 +1,8 @@
 public import Basics
 public import Documents
-import Keyspace
 import Kinds
 public import Objects
+import Store
 import Views
 
 /// A write of a whole object, as plugins and agents make them.

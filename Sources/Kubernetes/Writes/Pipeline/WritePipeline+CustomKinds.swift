@@ -1,6 +1,5 @@
 import Basics
 import Documents
-import Keyspace
 import Kinds
 public import Objects
 

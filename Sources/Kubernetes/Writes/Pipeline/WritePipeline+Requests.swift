@@ -1,6 +1,6 @@
 import Basics
 public import Documents
-import Keyspace
+import Identity
 import Kinds
 import ObjectCache
 public import Objects

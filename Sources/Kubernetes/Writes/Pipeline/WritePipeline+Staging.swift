@@ -1,7 +1,7 @@
 import Basics
-public import Keyspace
 import Kinds
 public import Objects
+public import Store
 
 /// A client's write of several objects in one commit.
 extension WritePipeline {

@@ -1,7 +1,7 @@
 import Basics
 import Documents
 import FieldManagement
-import Keyspace
+public import Identity
 public import ObjectCache
 import Objects
 import Store
@@ -21,7 +21,7 @@ public struct WritePipeline: Sendable {
     var store: any Store { cache.store }
 
     public init(
-        cache: ObjectCache, plugins: AdmissionChain = .standard,
+        cache: ObjectCache, plugins: AdmissionChain,
         authorizer: (any Authorizer)? = nil
     ) {
         self.cache = cache

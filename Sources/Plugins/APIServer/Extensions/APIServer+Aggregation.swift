@@ -1,10 +1,10 @@
-import Admission
 import Basics
 import Documents
 import HTTP
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
 import Views
 
 extension APIServer {

@@ -1,12 +1,11 @@
-import Admission
 import Basics
 import Documents
 import DynamicAdmission
 import Fairness
-import Keyspace
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
 import Views
 
 /// The objects that configure the API server itself. Every server applies them and keeps their
@@ -35,7 +34,7 @@ extension APIServer {
                 await updates.wakeup.wait()
             } catch {
                 if error.message != reported, error.code != 409, !Task.isCancelled {
-                    options.log("cannot apply the API configuration yet: \(error)")
+                    options.log.warning("cannot apply the API configuration yet: \(error)")
                 }
                 reported = error.message
                 try? await Task.sleep(for: .seconds(1))
@@ -91,7 +90,8 @@ extension APIServer {
                     try await service.pipeline.admit(
                         write, ResourceService.ownWrite, session, now: .now()))
             } catch {
-                options.log("cannot write \(write.subject.kind) \(write.subject.name): \(error)")
+                options.log.warning(
+                    "cannot write \(write.subject.kind) \(write.subject.name): \(error)")
             }
         }
         guard admitted.contains(where: { $0.mutation != nil }) else { return }

@@ -1,7 +1,7 @@
-import Admission
 import Basics
 import Documents
 import HTTP
+import Identity
 import Objects
 import Streams
 import Views

@@ -1,9 +1,10 @@
-import Admission
 import Basics
 import Documents
 public import HTTP
+import Identity
 import Kinds
 import Objects
+import Pipeline
 
 /// How this server tells an extension API server who makes a request.
 public struct FrontProxy: Sendable {

@@ -1,7 +1,7 @@
-import Admission
 import Documents
 import DynamicAdmission
 import Objects
+import Pipeline
 
 /// Webhooks and policies for the subresources that store no object.
 extension ResourceService {

@@ -1,6 +1,6 @@
-import Admission
 import Basics
 import HTTP
+import Identity
 
 /// The headers that say who makes a request.
 extension HTTPHeaders {

@@ -1,5 +1,5 @@
-import Admission
 public import HTTP
+import Identity
 
 /// The user of a request.
 public struct Identity: Sendable, Hashable {

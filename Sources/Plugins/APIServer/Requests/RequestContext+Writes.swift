@@ -1,7 +1,8 @@
-import Admission
 import Documents
 import HTTP
+import Identity
 import Objects
+import Pipeline
 
 /// What the write handlers read from a request.
 extension RequestContext {

@@ -1,6 +1,5 @@
 import Basics
 import Documents
-import Keyspace
 import Objects
 
 /// Where a paged list goes on: the revision it is pinned to and the next key, relative to the

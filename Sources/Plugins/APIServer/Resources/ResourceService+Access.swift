@@ -1,9 +1,9 @@
-import Access
-import Admission
 import Basics
 import Documents
 import HTTP
 import Objects
+import RBAC
+import Tokens
 
 /// Reviews and token requests, which are answered and not stored.
 extension ResourceService {

@@ -1,8 +1,8 @@
-import Admission
 import Basics
 import Documents
 import Kinds
 import Objects
+import Pipeline
 import Views
 
 extension ResourceService {

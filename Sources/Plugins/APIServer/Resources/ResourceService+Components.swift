@@ -1,7 +1,7 @@
 import Basics
 import Documents
-import Keyspace
 import Objects
+import Store
 
 extension ResourceService {
     /// Upstream's component names, and the plugins whose leader keys show that they run.

@@ -1,6 +1,6 @@
-import Admission
 import Documents
 import Objects
+import Pipeline
 
 extension ResourceService {
     func create(_ context: RequestContext) async throws(APIError) -> APIResponse {

@@ -1,7 +1,7 @@
-import Admission
 import Basics
 import Documents
 import Objects
+import Pipeline
 
 extension ResourceService {
     func delete(_ context: RequestContext) async throws(APIError) -> APIResponse {

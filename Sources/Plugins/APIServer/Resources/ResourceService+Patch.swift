@@ -1,8 +1,8 @@
-import Admission
 import Basics
 import Documents
 import FieldManagement
 import Objects
+import Pipeline
 
 extension ResourceService {
     func patch(

@@ -1,10 +1,9 @@
-import Admission
 import Basics
 import Documents
 import HTTP
-import Keyspace
 import ObjectCache
 import Objects
+import Pipeline
 import Store
 
 extension ResourceService {

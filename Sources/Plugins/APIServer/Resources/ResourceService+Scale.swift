@@ -1,8 +1,8 @@
-import Admission
 import Basics
 import Documents
 import Kinds
 import Objects
+import Pipeline
 
 extension ResourceService {
     /// The `scale` subresource: `autoscaling/v1 Scale` over the kind's `ScalePaths`.

@@ -1,9 +1,9 @@
-import Admission
 import Basics
 import HTTP
-import Keyspace
 import ObjectCache
 import Objects
+import Pipeline
+import Store
 
 extension ResourceService {
     private static let bookmarkMilliseconds: UInt64 = 60_000

@@ -1,13 +1,13 @@
-import Access
-import Admission
 import Basics
 import Documents
 import DynamicAdmission
 import HTTP
-import Keyspace
+import Identity
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
+import RBAC
 import Store
 
 /// REST over the store, one way for all kinds: the verbs stand in the extensions.

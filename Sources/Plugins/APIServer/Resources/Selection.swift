@@ -1,8 +1,8 @@
 import Basics
-import Keyspace
 import Kinds
 import ObjectCache
 import Objects
+import Store
 
 /// Which objects of a kind a list, watch or collection delete is about.
 struct Selection: Sendable {

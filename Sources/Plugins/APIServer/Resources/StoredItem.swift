@@ -1,6 +1,6 @@
 import Basics
-import Keyspace
 import Objects
+import Store
 
 /// An object as the store has it: bytes that can be copied to the client, decoded only on demand.
 struct StoredItem: Sendable {

@@ -1,9 +1,9 @@
 import Basics
 import Documents
 import HTTP
-import Keyspace
 import ObjectCache
 import Objects
+import Store
 
 /// Writes the events of one watch to its client, several in each write.
 struct WatchSession {

@@ -1,6 +1,6 @@
-import Admission
 import Basics
 import HTTP
+import Identity
 import NIOCore
 
 /// Parts the two protocols of the API port: gRPC is the store, for node agents; the rest is REST.

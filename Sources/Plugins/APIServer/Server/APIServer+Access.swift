@@ -1,11 +1,12 @@
-import Access
-public import Admission
+import Audit
 import Documents
 import Fairness
 public import HTTP
 import History
+public import Identity
 import Kinds
 public import Objects
+import RBAC
 
 /// What happens to a request before it is routed.
 extension APIServer {

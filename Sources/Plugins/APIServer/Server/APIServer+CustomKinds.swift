@@ -1,9 +1,9 @@
-import Admission
 import Basics
 import CustomResources
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
 
 extension APIServer {
     /// The kind of a resource request. Another server may have established its definition a moment

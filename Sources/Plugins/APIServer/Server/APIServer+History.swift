@@ -1,7 +1,7 @@
-import Access
 import HTTP
 import History
 import Objects
+import RBAC
 
 extension APIServer {
     /// History, diff, undo and atomic apply; nil for any other path.

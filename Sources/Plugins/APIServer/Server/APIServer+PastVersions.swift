@@ -1,9 +1,8 @@
-import Access
-import Admission
 import HTTP
-import Keyspace
+import Identity
 import Kinds
 import Objects
+import RBAC
 import Store
 
 extension APIServer {

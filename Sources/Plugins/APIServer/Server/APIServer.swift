@@ -1,17 +1,22 @@
-public import Access
-public import Admission
+import Admission
+public import Audit
 import Basics
 import CustomResources
 import DynamicAdmission
 import Fairness
 public import HTTP
+public import Identity
 import Kinds
+public import Logging
 public import NIOCore
 import NIOPosix
 public import ObjectCache
 public import Objects
+public import Pipeline
+public import RBAC
 public import Store
 public import Streams
+public import Tokens
 
 /// The Kubernetes API over one store.
 public final class APIServer: Sendable {
@@ -33,7 +38,7 @@ public final class APIServer: Sendable {
         /// Without it, aggregated APIs see every request as anonymous.
         public var frontProxy: FrontProxy?
         /// One line for the server's log.
-        public var log: @Sendable (String) -> Void = { _ in }
+        public var log: Logger = .silent
 
         public init() {}
 
@@ -166,7 +171,8 @@ public final class APIServer: Sendable {
             failure = error
             if writer.hasStarted { writer.abort() } else { response = APIResponse(error) }
             if error.code >= 500 {
-                options.log("\(request.head.method) \(request.head.path): \(error.code) \(error)")
+                options.log.warning(
+                    "\(request.head.method) \(request.head.path): \(error.code) \(error)")
             }
         }
         if let claim {
@@ -183,7 +189,7 @@ public final class APIServer: Sendable {
         } catch {
             failure = error
             writer.abort()
-            options.log("\(request.head.path): the list is incomplete: \(error)")
+            options.log.warning("\(request.head.path): the list is incomplete: \(error)")
         }
         let code: Int = failure?.code ?? response?.status ?? 200
         metrics.requestEnded(info, isKnown: kind != nil, code: code, started: started)

@@ -1,4 +1,3 @@
-import Keyspace
 import Store
 
 /// `/healthz`, `/livez` and `/readyz`, whole and check by check.

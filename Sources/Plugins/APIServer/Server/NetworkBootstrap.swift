@@ -1,8 +1,8 @@
 public import Basics
 import Documents
-import Keyspace
 import Kinds
 import Objects
+import Store
 import Views
 
 /// Where the cluster's own Services lead, and which pod ranges the local nodes have.

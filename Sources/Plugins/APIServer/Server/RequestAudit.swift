@@ -1,8 +1,8 @@
-import Access
-import Admission
+import Audit
 import Basics
 import Documents
 import HTTP
+import Identity
 import Objects
 
 /// Fills the audit record of one request.

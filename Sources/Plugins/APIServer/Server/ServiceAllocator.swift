@@ -1,10 +1,10 @@
-import Admission
 import Basics
 import Documents
-import Keyspace
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
+import Store
 import Views
 
 /// Gives Services their cluster addresses and node ports. Uniqueness holds by a guard of the same

@@ -1,5 +1,5 @@
-import Admission
 public import HTTP
+import Identity
 import Objects
 import Streams
 

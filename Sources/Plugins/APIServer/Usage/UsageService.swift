@@ -1,11 +1,10 @@
-import Admission
 import Basics
 import Documents
 import HTTP
-import Keyspace
 import Kinds
 import ObjectCache
 import Objects
+import Pipeline
 import Streams
 
 /// Serves `metrics.k8s.io` by asking the agents on demand. Nothing is stored.

@@ -1,4 +1,5 @@
 import Basics
+import Logging
 import NIOCore
 
 /// Asks the upstream servers in turn, starting with the one that answered last.
@@ -11,7 +12,7 @@ final class Forwarder {
 
     private let loop: any EventLoop
     private let upstreams: @Sendable () -> [DNSUpstream]
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private var preferred: DNSUpstream?
     private var waiters: [UpstreamQuery: [(DNSMessage) -> Void]] = [:]
     private var waiterCount: Int = 0
@@ -19,7 +20,7 @@ final class Forwarder {
 
     init(
         loop: any EventLoop, upstreams: @escaping @Sendable () -> [DNSUpstream],
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) {
         self.loop = loop
         self.upstreams = upstreams
@@ -68,6 +69,6 @@ final class Forwarder {
     private func report(_ problem: String) {
         guard loop.now >= nextReport else { return }
         nextReport = loop.now + .minutes(1)
-        log("DNS forwarding: " + problem)
+        log.warning("DNS forwarding: " + problem)
     }
 }

@@ -1,8 +1,8 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 public import Objects
+public import Reconciling
 
 /// Keeps one object of a fixed name in every namespace that is not going: the `default`
 /// ServiceAccount, or the ConfigMap with the cluster's certificate authority.

@@ -1,9 +1,9 @@
 package import Basics
 package import Documents
-package import Informers
 import Kinds
 package import ObjectCache
 package import Objects
+package import Reconciling
 import Views
 
 /// Evaluates each HorizontalPodAutoscaler periodically and when its spec changes.

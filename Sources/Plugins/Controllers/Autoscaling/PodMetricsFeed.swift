@@ -1,6 +1,6 @@
 import Basics
 public import Documents
-import Informers
+import Reconciling
 
 /// Returns the `PodMetricsList` of the pods that match a label selector.
 public typealias PodMetricsSource =

@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Views
 
 /// One evaluation of an autoscaler, and the status that explains it.

@@ -1,6 +1,6 @@
 import Documents
-import Informers
 import Objects
+import Reconciling
 
 /// Which objects a controller owns at this revision, and which it takes or lets go.
 struct Claims {

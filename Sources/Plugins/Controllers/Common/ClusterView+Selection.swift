@@ -1,8 +1,8 @@
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
 
 extension ObjectIndex {
     /// Workloads, budgets and Services by one label that their selector requires.

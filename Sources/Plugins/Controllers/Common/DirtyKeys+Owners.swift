@@ -1,7 +1,7 @@
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 
 extension Object {
     /// The selector of a workload, budget or Service as a `LabelSelector` object.

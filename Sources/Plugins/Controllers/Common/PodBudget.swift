@@ -1,9 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
 
 /// Bounds the pods of one workload to what the nodes can hold plus a backlog, so that a huge
 /// replica count cannot exhaust memory or disk.

@@ -1,5 +1,4 @@
 import Documents
-import Informers
 import Objects
 
 /// Makes the pod that a template describes, as the API's admission would complete it.

@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Views
 
 /// The ControllerRevisions of a StatefulSet or DaemonSet, which `kubectl rollout` reads.

@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 
 /// Builds the plan of one workload: a bounded number of writes, their events, and the status last.
 struct WorkloadPlan {

@@ -1,8 +1,8 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 public import Objects
+public import Reconciling
 
 /// Accepts the names of CustomResourceDefinitions, establishes them, and deletes their objects
 /// before a deleted definition goes.

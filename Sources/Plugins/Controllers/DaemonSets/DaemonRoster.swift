@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Views
 
 /// The nodes of one DaemonSet, grouped by the state of its pods on them.

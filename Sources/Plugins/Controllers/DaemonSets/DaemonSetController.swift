@@ -1,9 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
 import Views
 
 /// Keeps one pod of each DaemonSet on every eligible node.

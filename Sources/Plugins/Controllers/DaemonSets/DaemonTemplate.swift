@@ -1,6 +1,6 @@
 import Documents
-import Informers
 import Objects
+import PodRules
 import Views
 
 /// The pods of a DaemonSet and the nodes that they belong on.

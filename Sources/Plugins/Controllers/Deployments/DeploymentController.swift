@@ -1,8 +1,8 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 public import Objects
+public import Reconciling
 
 /// Rolls the pods of a Deployment from one ReplicaSet to the next.
 ///

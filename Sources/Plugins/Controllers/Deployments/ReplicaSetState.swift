@@ -1,7 +1,7 @@
 import Basics
 import Documents
-import Informers
 import Objects
+import Reconciling
 
 /// A ReplicaSet as a Deployment's plan sees and changes it.
 struct ReplicaSetState {

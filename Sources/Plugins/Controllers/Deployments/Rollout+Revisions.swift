@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 
 extension Rollout {
     /// Brings revision and annotations of the new set up to date, if there is one.

@@ -1,7 +1,7 @@
 import Basics
 import Documents
-import Informers
 import Objects
+import Reconciling
 
 extension Rollout {
     mutating func setProgressing(_ status: String, _ reason: String, _ message: String) {

@@ -1,9 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
 
 /// One reconcile of a Deployment: working copies of its ReplicaSets and its status.
 struct Rollout {

@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 
 /// Clears `DisruptionTarget` on a pod whose announced deletion never came, so that a Job's
 /// failure policy does not take a later failure for a disruption.

@@ -1,9 +1,10 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 public import ObjectCache
 public import Objects
+public import Reconciling
+import ViewRules
 import Views
 
 /// Keeps the Endpoints object and the EndpointSlices of each Service that has a selector.

@@ -1,8 +1,9 @@
 public import Basics
-public import Informers
 import Kinds
 public import ObjectCache
 public import Objects
+public import Reconciling
+import ViewRules
 import Views
 
 /// Copies the Endpoints object of a Service without a selector into EndpointSlices.

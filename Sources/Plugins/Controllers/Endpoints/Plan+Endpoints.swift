@@ -1,7 +1,7 @@
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 
 extension ResourceKind {
     var emptyObject: JSON { ["apiVersion": .string(apiVersion), "kind": .string(kind)] }

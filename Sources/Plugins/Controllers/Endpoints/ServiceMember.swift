@@ -1,9 +1,10 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
+import ViewRules
 import Views
 
 /// A pod that a Service selects, as Endpoints and EndpointSlices list it.

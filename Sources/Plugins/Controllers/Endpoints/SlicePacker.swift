@@ -1,8 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
+import ViewRules
 import Views
 
 /// Distributes endpoints over the EndpointSlices of one owner, rewriting as few as possible.

@@ -1,9 +1,9 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 import ObjectCache
 public import Objects
+public import Reconciling
 
 /// Deletes what has lost its owners, and carries out foreground and orphaning deletions.
 ///

@@ -1,6 +1,6 @@
-import Informers
 import Kinds
 import Objects
+import Reconciling
 
 /// The owners that an object names, sorted by what holds of them at the view's revision.
 struct Ownership {

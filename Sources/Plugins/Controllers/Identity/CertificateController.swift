@@ -1,11 +1,11 @@
-import Access
-import Admission
 import Basics
 import Documents
-import Informers
+import Identity
 import Kinds
 import Objects
 import PKI
+import RBAC
+import Reconciling
 import Views
 
 /// Approves the CertificateSigningRequests of nodes, signs approved ones, and deletes old ones.

@@ -1,4 +1,4 @@
-import Admission
+import Identity
 import PKI
 
 /// The built-in signers of CertificateSigningRequests, and what each of them signs.

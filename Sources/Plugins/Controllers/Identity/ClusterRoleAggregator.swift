@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Views
 
 /// Gives a ClusterRole with an aggregation rule the rules of the ClusterRoles that it selects.

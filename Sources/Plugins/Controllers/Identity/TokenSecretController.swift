@@ -1,9 +1,9 @@
-import Access
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
+import Tokens
 import Views
 
 /// Fills Secrets of type `kubernetes.io/service-account-token` with a token that is valid as long

@@ -1,9 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
 import Views
 
 /// Creates Jobs on a schedule and limits the history of finished ones.

@@ -1,7 +1,7 @@
 import Basics
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Views
 
 /// Deletes a Job and its pods after `ttlSecondsAfterFinished`.

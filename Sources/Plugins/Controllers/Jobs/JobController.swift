@@ -1,9 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
 import Views
 
 /// Runs a Job's pods until a verdict is reached, stops the rest, and then finishes the Job.

@@ -1,7 +1,7 @@
 import Basics
-import Informers
 import Kinds
 import Objects
+import Reconciling
 
 /// Removes the tracking finalizer from pods that no Job will count.
 struct JobPodReleaser: Reconciler {

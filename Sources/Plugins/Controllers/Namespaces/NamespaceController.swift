@@ -1,9 +1,9 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 import ObjectCache
 public import Objects
+public import Reconciling
 
 /// Empties a namespace that is being deleted, pods first, and then lets it go.
 public struct NamespaceController: Reconciler {

@@ -1,8 +1,8 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 public import Objects
+public import Reconciling
 
 /// Sees to it that the namespaces exist that every cluster has.
 public struct SystemNamespaces: Reconciler {

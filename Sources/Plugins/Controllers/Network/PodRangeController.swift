@@ -1,7 +1,7 @@
 public import Basics
-public import Informers
 import Kinds
 public import Objects
+public import Reconciling
 import Views
 
 /// Gives a `podCIDR` to each Node that registered without one.

@@ -1,7 +1,7 @@
 package import Basics
-package import Informers
 import Kinds
 package import Objects
+package import Reconciling
 import Views
 
 /// Bounds the number of finished pods in the cluster. Evicted pods go first, then the oldest.

@@ -1,8 +1,8 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 public import Objects
+public import Reconciling
 
 /// Tells dead nodes by their silence, and marks nodes with the taints of their conditions.
 ///

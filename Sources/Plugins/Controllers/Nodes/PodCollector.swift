@@ -1,9 +1,9 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 import ObjectCache
 public import Objects
+public import Reconciling
 
 /// Removes pods that nothing else will: of nodes that are gone, and terminating ones that no node
 /// has or whose node is out of service.

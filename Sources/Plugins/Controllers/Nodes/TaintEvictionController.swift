@@ -1,8 +1,9 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 public import Objects
+import PodRules
+public import Reconciling
 
 /// Deletes pods from nodes whose NoExecute taints they do not tolerate, or no longer.
 public struct TaintEvictionController: Reconciler {

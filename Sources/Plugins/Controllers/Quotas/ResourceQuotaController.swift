@@ -1,10 +1,10 @@
-import Admission
 public import Basics
 import Documents
-public import Informers
 import Kinds
 import ObjectCache
 public import Objects
+import Pipeline
+public import Reconciling
 
 /// Recounts `status.used` of ResourceQuotas. Admission adds usage; this releases it.
 ///

@@ -1,6 +1,5 @@
 import Basics
 import Documents
-import Informers
 import Objects
 
 /// Counts of one controller's pods. Its size does not depend on the number of equal replicas.

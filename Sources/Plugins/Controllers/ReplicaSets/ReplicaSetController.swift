@@ -1,9 +1,9 @@
 public import Basics
 import Documents
-public import Informers
 import Kinds
 public import ObjectCache
 public import Objects
+public import Reconciling
 
 /// Keeps as many pods of a template as a ReplicaSet or ReplicationController asks for.
 ///

@@ -1,9 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
 import Views
 
 /// Keeps one pod with a stable name, host name and volume claims for each ordinal.

@@ -1,9 +1,10 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
+import ViewRules
 import Views
 
 /// Binds a claim and a volume in one commit, or hands the claim to its provisioner.

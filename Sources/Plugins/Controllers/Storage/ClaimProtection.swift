@@ -1,8 +1,9 @@
 import Basics
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
+import ViewRules
 import Views
 
 /// Keeps a deleted claim until no scheduled pod uses it.

@@ -1,8 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
+import ViewRules
 import Views
 
 /// Creates a claim for each `ephemeral` volume. The pod owns it, so it is deleted with the pod.

@@ -1,8 +1,9 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
+import ViewRules
 import Views
 
 /// Provisions a directory on the node that the scheduler selected for a claim.

@@ -1,4 +1,4 @@
-public import Informers
+public import Reconciling
 
 public enum StorageControllers {
     /// With `localStorage`, the default class exists and its claims are provisioned on nodes.

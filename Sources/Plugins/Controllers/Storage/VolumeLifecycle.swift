@@ -1,9 +1,10 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
+import ViewRules
 import Views
 
 /// Sets the phase of volumes that are not bound, and keeps bound ones from being deleted.

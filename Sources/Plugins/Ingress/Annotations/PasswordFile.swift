@@ -1,7 +1,7 @@
 import Basics
 import Crypto
 import Documents
-import Informers
+import Reconciling
 import Views
 
 typealias PasswordFiles = Locked<[ObjectReference: PasswordFile]>

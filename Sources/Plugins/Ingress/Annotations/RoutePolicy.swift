@@ -1,8 +1,8 @@
 import Basics
 import HTTP
-import Informers
 import Kinds
 import Objects
+import Reconciling
 
 /// What the annotations of an Ingress ask of its routes. See docs/guides/ingress-nginx.md.
 final class RoutePolicy: Sendable {

@@ -1,9 +1,8 @@
 import Basics
-import Informers
-import Keyspace
 import Kinds
 import Objects
 import PKI
+import Reconciling
 import Store
 import Views
 

@@ -1,9 +1,9 @@
 import Basics
 import Documents
-import Informers
-import Keyspace
 import Kinds
+import Logging
 import Objects
+import Reconciling
 import Store
 import Views
 
@@ -14,7 +14,7 @@ actor StatusWriter {
 
     private let store: any Store
     private let addresses: [Address]
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     /// UIDs of the Ingresses that this process has served. Only their addresses are withdrawn,
     /// because another controller may publish the same address for its own.
     private var claimed: Set<String> = []
@@ -22,7 +22,7 @@ actor StatusWriter {
     private var lastFailure = ""
 
     init(
-        store: any Store, hosts: [String], ports: [Int], log: @escaping @Sendable (String) -> Void
+        store: any Store, hosts: [String], ports: [Int], log: Logger
     ) {
         self.store = store
         self.log = log
@@ -78,7 +78,7 @@ actor StatusWriter {
                 if pending[reference] == object { pending[reference] = nil }
             } catch {
                 if error.message != lastFailure {
-                    log("cannot write \(object.kind.kind) \(object.name): \(error.message)")
+                    log.warning("cannot write \(object.kind.kind) \(object.name): \(error.message)")
                 }
                 lastFailure = error.message
             }

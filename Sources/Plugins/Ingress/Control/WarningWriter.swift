@@ -1,7 +1,7 @@
 import Basics
-import Informers
-import Keyspace
+import Logging
 import Objects
+import Reconciling
 import Store
 import Views
 
@@ -13,11 +13,11 @@ struct WarningWriter {
 
     private let store: any Store
     private let hostName: String
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private var recorder = EventRecorder()
     private var due: [EventRecord: MonotonicTime] = [:]
 
-    init(store: any Store, hostName: String, log: @escaping @Sendable (String) -> Void) {
+    init(store: any Store, hostName: String, log: Logger) {
         self.store = store
         self.hostName = hostName
         self.log = log
@@ -42,7 +42,8 @@ struct WarningWriter {
                 try await write(warning, lease: lease.id)
                 due[warning] = now.advanced(milliseconds: Self.repeatMilliseconds)
             } catch {
-                log("Ingress \(warning.regarding.name): \(warning.message) (no Event: \(error))")
+                log.warning(
+                    "Ingress \(warning.regarding.name): \(warning.message) (no Event: \(error))")
                 due[warning] = now.advanced(milliseconds: 30_000)
             }
         }

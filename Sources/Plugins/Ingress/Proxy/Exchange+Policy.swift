@@ -1,6 +1,5 @@
 import Basics
 import HTTP
-import Informers
 import NIOCore
 import NIOPosix
 

@@ -1,3 +1,4 @@
+import Basics
 import HTTP
 import NIOCore
 
@@ -177,7 +178,9 @@ final class Exchange {
         }
         let blamesEndpoint = failure == .unreachable || failure == .lost
         if blamesEndpoint { failed.append(endpoint) }
-        if blamesEndpoint || !retries { worker.log("\(request.host): \(endpoint): \(reason)") }
+        if blamesEndpoint || !retries {
+            worker.log.warning("\(request.host): \(endpoint): \(reason)")
+        }
         if retries { attempt() } else { refuse(Refusal(502, "the backend failed: \(reason)")) }
     }
 

@@ -1,6 +1,6 @@
 import Basics
 import HTTP
-import Informers
+package import Logging
 package import NIOCore
 import NIOPosix
 import NIOSSL
@@ -11,11 +11,11 @@ package final class Proxy: Sendable {
     let passwords = PasswordFiles([:])
     private let group: any EventLoopGroup
     private let workers: [Worker]
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
 
-    package init(group: any EventLoopGroup, log: @escaping @Sendable (String) -> Void) {
+    package init(group: any EventLoopGroup, log: Logger) {
         let throttled = ThrottledLog(log)
-        let log: @Sendable (String) -> Void = { throttled.line($0) }
+        let log = Logger(lines: throttled.line)
         self.group = group
         self.log = log
         workers = group.makeIterator().map { [passwords] in

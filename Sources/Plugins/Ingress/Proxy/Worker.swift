@@ -1,6 +1,6 @@
 import Basics
 import HTTP
-import Informers
+import Logging
 import NIOCore
 
 /// In seconds.
@@ -35,7 +35,7 @@ protocol Supervised: AnyObject {
 final class Worker: @unchecked Sendable {
     // Sendable because it is used on `loop` only.
     let loop: any EventLoop
-    let log: @Sendable (String) -> Void
+    let log: Logger
     let passwords: PasswordFiles
     var passwordChecks = 0
     private(set) var router = Router()
@@ -45,7 +45,7 @@ final class Worker: @unchecked Sendable {
     private var drained: EventLoopPromise<Void>?
     private(set) var isDraining = false
 
-    init(loop: any EventLoop, passwords: PasswordFiles, log: @escaping @Sendable (String) -> Void) {
+    init(loop: any EventLoop, passwords: PasswordFiles, log: Logger) {
         self.loop = loop
         self.passwords = passwords
         self.log = log

@@ -1,9 +1,9 @@
 import Basics
 import Documents
-package import Informers
 import Kinds
 package import Objects
 import RE2
+package import Reconciling
 import Views
 
 /// What the Ingresses of one revision ask for: routes, certificates and warnings. Pure.

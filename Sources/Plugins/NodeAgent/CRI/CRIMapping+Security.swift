@@ -1,5 +1,6 @@
-import CRI
-import NodeResources
+import CRIClient
+import PodRules
+import PodRuntime
 import Views
 
 extension CRIMapping {

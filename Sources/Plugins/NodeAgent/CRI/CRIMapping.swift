@@ -1,8 +1,11 @@
+import AgentCore
 import Basics
-public import CRI
+public import CRIClient
 import Documents
-public import NodeResources
 import Objects
+import PodRules
+public import PodRuntime
+public import Resources
 import Views
 
 /// Translates pods into CRI messages. Pure.

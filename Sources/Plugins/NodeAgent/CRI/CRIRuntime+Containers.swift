@@ -1,5 +1,7 @@
+public import AgentCore
 import Basics
-import CRI
+import CRIClient
+public import PodRuntime
 import Views
 
 extension CRIRuntime {

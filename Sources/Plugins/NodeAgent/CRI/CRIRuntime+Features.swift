@@ -1,4 +1,6 @@
-import CRI
+public import AgentCore
+import CRIClient
+import PodRuntime
 import Views
 
 extension CRIRuntime {

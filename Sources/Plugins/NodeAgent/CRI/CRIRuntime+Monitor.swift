@@ -1,7 +1,9 @@
+import AgentCore
 import Basics
-import CRI
+import CRIClient
 import Glibc
 import Host
+import PodRuntime
 
 extension CRIRuntime {
     /// A shorter outage, such as a restart of the runtime, leaves the node Ready.

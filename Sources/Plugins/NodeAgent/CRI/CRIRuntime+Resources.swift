@@ -1,6 +1,9 @@
-import CRI
+public import AgentCore
+import CRIClient
 public import Documents
-public import NodeResources
+import PodRules
+public import PodRuntime
+public import Resources
 import Views
 
 extension CRIRuntime {

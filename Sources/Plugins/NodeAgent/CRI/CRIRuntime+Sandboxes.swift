@@ -1,6 +1,8 @@
-import CRI
+public import AgentCore
+import CRIClient
 import Glibc
-import NodeResources
+public import PodRuntime
+import Resources
 import Views
 
 extension CRIRuntime {

@@ -1,5 +1,7 @@
+public import AgentCore
 import Basics
-import CRI
+import CRIClient
+import PodRuntime
 public import Streams
 
 extension CRIRuntime {

@@ -1,10 +1,13 @@
+import AgentCore
 public import Basics
 import CMartlet
-import CRI
+import CRIClient
 import Host
+public import Logging
 public import NIOCore
 import NIOPosix
-import NodeResources
+public import PodRuntime
+import Resources
 
 /// Runs containers from images through CRI v1.
 ///
@@ -45,7 +48,7 @@ public final class CRIRuntime: ContainerRuntime {
     let execs: ExecReaper = ExecReaper()
     let mapping: CRIMapping
     let state: Watched<State>
-    let log: @Sendable (String) -> Void
+    let log: Logger
     private let network: PodNetwork
     let daemon: Containerd?
 
@@ -53,7 +56,7 @@ public final class CRIRuntime: ContainerRuntime {
     public init(
         _ backend: Backend, directory: String, nodeName: String, clusterID: String,
         podRange: IPNetwork?, node: NodeNetwork = NodeNetwork(), group: any EventLoopGroup,
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) async throws {
         try Files.makeDirectories(directory)
         let network = try PodNetwork(
@@ -65,7 +68,7 @@ public final class CRIRuntime: ContainerRuntime {
             let files = ContainerdFiles(nodeDirectory: directory, clusterID: clusterID)
             let daemon = Containerd(files)
             try await daemon.start(network: network, mirrors: mirrors) { text in
-                log(text)
+                log.warning(text)
                 state.value.handler(.warning(reason: "ContainerRuntimeRestarted", message: text))
             }
             self.daemon = daemon
@@ -198,7 +201,7 @@ public final class CRIRuntime: ContainerRuntime {
             } catch {
                 if Task.isCancelled { return }
                 let message: String = "\(step): \(error)"
-                log(message)
+                log.warning(message)
                 state.value.handler(.warning(reason: "FailedKillPod", message: message))
                 try? await Task.sleep(for: .milliseconds(pause))
                 pause = min(pause * 2, 10_000)

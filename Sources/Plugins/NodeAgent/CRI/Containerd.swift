@@ -1,9 +1,11 @@
+import AgentCore
 import Basics
 import CMartlet
 import CNode
 import Glibc
 import Host
 import NIOPosix
+import PodRuntime
 
 /// Supervises a node's private containerd. It ends with the agent; its containers do not.
 public final class Containerd: Sendable {

@@ -1,6 +1,7 @@
 import Basics
 import Glibc
 import Host
+import PodRuntime
 
 /// Kills commands whose clients have left.
 ///

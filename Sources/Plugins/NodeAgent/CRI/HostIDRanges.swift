@@ -1,3 +1,4 @@
+import AgentCore
 import Glibc
 import Host
 

@@ -1,6 +1,7 @@
+public import AgentCore
 public import Documents
 import Host
-public import NodeResources
+public import Resources
 
 /// What runs containers, shaped after CRI v1.
 ///
@@ -104,7 +105,7 @@ public struct Mount: Sendable, Hashable {
     public var propagation: String?
     public var isRecursivelyReadOnly: Bool = false
 
-    var components: [Substring] { containerPath.pathParts }
+    package var components: [Substring] { containerPath.pathParts }
 
     public init(hostPath: String, containerPath: String, isReadOnly: Bool) {
         self.hostPath = hostPath
@@ -155,9 +156,14 @@ public struct ContainerConfiguration: Sendable, Hashable {
 
 /// Where the kernel accounts for a running container.
 public struct ContainerProcess: Sendable {
-    let id: Int32
+    package let id: Int32
     /// Nil on the process runtime.
-    let cgroup: Cgroup?
+    package let cgroup: Cgroup?
+
+    package init(id: Int32, cgroup: Cgroup?) {
+        self.id = id
+        self.cgroup = cgroup
+    }
 }
 
 public struct ExecResult: Sendable, Hashable {

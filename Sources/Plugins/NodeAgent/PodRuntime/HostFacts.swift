@@ -2,26 +2,26 @@ import Basics
 import CMartlet
 import Glibc
 import Host
-import NodeResources
 import Objects
+package import Resources
 
 /// What the node says of itself.
-struct HostFacts: Sendable {
+package struct HostFacts: Sendable {
     var hostname: String
-    var kernel: String
-    var osImage: String
-    var architecture: String
-    var machineID: String
-    var bootID: String
-    var systemUUID: String
-    var processors: Int64
-    var memoryBytes: Int64
-    var diskBytes: Int64
-    var hostIP: String
-    var settings: NodeSettings = NodeSettings()
+    package var kernel: String
+    package var osImage: String
+    package var architecture: String
+    package var machineID: String
+    package var bootID: String
+    package var systemUUID: String
+    package var processors: Int64
+    package var memoryBytes: Int64
+    package var diskBytes: Int64
+    package var hostIP: String
+    package var settings: NodeSettings = NodeSettings()
 
     /// Blocking reads of /proc and /etc.
-    static func read(directory: String) -> HostFacts {
+    package static func read(directory: String) -> HostFacts {
         var name = utsname()
         unsafe uname(&name)
         var disk = statvfs()
@@ -75,7 +75,7 @@ struct HostFacts: Sendable {
     }
 
     /// What is left for pods.
-    var allocatable: ResourceAmounts {
+    package var allocatable: ResourceAmounts {
         let capacity: ResourceAmounts = [
             "cpu": processors * 1000, "memory": memoryBytes, "ephemeral-storage": diskBytes,
             "pods": settings.podsMax,

@@ -1,18 +1,19 @@
+package import AgentCore
 import Basics
 import CMartlet
 import Glibc
-import Host
+package import Host
 import Views
 
 /// The files that containers have on either runtime. Blocking.
 extension PodDirectory {
-    var resolver: String { path + "/resolv.conf" }
+    package var resolver: String { path + "/resolv.conf" }
 
     private func folder(_ name: String, _ attempt: Int) -> String {
         containerPath(Self.containerDirectory(name: name, attempt: attempt))
     }
 
-    func prepare(_ container: ContainerConfiguration) throws(FileError) {
+    package func prepare(_ container: ContainerConfiguration) throws(FileError) {
         let folder: String = folder(container.name, container.attempt)
         Files.remove(folder)
         try Files.makeDirectories(folder)
@@ -24,7 +25,7 @@ extension PodDirectory {
     }
 
     /// The container's volumes and the files that the agent provides, outer mounts first.
-    func mounts(of container: ContainerConfiguration) -> [Mount] {
+    package func mounts(of container: ContainerConfiguration) -> [Mount] {
         let target: String = CoreV1.Container(container.spec).terminationMessagePath
         let message = Mount(
             hostPath: folder(container.name, container.attempt) + "/termination-log",
@@ -49,12 +50,12 @@ extension PodDirectory {
     }
 
     /// Records that the whole node stops, so that the container's exit code is not its result.
-    func markStopped(_ container: RuntimeContainer) throws(FileError) {
+    package func markStopped(_ container: RuntimeContainer) throws(FileError) {
         try Files.write([], to: folder(container.name, container.attempt) + "/stopped")
     }
 
     /// Adds what the files say about a container that has ended.
-    func ended(_ container: RuntimeContainer) -> RuntimeContainer {
+    package func ended(_ container: RuntimeContainer) -> RuntimeContainer {
         let folder: String = folder(container.name, container.attempt)
         var result: RuntimeContainer = container
         if Files.exists(folder + "/stopped") { result.state = .lost }
@@ -73,7 +74,7 @@ extension PodDirectory {
         return result
     }
 
-    func remove(_ container: RuntimeContainer) {
+    package func remove(_ container: RuntimeContainer) {
         Files.remove(folder(container.name, container.attempt))
         let log: String = logPath(container: container.name, attempt: container.attempt)
         Files.remove(log)
@@ -81,14 +82,14 @@ extension PodDirectory {
     }
 
     /// Discards the volumes in memory. Unmounting fails for all others.
-    func unmountVolumes() {
+    package func unmountVolumes() {
         for name in Files.list(volumes) {
             let path: String = volumes + "/" + name
             if unsafe martlet_unmount(path) == 0 { unsafe rmdir(path) }
         }
     }
 
-    func remove() {
+    package func remove() {
         unmountVolumes()
         Files.remove(path)
     }

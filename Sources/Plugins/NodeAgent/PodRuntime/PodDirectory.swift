@@ -1,29 +1,36 @@
+package import AgentCore
 import Basics
 import Documents
-import Host
+package import Host
 import Objects
 
 /// The files of one pod on this node. See docs/formats/pod-state.md.
-struct PodDirectory: Sendable {
-    let path: String
+package struct PodDirectory: Sendable {
+    package let path: String
 
-    var volumes: String { path + "/volumes" }
-    var hosts: String { path + "/hosts" }
+    package init(path: String) {
+        self.path = path
+    }
 
-    func containerPath(_ directory: String) -> String { path + "/containers/" + directory }
-    func logPath(container: String, attempt: Int) -> String {
+    package var volumes: String { path + "/volumes" }
+    package var hosts: String { path + "/hosts" }
+
+    package func containerPath(_ directory: String) -> String { path + "/containers/" + directory }
+    package func logPath(container: String, attempt: Int) -> String {
         path + "/logs/\(container)/\(attempt).log"
     }
 
-    static func containerDirectory(name: String, attempt: Int) -> String { "\(name)_\(attempt)" }
+    package static func containerDirectory(name: String, attempt: Int) -> String {
+        "\(name)_\(attempt)"
+    }
 
-    func make() throws(FileError) {
+    package func make() throws(FileError) {
         try Files.makeDirectories(path + "/containers")
         try Files.makeDirectories(path + "/logs")
         try Files.makeDirectories(volumes, mode: 0o755)
     }
 
-    func save(_ sandbox: PodSandbox, usesHostNetwork: Bool) throws(FileError) {
+    package func save(_ sandbox: PodSandbox, usesHostNetwork: Bool) throws(FileError) {
         let json: JSON = [
             "format": 1, "id": .string(sandbox.id), "namespace": .string(sandbox.namespace),
             "name": .string(sandbox.name), "ip": .string(sandbox.ip),
@@ -32,7 +39,7 @@ struct PodDirectory: Sendable {
         try Files.replace(path + "/sandbox.json", with: json.bytes())
     }
 
-    func load() -> (sandbox: PodSandbox, usesHostNetwork: Bool)? {
+    package func load() -> (sandbox: PodSandbox, usesHostNetwork: Bool)? {
         guard let bytes = try? Files.read(path + "/sandbox.json"),
             let json = try? JSON.parse(bytes), json["format"]?.intValue == 1,
             let id = json["id"]?.stringValue
@@ -44,14 +51,14 @@ struct PodDirectory: Sendable {
         return (sandbox, json["hostNetwork"]?.boolValue ?? false)
     }
 
-    var shimPID: Int32? {
+    package var shimPID: Int32? {
         Files.readText(path + "/shim.pid").flatMap {
             Int32($0.split(separator: "\n").first ?? "")
         }
     }
 
     /// What was created here, by name and attempt; `isAlive` tells whether the shim is.
-    func containers(isAlive: Bool) -> [RuntimeContainer] {
+    package func containers(isAlive: Bool) -> [RuntimeContainer] {
         var found: [RuntimeContainer] = []
         for directory in Files.list(path + "/containers") {
             guard let container = container(directory, isAlive: isAlive) else { continue }
@@ -60,7 +67,7 @@ struct PodDirectory: Sendable {
         return found.sorted { ($0.name, $0.attempt) < ($1.name, $1.attempt) }
     }
 
-    func container(_ directory: String, isAlive: Bool) -> RuntimeContainer? {
+    package func container(_ directory: String, isAlive: Bool) -> RuntimeContainer? {
         let base = containerPath(directory)
         guard let bytes = try? Files.read(base + "/container.json"),
             let json = try? JSON.parse(bytes), json["format"]?.intValue == 1,
@@ -89,7 +96,7 @@ struct PodDirectory: Sendable {
         return container
     }
 
-    func save(_ container: RuntimeContainer) throws(FileError) {
+    package func save(_ container: RuntimeContainer) throws(FileError) {
         let directory = Self.containerDirectory(name: container.name, attempt: container.attempt)
         let json: JSON = [
             "format": 1, "id": .string(container.id), "sandbox": .string(container.sandbox),

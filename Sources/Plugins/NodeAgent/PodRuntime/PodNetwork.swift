@@ -1,4 +1,5 @@
-import Basics
+package import AgentCore
+package import Basics
 import CMartlet
 import Host
 
@@ -6,12 +7,12 @@ import Host
 ///
 /// The bridge has the first address of the node's pod range. Without root there is no bridge, and
 /// the range is mapped into 127.64.0.0/10 at an offset chosen by the cluster's id.
-struct PodNetwork: Sendable {
+package struct PodNetwork: Sendable {
     static let prefixLengths: ClosedRange<Int> = 16...30
 
-    let isIsolated: Bool
-    let range: IPNetwork
-    let bridge: String
+    package let isIsolated: Bool
+    package let range: IPNetwork
+    package let bridge: String
     let node: NodeNetwork
     /// The bridge that all nodes shared in release 0.1, and this node's links on it.
     private let legacy: (bridge: String, linkPrefix: String)
@@ -22,7 +23,7 @@ struct PodNetwork: Sendable {
     /// Pod uids by address.
     private var owners: [UInt32: String] = [:]
 
-    init(
+    package init(
         clusterID: String, nodeName: String, range wanted: IPNetwork?, isIsolated: Bool,
         node: NodeNetwork = NodeNetwork()
     ) throws(RuntimeError) {
@@ -43,16 +44,16 @@ struct PodNetwork: Sendable {
         legacy = (shared, shared + String(slot, radix: 16) + "-")
     }
 
-    var gateway: UInt32 { base | 1 }
-    var prefixLength: Int32 { Int32(range.prefixLength) }
+    package var gateway: UInt32 { base | 1 }
+    package var prefixLength: Int32 { Int32(range.prefixLength) }
 
     /// Whether an earlier agent left the bridge with another range.
-    var hasMoved: Bool {
+    package var hasMoved: Bool {
         let present: UInt32 = unsafe martlet_net_address(bridge)
         return isIsolated && present != 0 && present != gateway
     }
 
-    func makeBridge() throws(RuntimeError) {
+    package func makeBridge() throws(RuntimeError) {
         guard isIsolated, node.cni == nil else { return }
         let error: Int32 = unsafe martlet_net_bridge(bridge, gateway, prefixLength)
         guard error == 0 else {
@@ -62,7 +63,7 @@ struct PodNetwork: Sendable {
     }
 
     /// Removes host ends that no pod of `addresses` owns, and a legacy bridge without pods.
-    func removeLeftovers(keeping addresses: [UInt32]) {
+    package func removeLeftovers(keeping addresses: [UInt32]) {
         guard isIsolated else { return }
         let kept: [String] = addresses.map { linkName($0) }
         for name in Self.links(bridge + "-") + Self.links(legacy.linkPrefix)
@@ -72,12 +73,12 @@ struct PodNetwork: Sendable {
         if Self.links(legacy.bridge) == [legacy.bridge] { unsafe martlet_net_delete(legacy.bridge) }
     }
 
-    func removeBridge() {
+    package func removeBridge() {
         if isIsolated { unsafe martlet_net_delete(bridge) }
     }
 
     /// The pod's previous address if it is still usable, else the one that was free the longest.
-    mutating func allocate(for uid: String, previous: UInt32?) -> UInt32? {
+    package mutating func allocate(for uid: String, previous: UInt32?) -> UInt32? {
         if let previous, contains(previous), previous != gateway, owners[previous] ?? uid == uid {
             owners[previous] = uid
             return previous
@@ -92,17 +93,17 @@ struct PodNetwork: Sendable {
     }
 
     /// Marks the address of a pod that was found. A running pod wins over a stopped one.
-    mutating func claim(_ address: UInt32, for uid: String, isRunning: Bool) {
+    package mutating func claim(_ address: UInt32, for uid: String, isRunning: Bool) {
         guard contains(address), isRunning || owners[address] == nil else { return }
         owners[address] = uid
         last = max(last, address & hostMask)
     }
 
-    mutating func release(_ address: UInt32, of uid: String) {
+    package mutating func release(_ address: UInt32, of uid: String) {
         if owners[address] == uid { owners[address] = nil }
     }
 
-    func linkName(_ address: UInt32) -> String {
+    package func linkName(_ address: UInt32) -> String {
         guard contains(address) else {
             return legacy.linkPrefix + Self.hexadecimal(UInt64(address), digits: 2)
         }
@@ -119,15 +120,15 @@ struct PodNetwork: Sendable {
     }
 
     /// The low digits of a number, at most 15.
-    static func hexadecimal(_ value: UInt64, digits: Int) -> String {
+    package static func hexadecimal(_ value: UInt64, digits: Int) -> String {
         String(String(value | 1 << 63, radix: 16).suffix(digits))
     }
 
-    static func text(_ address: UInt32) -> String {
+    package static func text(_ address: UInt32) -> String {
         [24, 16, 8, 0].map { String(address >> UInt32($0) & 0xff) }.joined(separator: ".")
     }
 
-    static func parse(_ text: String) -> UInt32? {
+    package static func parse(_ text: String) -> UInt32? {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)
             .compactMap { UInt8($0) }
         guard parts.count == 4 else { return nil }

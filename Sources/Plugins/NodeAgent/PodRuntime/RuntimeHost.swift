@@ -1,6 +1,7 @@
+public import AgentCore
 public import Basics
 public import NIOCore
-import NIOPosix
+package import NIOPosix
 
 /// What a runtime and its agent share: the node's directory, network and threads.
 public struct RuntimeHost: Sendable {
@@ -11,15 +12,30 @@ public struct RuntimeHost: Sendable {
     /// The node's InternalIP.
     public let address: String
     public let group: any EventLoopGroup
-    let directory: String
+    package let directory: String
     /// What hostPath volumes must not show.
-    let hiddenPaths: [String]
-    let pool: NIOThreadPool
+    package let hiddenPaths: [String]
+    package let pool: NIOThreadPool
 
-    func pod(_ uid: String) -> PodDirectory { PodDirectory(path: directory + "/pods/" + uid) }
+    package init(
+        isolation: Isolation, podRange: IPNetwork, address: String, group: any EventLoopGroup,
+        directory: String, hiddenPaths: [String], pool: NIOThreadPool
+    ) {
+        self.isolation = isolation
+        self.podRange = podRange
+        self.address = address
+        self.group = group
+        self.directory = directory
+        self.hiddenPaths = hiddenPaths
+        self.pool = pool
+    }
+
+    package func pod(_ uid: String) -> PodDirectory {
+        PodDirectory(path: directory + "/pods/" + uid)
+    }
 
     /// Runs file operations on the pool. An error without a reason of its own gets `reason`.
-    func blocking<Value: Sendable>(
+    package func blocking<Value: Sendable>(
         _ reason: String = "Error", _ body: @escaping @Sendable () throws -> Value
     ) async throws(RuntimeError) -> Value {
         do {

@@ -1,3 +1,4 @@
+public import AgentCore
 public import Streams
 
 /// The part of a runtime that connects clients to running pods.

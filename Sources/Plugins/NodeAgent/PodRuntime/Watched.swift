@@ -1,7 +1,7 @@
 import Basics
 
 /// A value under a lock, on which tasks can wait for a condition.
-final class Watched<Value: Sendable>: Sendable {
+package final class Watched<Value: Sendable>: Sendable {
     private struct Waiter: Sendable {
         var condition: @Sendable (Value) -> Bool
         var continuation: CheckedContinuation<Void, Never>
@@ -15,12 +15,12 @@ final class Watched<Value: Sendable>: Sendable {
 
     private let state: Locked<State>
 
-    init(_ value: Value) { state = Locked(State(value: value)) }
+    package init(_ value: Value) { state = Locked(State(value: value)) }
 
-    var value: Value { state.withLock { $0.value } }
+    package var value: Value { state.withLock { $0.value } }
 
     @discardableResult
-    func update<Output: Sendable>(_ change: @Sendable (inout Value) -> Output) -> Output {
+    package func update<Output: Sendable>(_ change: @Sendable (inout Value) -> Output) -> Output {
         let (output, woken) = state.withLock { state -> (Output, [Int: Waiter]) in
             let output: Output = change(&state.value)
             let value: Value = state.value
@@ -33,7 +33,7 @@ final class Watched<Value: Sendable>: Sendable {
     }
 
     /// Returns when the condition holds or the task is cancelled.
-    func wait(until condition: @escaping @Sendable (Value) -> Bool) async {
+    package func wait(until condition: @escaping @Sendable (Value) -> Bool) async {
         let token: Int = state.withLock { state in
             state.lastToken += 1
             return state.lastToken
@@ -52,7 +52,9 @@ final class Watched<Value: Sendable>: Sendable {
         }
     }
 
-    func wait(milliseconds: UInt64, until condition: @escaping @Sendable (Value) -> Bool) async {
+    package func wait(milliseconds: UInt64, until condition: @escaping @Sendable (Value) -> Bool)
+        async
+    {
         await interruptible {
             await self.wait(until: condition)
         } by: {
@@ -63,7 +65,7 @@ final class Watched<Value: Sendable>: Sendable {
 
 /// Runs `work`. If `interruption` returns first, cancels the work and returns nil.
 @discardableResult
-func interruptible<Output: Sendable>(
+package func interruptible<Output: Sendable>(
     _ work: @escaping @Sendable () async -> Output,
     by interruption: @escaping @Sendable () async -> Void
 ) async -> Output? {

@@ -1,7 +1,9 @@
+public import AgentCore
 import Basics
 import CMartlet
 import Glibc
 import Host
+public import PodRuntime
 import Views
 
 extension ProcessRuntime {

@@ -1,6 +1,9 @@
+public import AgentCore
 public import Documents
 import Host
-public import NodeResources
+public import PodRuntime
+public import Resources
+import Volumes
 
 extension ProcessRuntime {
     public var imageDirectory: String { host.directory }

@@ -1,6 +1,8 @@
+public import AgentCore
 import Basics
 import CMartlet
 import Host
+import PodRuntime
 public import Streams
 
 extension ProcessRuntime {

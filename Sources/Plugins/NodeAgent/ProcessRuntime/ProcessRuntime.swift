@@ -1,8 +1,10 @@
+public import AgentCore
 public import Basics
 import CMartlet
 import Host
 public import NIOCore
 import NIOPosix
+public import PodRuntime
 
 /// Runs containers as process trees of this host, out of its own file system: images are recorded
 /// and nothing is pulled. One `martlet-shim` process per pod holds them and outlives the agent.

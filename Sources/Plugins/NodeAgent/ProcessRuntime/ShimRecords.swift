@@ -1,3 +1,4 @@
+import AgentCore
 import Basics
 
 /// Writes the NUL-terminated records that the shim reads. See docs/formats/pod-state.md.

@@ -1,6 +1,7 @@
 import Basics
 public import Documents
 import Objects
+import PodRules
 public import Views
 
 /// By resource name: `cpu` in millicores, everything else in whole units.
@@ -22,9 +23,6 @@ public func quantityText(_ amount: Int64, of resource: String) -> String {
 }
 
 extension CoreV1.PodSpec {
-    /// Without ephemeral containers, which have no resources or ports.
-    public var allContainers: [CoreV1.Container] { initContainers + containers }
-
     /// What the pod takes from the node, including its overhead and one of `pods`.
     public var totalRequests: ResourceAmounts {
         var total: ResourceAmounts = peak { $0.requests }

@@ -1,36 +1,45 @@
+package import AgentCore
 import Basics
 import Documents
 import Host
-import Informers
 import Kinds
-import Objects
+package import Logging
+package import Objects
+package import PodRuntime
+import Reconciling
 import Views
 
 /// The directory behind a PersistentVolumeClaim.
-struct ClaimedVolume: Sendable {
+package struct ClaimedVolume: Sendable {
     enum Origin: Sendable {
         case provisioned
         case local
         case hostPath(type: String)
     }
 
-    var path: String
+    package var path: String
     var origin: Origin
 }
 
 /// Finds the directories of a pod's claims, and deletes those of released, provisioned volumes.
-struct LocalStorage: Sendable {
+package struct LocalStorage: Sendable {
     /// On the Node: where the provisioner places its volumes.
-    static let pathAnnotation: String = "martlet.io/local-storage-path"
+    package static let pathAnnotation: String = "martlet.io/local-storage-path"
 
     let access: ObjectAccess
     let host: RuntimeHost
     let nodeName: String
 
-    var directory: String { host.directory + "/storage" }
+    package init(access: ObjectAccess, host: RuntimeHost, nodeName: String) {
+        self.access = access
+        self.host = host
+        self.nodeName = nodeName
+    }
+
+    package var directory: String { host.directory + "/storage" }
 
     /// By the volume's name in the pod.
-    func claims(of pod: Object) async throws(RuntimeError) -> [String: ClaimedVolume] {
+    package func claims(of pod: Object) async throws(RuntimeError) -> [String: ClaimedVolume] {
         var result: [String: ClaimedVolume] = [:]
         for volume in CoreV1.Pod(pod).spec.volumes {
             let isEphemeral: Bool = volume.ephemeral.exists
@@ -81,12 +90,12 @@ struct LocalStorage: Sendable {
     }
 
     /// Runs until the task is cancelled.
-    func reclaim(log: @escaping @Sendable (String) -> Void) async {
+    package func reclaim(log: Logger) async {
         let follower = ViewFollower(store: access.store, kinds: [.persistentVolume], log: log)
         await follower.run { _, changes in
             for volume in changes.compactMap(\.new) where isReclaimable(volume) {
                 while !Task.isCancelled, let problem = await delete(volume.key) {
-                    log("cannot delete the volume \(volume.name): \(problem)")
+                    log.warning("cannot delete the volume \(volume.name): \(problem)")
                     try? await Task.sleep(for: .seconds(5))
                 }
             }

@@ -1,28 +1,36 @@
+package import AgentCore
 import Basics
 import CMartlet
-import Documents
+package import Documents
 import Glibc
-import Host
-import NodeResources
-import Objects
+package import Host
+package import Objects
+package import PodRuntime
+import Resources
 import Views
 
 /// Lays volumes out as directories. Blocking.
-struct VolumeDirectory: Sendable {
+package struct VolumeDirectory: Sendable {
     /// The sandbox's volume directory; each volume is a directory of its own name in it.
-    let root: String
+    package let root: String
     let isolation: RuntimeHost.Isolation
     /// What no hostPath may reach.
-    let hiddenPaths: [String]
+    package let hiddenPaths: [String]
 
-    var canMount: Bool { isolation != .unprivileged }
+    package init(root: String, isolation: RuntimeHost.Isolation, hiddenPaths: [String]) {
+        self.root = root
+        self.isolation = isolation
+        self.hiddenPaths = hiddenPaths
+    }
+
+    package var canMount: Bool { isolation != .unprivileged }
 
     private static func failure(_ volume: String, _ text: String) -> RuntimeError {
         RuntimeError("FailedMount", "MountVolume.SetUp failed for volume \"\(volume)\" : \(text)")
     }
 
     /// Where the volume's content stands on the host.
-    func path(_ volume: JSON) -> String {
+    package func path(_ volume: JSON) -> String {
         if let host = volume.path("hostPath", "path")?.stringValue {
             return Files.resolved(host) ?? host
         }
@@ -31,7 +39,7 @@ struct VolumeDirectory: Sendable {
     }
 
     /// Makes or updates the pod's volumes. Without `claims`, only those made of API data.
-    func prepare(
+    package func prepare(
         _ pod: Object, facts: PodFacts, sources: ConfigSources, claims: [String: ClaimedVolume]?
     ) throws(RuntimeError) {
         let security: CoreV1.PodSecurityContext = CoreV1.Pod(pod).spec.securityContext
@@ -161,7 +169,7 @@ struct VolumeDirectory: Sendable {
     }
 
     /// Makes directories that a container's user can enter, whatever the agent's umask.
-    static func makeReadableDirectories(_ path: String) throws(FileError) {
+    package static func makeReadableDirectories(_ path: String) throws(FileError) {
         var current: String = path.startsAtRoot ? "" : "."
         for name in path.pathParts {
             current += "/" + name
@@ -172,7 +180,7 @@ struct VolumeDirectory: Sendable {
         }
     }
 
-    static func isBelow(_ path: String, _ parent: String) -> Bool {
+    package static func isBelow(_ path: String, _ parent: String) -> Bool {
         path == parent || parent == "/" || path.hasPrefix(parent + "/")
     }
 

@@ -1,17 +1,18 @@
+package import AgentCore
 import Basics
 import CMartlet
 import CNode
 import Glibc
-import Host
-import NodeResources
+package import Host
+package import Resources
 
 /// Operations on directories that containers can change at any moment. They work on descriptors,
 /// so that replacing an entry with a symbolic link cannot lead them out of the volume. Blocking.
-enum VolumeTree {
+package enum VolumeTree {
     private static let depthMax: Int = 200
 
     /// An open file or directory, never a symbolic link.
-    final class Entry {
+    package final class Entry {
         let descriptor: Int32
         let status: stat
 
@@ -45,7 +46,7 @@ enum VolumeTree {
         }
     }
 
-    static func diskUsage(_ path: String) -> DiskUsage {
+    package static func diskUsage(_ path: String) -> DiskUsage {
         var usage = DiskUsage()
         var linked: Set<ino_t> = []
         walk(Entry(path)) { entry in
@@ -70,7 +71,7 @@ enum VolumeTree {
     }
 
     /// Nil unless the path leads to a regular file inside the volume.
-    static func read(_ part: String, in volume: String, bytesMax: Int) -> String? {
+    package static func read(_ part: String, in volume: String, bytesMax: Int) -> String? {
         guard let entry = try? open(part, in: volume, creates: false),
             entry.status.st_mode & S_IFMT == S_IFREG,
             let bytes = entry.withPath({ try? Files.read($0, bytesMax: bytesMax) })
@@ -79,7 +80,8 @@ enum VolumeTree {
     }
 
     /// Opens a subPath. Missing directories are created with the volume's mode.
-    static func open(_ part: String, in volume: String, creates: Bool = true) throws(RuntimeError)
+    package static func open(_ part: String, in volume: String, creates: Bool = true)
+        throws(RuntimeError)
         -> Entry
     {
         let failure = RuntimeError(
@@ -102,7 +104,7 @@ enum VolumeTree {
     }
 
     /// Mounts an entry at a path that no container can change, for the runtime to mount from.
-    static func pin(_ entry: Entry, at target: String) throws(FileError) {
+    package static func pin(_ entry: Entry, at target: String) throws(FileError) {
         if entry.isDirectory {
             try Files.makeDirectories(target)
         } else if unsafe mknod(target, S_IFREG | 0o600, 0) != 0 {
@@ -115,7 +117,7 @@ enum VolumeTree {
     }
 
     /// Removes a folder of pins. It never descends into one, which would delete a volume's data.
-    static func unpinAll(in folder: String) {
+    package static func unpinAll(in folder: String) {
         for name in Files.list(folder) {
             unsafe martlet_unmount(folder + "/" + name)
             unsafe remove(folder + "/" + name)

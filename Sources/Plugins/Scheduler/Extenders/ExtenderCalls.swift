@@ -1,6 +1,6 @@
 import Basics
-import Informers
 import Objects
+import Reconciling
 
 /// The questions to extenders that are under way. They run in the background, so a slow extender
 /// delays only its own pods. Those take turns, because extenders may keep state between calls.

@@ -1,4 +1,4 @@
-import Informers
+import PodRules
 
 /// A profile's filters and scorers, prepared for one `PodNeeds` at one version of the cluster.
 struct NodeSearch: Sendable {

@@ -1,6 +1,5 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
 import Views

@@ -1,5 +1,5 @@
 import Documents
-import Informers
+import PodRules
 import Views
 
 struct NodeUnschedulable: FilterPlugin {

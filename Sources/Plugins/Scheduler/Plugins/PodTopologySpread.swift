@@ -1,6 +1,5 @@
 import Documents
 import Glibc
-import Informers
 import Objects
 import Views
 

@@ -1,7 +1,9 @@
 import Documents
-import Informers
 import Kinds
 import Objects
+import PodRules
+import Reconciling
+import ViewRules
 import Views
 
 /// The VolumeBinding, VolumeZone and VolumeRestrictions plugins for the claims of one pod.

@@ -1,6 +1,6 @@
 import Documents
-import Informers
 import Objects
+import ViewRules
 import Views
 
 /// How a pod affects the placement of other pods. The replicas of a template have equal values.

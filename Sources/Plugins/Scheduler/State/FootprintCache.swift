@@ -1,6 +1,6 @@
 import Documents
-import Informers
 import Objects
+import ViewRules
 import Views
 
 /// Gives the replicas of a controller one shared `Footprint`, without computing it for each.

@@ -1,6 +1,7 @@
 import Documents
-import Informers
 import Objects
+import PodRules
+import ViewRules
 import Views
 
 /// What a node offers, apart from its images.

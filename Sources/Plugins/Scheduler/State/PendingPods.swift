@@ -1,5 +1,5 @@
 import Basics
-import Informers
+import Reconciling
 
 /// The pods without a node: highest priority first, then oldest first among those queued together.
 struct PendingPods: Sendable {

@@ -1,6 +1,6 @@
 import Documents
-import Informers
 import Objects
+import PodRules
 import Views
 
 /// Everything that decides where a pod goes. Pods with equal needs share their results.

@@ -1,5 +1,5 @@
 import Documents
-import Informers
+import PodRules
 
 /// A division of the nodes by the value of one label.
 struct Topology: Sendable {

@@ -1,19 +1,20 @@
 import Basics
 import Documents
 import HTTP
+import Logging
 import NIOCore
 
 /// Keeps the Services' listeners open.
 struct ListenerSet {
     private let group: any EventLoopGroup
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private var services: [String: [AddressPort: HostListener]] = [:]
     /// Health check handlers read their current answer from here.
     private let wanted: Locked<[AddressPort: HostListener]> = Locked([:])
     private var closers: [AddressPort: @Sendable () async -> Void] = [:]
     private var failed: Set<AddressPort> = []
 
-    init(group: any EventLoopGroup, log: @escaping @Sendable (String) -> Void) {
+    init(group: any EventLoopGroup, log: Logger) {
         self.group = group
         self.log = log
     }
@@ -60,7 +61,9 @@ struct ListenerSet {
             }
             failed.remove(address)
         } catch {
-            if failed.insert(address).inserted { log("cannot open node port \(address): \(error)") }
+            if failed.insert(address).inserted {
+                log.warning("cannot open node port \(address): \(error)")
+            }
         }
     }
 

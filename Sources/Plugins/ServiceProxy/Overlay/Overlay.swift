@@ -1,7 +1,7 @@
 import Basics
-public import Informers
 import Kinds
 import Objects
+public import Reconciling
 import Views
 
 /// Keeps the routes to other hosts' pods in step with the Nodes. They outlive the process.

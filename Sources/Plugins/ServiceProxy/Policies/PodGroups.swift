@@ -1,8 +1,8 @@
 import Basics
 import Documents
-import Informers
 import Kinds
 import Objects
+import Reconciling
 import Views
 
 /// The addresses of the pods that policies name as peers. A group is listed once and then

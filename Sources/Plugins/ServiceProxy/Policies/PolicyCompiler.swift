@@ -1,8 +1,8 @@
 import Basics
 import Documents
-package import Informers
 import Kinds
 package import Objects
+package import Reconciling
 import Views
 
 /// What the NetworkPolicies allow the pods of one host, in one direction.

@@ -1,9 +1,9 @@
 import Basics
 import Host
-import Informers
 import Kinds
 public import ObjectCache
 import Objects
+import Reconciling
 
 /// Keeps the kernel's rules in step with NetworkPolicies.
 public final class PolicyEnforcer: Sendable {

@@ -1,4 +1,6 @@
 import ArgumentParser
+import Hosts
+import Supervisor
 
 struct AccessFlags: ParsableArguments {
     @Option(

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Basics
-import Joining
+import Hosts
+import Server
+import Supervisor
 
 /// `martlet agent`: one node agent.
 struct AgentCommand: AsyncParsableCommand {
@@ -62,7 +64,7 @@ struct AgentCommand: AsyncParsableCommand {
             }
             link?.whenSupervisorEnds { stop.raise() }
             let process = AgentProcess(
-                directory: directory, layout: layout, node: node, log: ProcessLog(), link: link,
+                directory: directory, layout: layout, node: node, log: .process, link: link,
                 kubernetes: kubernetes.options)
             try await process.run(until: stop) {
                 wasSignalled.withLock { $0 } ? .signal : .supervisorGone

@@ -1,4 +1,6 @@
 import ArgumentParser
+import Server
+import Supervisor
 
 /// `martlet check`
 struct CheckCommand: ParsableCommand {

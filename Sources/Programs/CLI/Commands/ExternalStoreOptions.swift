@@ -1,4 +1,6 @@
 import ArgumentParser
+import Hosts
+import Supervisor
 
 /// Where the state lies, if not in replicas of this cluster's own; for `martlet up` and
 /// `martlet server`. In brackets what kube-apiserver calls the same.

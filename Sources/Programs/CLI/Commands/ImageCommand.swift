@@ -1,5 +1,10 @@
+import AgentCore
 import ArgumentParser
-import NodeAgent
+import Host
+import Hosts
+import PodRuntime
+import Server
+import Supervisor
 
 /// `martlet image`: the images of all local nodes.
 struct ImageCommand: AsyncParsableCommand {
@@ -33,7 +38,7 @@ struct ImageCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await reportingErrors {
-                guard Files.exists(file), !Files.isFolder(file) else {
+                guard Files.exists(file), !Files.isDirectory(file) else {
                     throw CommandError("there is no file \(file)")
                 }
                 let reference: ImageReference? = name.flatMap { ImageReference($0) }

@@ -1,7 +1,7 @@
 public import ArgumentParser
 import Basics
 import Glibc
-public import Joining
+import Hosts
 import Objects
 
 extension HostRole: ExpressibleByArgument {}

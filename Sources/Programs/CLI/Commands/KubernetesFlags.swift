@@ -1,4 +1,5 @@
 import ArgumentParser
+import Hosts
 
 /// The flags that `martlet up` shares with the processes it starts.
 struct KubernetesFlags: ParsableArguments {

@@ -1,5 +1,7 @@
 import ArgumentParser
-import Cluster
+import Hosts
+import Server
+import Supervisor
 
 /// `martlet network`
 struct NetworkCommand: AsyncParsableCommand {

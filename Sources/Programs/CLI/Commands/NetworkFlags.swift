@@ -1,6 +1,6 @@
 import ArgumentParser
-import Cluster
 import ClusterDNS
+import Hosts
 import ServiceProxy
 
 /// The flags of the Service proxy, DNS and ingress.

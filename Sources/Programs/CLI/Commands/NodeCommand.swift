@@ -1,4 +1,5 @@
 import ArgumentParser
+import Hosts
 
 /// `martlet node`
 struct NodeCommand: ParsableCommand {

@@ -1,5 +1,5 @@
 import ArgumentParser
-import NodeResources
+import Resources
 
 /// The flags of the node agents.
 struct NodeFlags: ParsableArguments {

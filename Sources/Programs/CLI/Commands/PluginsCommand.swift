@@ -1,4 +1,7 @@
 import ArgumentParser
+import Hosts
+import Server
+import Supervisor
 
 /// `martlet plugins`: started by `martlet server`, never by hand.
 struct PluginsCommand: AsyncParsableCommand {

@@ -2,11 +2,13 @@ import ArgumentParser
 import Basics
 import Glibc
 import Host
+import Logging
+import Supervisor
 
 /// Configuration file, logs and users' plugins.
 struct ProcessFlags: ParsableArguments {
     /// Includes etcd's names, because `martlet server` takes its flags.
-    private static let levels: [String: ProcessLog.Level] = [
+    private static let levels: [String: Logger.Level] = [
         "debug": .info, "info": .info, "warn": .warning, "warning": .warning, "error": .error,
         "dpanic": .error, "panic": .error, "fatal": .error,
     ]
@@ -35,7 +37,7 @@ struct ProcessFlags: ParsableArguments {
 
     /// Only for the command that the user typed: a missing plugin must not stop a child's restart.
     func checkPlugins() throws {
-        for path in plugin where unsafe access(path, X_OK) != 0 || Host.Files.isDirectory(path) {
+        for path in plugin where unsafe access(path, X_OK) != 0 || Files.isDirectory(path) {
             throw ValidationError("--plugin \(path) is not an executable file")
         }
     }

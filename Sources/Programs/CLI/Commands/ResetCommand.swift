@@ -1,4 +1,6 @@
 import ArgumentParser
+import Hosts
+import Server
 
 /// `martlet reset`
 struct ResetCommand: AsyncParsableCommand {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Server
 
 struct RetentionFlags: ParsableArguments {
     @Option(

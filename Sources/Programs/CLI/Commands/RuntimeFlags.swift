@@ -1,5 +1,6 @@
 import ArgumentParser
-import NodeAgent
+import Hosts
+import PodRuntime
 
 /// The flags of `martlet up` that choose the container runtime.
 struct RuntimeFlags: ParsableArguments {

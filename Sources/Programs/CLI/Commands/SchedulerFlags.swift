@@ -1,5 +1,6 @@
 import ArgumentParser
 import Scheduler
+import Supervisor
 
 struct SchedulerFlags: ParsableArguments {
     @Option(

@@ -1,6 +1,10 @@
 import ArgumentParser
 import Basics
 import Glibc
+import Hosts
+import Logging
+import Server
+import Supervisor
 
 /// `martlet server`: one server process, of a cluster that `martlet up` laid out or, with etcd's
 /// flags, of one that they describe.
@@ -132,7 +136,7 @@ struct ServerCommand: AsyncParsableCommand {
         guard let store = external.store ?? layout.externalStore else { return nil }
         return ExternalServerProcess(
             directory: directory, replica: try layout.replica(replica ?? 1), external: store,
-            compactionSeconds: external.compactionSeconds, log: ProcessLog(), link: link,
+            compactionSeconds: external.compactionSeconds, log: .process, link: link,
             kubernetes: kubernetes.options)
     }
 
@@ -166,7 +170,7 @@ struct ServerCommand: AsyncParsableCommand {
         options.hashCheckMilliseconds = checks.corruptCheckMilliseconds ?? 0
         return ServerProcess(
             directory: directory, layout: layout, replica: try layout.replica(number),
-            log: ProcessLog(), link: link, snapshots: snapshots.schedule(for: directory),
+            log: .process, link: link, snapshots: snapshots.schedule(for: directory),
             options: options)
     }
 
@@ -178,8 +182,8 @@ struct ServerCommand: AsyncParsableCommand {
         var arguments = etcdFlags
         if let dataDir { arguments += ["--data-dir", dataDir] }
         let flags = try EtcdFlags(arguments: arguments, environment: Self.environment())
-        let log = ProcessLog()
-        for remark in flags.remarks { log.line(remark) }
+        let log = Logger.process
+        for remark in flags.remarks { log.info(remark) }
         let member = try EtcdMember(flags)
         var options = try member.serverOptions()
         options.kubernetes = kubernetes.options

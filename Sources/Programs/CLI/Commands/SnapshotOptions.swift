@@ -1,4 +1,6 @@
 import ArgumentParser
+import Hosts
+import Server
 
 /// Snapshots by the clock, for `martlet up` and `martlet server`.
 struct SnapshotOptions: ParsableArguments {

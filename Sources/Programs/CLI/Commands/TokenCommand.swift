@@ -1,7 +1,7 @@
 import ArgumentParser
 import Basics
 import Glibc
-import Joining
+import Hosts
 
 /// How the commands that manage hosts find their server.
 struct ServerDirectoryFlags: ParsableArguments {

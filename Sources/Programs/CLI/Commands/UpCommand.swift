@@ -1,5 +1,8 @@
 import ArgumentParser
 import Basics
+import Hosts
+import Server
+import Supervisor
 
 /// `martlet up`: a whole cluster on this machine, supervised.
 struct UpCommand: ParsableCommand {

@@ -1,3 +1,5 @@
+public import Server
+
 extension AutoCompaction {
     /// nil when it is off.
     public init?(_ flags: EtcdFlags) throws(EtcdFlags.Failure) {

@@ -1,14 +1,19 @@
+import Host
+import Hosts
+import Logging
 import NIOCore
 import NIOPosix
 import Replica
 import ReplicaCore
+import Server
+import Supervisor
 
 /// What a member without a directory is: one that a new cluster begins with, one that was added to
 /// a cluster, or one that lost its directory. The flags do not tell, and may be those of long ago.
 extension EtcdMember {
     /// Lays the folder out, once it is clear for which cluster. Answers nil if `stop` comes first.
     func layOut(
-        _ server: ServerOptions, _ log: ProcessLog, until stop: StopLatch
+        _ server: ServerOptions, _ log: Logger, until stop: StopLatch
     ) async throws -> ClusterLayout? {
         var layout = try layout()
         if try mustAsk(layout) {
@@ -37,7 +42,7 @@ extension EtcdMember {
     }
 
     private func ask(
-        _ layout: ClusterLayout, _ server: ServerOptions, _ log: ProcessLog, until stop: StopLatch
+        _ layout: ClusterLayout, _ server: ServerOptions, _ log: Logger, until stop: StopLatch
     ) async throws -> Bootstrap.Outcome? {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         // Nobody waits for connections that the other end is slow to close.
@@ -47,7 +52,7 @@ extension EtcdMember {
             clusterID: options.isExisting ? 0 : layout.clusterID, name: options.name,
             members: layout.members, tls: server.peerTLS, group: group, seed: 0)
         configuration.peerListener = server.peerListener
-        configuration.notice = { log.line("\(options.name): \($0)") }
+        configuration.notice = { log.info("\(options.name): \($0)") }
         let result = await withCheckedContinuation { continuation in
             BootstrapCall.start(configuration, isStopped: { stop.isRaised }) {
                 continuation.resume(returning: $0)

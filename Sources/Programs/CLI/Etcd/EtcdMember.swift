@@ -1,6 +1,10 @@
 import EtcdAPI
 import HTTP
+import Host
+import Hosts
 import Replica
+import Server
+import Supervisor
 
 /// A server that etcd's flags describe: its folder, the cluster's layout, and what it is told.
 struct EtcdMember {
@@ -16,7 +20,7 @@ struct EtcdMember {
 
     /// The layout that is in the folder, with this start's addresses, or that of the flags.
     func layout() throws(CommandError) -> ClusterLayout {
-        try Files.makeDirectory(directory.path, mode: 0o700)
+        try Files.ensureDirectory(directory.path, mode: 0o700)
         var layout: ClusterLayout
         if directory.hasLayout {
             layout = try directory.readLayout()
@@ -102,7 +106,7 @@ struct EtcdMember {
 
     private func text(_ file: String?) throws(JWTMint.Failure) -> String? {
         guard let file else { return nil }
-        do { return try Files.readText(file) } catch {
+        do { return try Files.loadText(file) } catch {
             throw JWTMint.Failure(description: "\(error)")
         }
     }
@@ -115,13 +119,13 @@ struct EtcdMember {
         }
         return TLSServerOptions(
             certificate: try certificate("cert-file", "key-file"),
-            clientAuthorityPEM: try authority.map { try Files.readText($0) },
+            clientAuthorityPEM: try authority.map { try Files.loadText($0) },
             clientCertificates: authority == nil ? .none : .required)
     }
 
     private func peerTLS() throws(CommandError) -> ReplicaConfiguration.PeerTLS {
         ReplicaConfiguration.PeerTLS(
-            authorityPEM: try Files.readText(try needed("peer-trusted-ca-file")),
+            authorityPEM: try Files.loadText(try needed("peer-trusted-ca-file")),
             certificate: try certificate("peer-cert-file", "peer-key-file"))
     }
 

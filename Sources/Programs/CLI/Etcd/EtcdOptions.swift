@@ -1,5 +1,6 @@
 import Basics
 import EtcdAPI
+public import Server
 
 /// One member as etcd's flags describe it.
 public struct EtcdOptions: Sendable {

@@ -1,4 +1,5 @@
 import EtcdAPI
+import Server
 
 /// What `--auth-token` and `--auth-token-ttl` say.
 public enum EtcdTokens: Sendable, Hashable {

@@ -4,6 +4,7 @@ import Documents
 import HTTP
 import NIOCore
 import NIOPosix
+import Supervisor
 
 /// The flags with which kubectl finds a cluster.
 struct APIConnectionOptions: ParsableArguments {

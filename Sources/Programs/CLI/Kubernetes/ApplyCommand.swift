@@ -3,7 +3,9 @@ import Basics
 import Documents
 import Glibc
 import History
+import Host
 import Objects
+import Supervisor
 
 struct ApplyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -46,17 +48,17 @@ struct ApplyCommand: AsyncParsableCommand {
     }
 
     private func objects(in path: String) throws -> [JSON] {
-        guard Files.isFolder(path + "/.") else {
-            let bytes: Bytes = try path == "-" ? standardInput() : Files.read(path)
+        guard Files.isDirectory(path + "/.") else {
+            let bytes: Bytes = try path == "-" ? standardInput() : Files.load(path)
             do { return try Manifests.parse(bytes) } catch {
                 throw CommandError("\(path): \(ChangeText.printable(error.message))")
             }
         }
         var found: [JSON] = []
-        for name in try Files.list(path).sorted() {
+        for name in try Files.names(path).sorted() {
             let inner: String = path + "/" + name
             let isManifest: Bool = [".yaml", ".yml", ".json"].contains { name.hasSuffix($0) }
-            if Files.isFolder(inner) ? recursive : isManifest { found += try objects(in: inner) }
+            if Files.isDirectory(inner) ? recursive : isManifest { found += try objects(in: inner) }
         }
         return found
     }

@@ -3,6 +3,7 @@ import Basics
 import Documents
 import Glibc
 import Objects
+import Supervisor
 
 /// How the history commands print their results.
 struct ChangeOutputOptions: ParsableArguments {

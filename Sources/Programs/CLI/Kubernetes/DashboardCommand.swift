@@ -2,6 +2,8 @@ import ArgumentParser
 import Basics
 import Documents
 import Glibc
+import Host
+import Supervisor
 
 import enum Host.Subprocess
 
@@ -38,7 +40,7 @@ struct DashboardCommand: AsyncParsableCommand {
         else { return }
         let path: String = home + "/martlet-dashboard.html"
         let page: String = "<meta http-equiv=\"refresh\" content=\"0;url=\(link)\">\n"
-        try Files.write(path, text: page, mode: 0o600)
+        try Files.save(path, text: page, mode: 0o600)
         let script: String = "xdg-open \"$0\" </dev/null >/dev/null 2>&1 &"
         _ = try await Subprocess.run("/bin/sh", ["-c", script, path])
     }

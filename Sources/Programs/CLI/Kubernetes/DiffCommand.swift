@@ -1,5 +1,6 @@
 import ArgumentParser
 import Documents
+import Supervisor
 
 struct DiffCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

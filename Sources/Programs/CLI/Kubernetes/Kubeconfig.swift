@@ -2,7 +2,9 @@ import Basics
 import Documents
 import Glibc
 import HTTP
+import Host
 import Objects
+import Supervisor
 
 import enum Host.Subprocess
 
@@ -22,7 +24,7 @@ struct Kubeconfig {
         /// From `KEY-data`, or from the file that `KEY` names.
         func content(_ key: String) throws -> String? {
             guard let data: String = text(key + "-data") else {
-                return try text(key).map { try Files.readText(resolve($0)) }
+                return try text(key).map { try Files.loadText(resolve($0)) }
             }
             guard case .success(let bytes) = Base64.decode(data) else {
                 throw CommandError("kubeconfig: \(key)-data is not base64")
@@ -42,7 +44,7 @@ struct Kubeconfig {
         var entries: [String: Entry] = [:]
         var current: String? = requested
         for file in try path.map({ [$0] }) ?? Self.defaultPaths() {
-            let bytes: Bytes = try Files.read(file)
+            let bytes: Bytes = try Files.load(file)
             let json: JSON
             do { json = try YAML.parse(bytes) } catch { throw CommandError("\(file): \(error)") }
             current = current ?? Entry(json: json).text("current-context")

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Documents
 import Glibc
+import Supervisor
 
 struct UndoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Keyspace
+import RemoteStore
 import Store
 
 /// `martlet store alarm`: as `etcdctl alarm`.

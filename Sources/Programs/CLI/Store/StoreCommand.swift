@@ -1,8 +1,9 @@
 import ArgumentParser
 import Basics
 import Glibc
-import Keyspace
+import RemoteStore
 import Store
+import Supervisor
 
 /// `martlet store`: the store's client, and its maintenance.
 struct StoreCommand: ParsableCommand {

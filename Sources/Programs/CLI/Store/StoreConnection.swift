@@ -1,10 +1,13 @@
 import ArgumentParser
 import Basics
 import HTTP
+import Hosts
 import NIOCore
 import NIOPosix
 import PKI
+import RemoteStore
 import Store
+import Supervisor
 
 /// How a store command finds the store: a data directory, or endpoints as etcdctl has them.
 struct StoreConnectionOptions: ParsableArguments {

@@ -1,6 +1,8 @@
 import Basics
+import Documents
 import EtcdMessages
 import HTTP
+import Supervisor
 
 /// Logs in where a user is given, as `etcdctl --user` does.
 enum StoreLogin {

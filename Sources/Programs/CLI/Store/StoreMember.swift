@@ -2,8 +2,10 @@ import ArgumentParser
 import Basics
 import EtcdAPI
 import HTTP
+import Hosts
 import ReplicaCore
 import Store
+import Supervisor
 
 struct StoreMember: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -2,8 +2,12 @@ import ArgumentParser
 import Basics
 import EtcdAPI
 import HTTP
+import Host
+import Hosts
+import RemoteStore
 import ReplicaCore
 import Store
+import Supervisor
 
 struct StoreMemberReplace: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Basics
 import HTTP
+import RemoteStore
 import Store
+import Supervisor
 
 struct StoreStatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -10,7 +10,7 @@ public struct HostCredentials: Sendable {
     /// Followed by the host's id, this is a group in its certificates.
     static let groupPrefix: String = "martlet:host:"
 
-    let authority: CertificateAuthority
+    package let authority: CertificateAuthority
 
     public init(_ authority: CertificateAuthority) { self.authority = authority }
 

@@ -1,8 +1,8 @@
 import Basics
 import Documents
 import HTTP
-import Keyspace
 import Objects
+import Store
 
 /// Stands before the API server's handler, because a joining host is not yet a user of the API.
 struct JoinHandler: HTTPHandler {

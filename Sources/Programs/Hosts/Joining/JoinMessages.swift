@@ -61,7 +61,7 @@ public struct HostIdentity: Codable, Sendable, Equatable {
 }
 
 public struct JoinRequest: Codable, Sendable {
-    var host: HostIdentity
+    package var host: HostIdentity
     var token: String?
 
     public init(_ host: HostIdentity, token: JoinToken? = nil) {

@@ -1,12 +1,14 @@
-public import Admission
 public import Basics
 public import HTTP
-import Keyspace
+import Identity
+public import LocalStore
+public import Logging
 import ObjectCache
 import Objects
 import PKI
+public import Pipeline
 import ReplicaCore
-public import Store
+import Store
 
 /// A server's side of joining: tokens, registration, certificates and removal.
 public final class JoinService: Sendable {
@@ -18,7 +20,7 @@ public final class JoinService: Sendable {
     private let hosts: HostRegistry
     private let tokens: TokenRegistry
     private let serverFiles: @Sendable () throws -> [String: Bytes]
-    private let log: @Sendable (String) -> Void
+    private let log: Logger
     private let revokedGroups: Locked<Set<String>> = Locked([])
 
     /// `admin` is nil on an external etcd. `serverFiles` reads the keys that all servers share.
@@ -26,7 +28,7 @@ public final class JoinService: Sendable {
         cluster: ClusterDescription, own: ServerAddress, credentials: HostCredentials,
         pipeline: WritePipeline, admin: (any StoreAdmin)?,
         serverFiles: @escaping @Sendable () throws -> [String: Bytes],
-        log: @escaping @Sendable (String) -> Void
+        log: Logger
     ) async throws {
         self.cluster = cluster
         self.own = own
@@ -117,7 +119,7 @@ public final class JoinService: Sendable {
             }
         }
         if isNew {
-            log("\(host.role) \(host.name) at \(host.address) joined with pods in \(range)")
+            log.info("\(host.role) \(host.name) at \(host.address) joined with pods in \(range)")
         }
         return JoinResponse(
             cluster: cluster, proof: credentials.proof(of: host), podCIDR: range,
@@ -152,7 +154,7 @@ public final class JoinService: Sendable {
         guard try await hosts.remove(name, revoking: true) || member != nil else {
             throw rejection(404, "there is no node \(name)")
         }
-        log("\(name) was removed from the cluster")
+        log.info("\(name) was removed from the cluster")
     }
 
     private func change(_ request: MemberRequest) async throws {

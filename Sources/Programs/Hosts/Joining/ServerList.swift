@@ -1,6 +1,5 @@
 import Basics
 public import HTTP
-import Keyspace
 import Objects
 public import Store
 

@@ -1,6 +1,5 @@
-import Basics
-import Keyspace
-import Store
+package import Basics
+package import Store
 
 extension Store {
     func record(_ key: Bytes) async throws -> KeyValue? {
@@ -16,7 +15,7 @@ extension Store {
     }
 
     /// Calls `body` with all records, and again after each change, until the task is cancelled.
-    func follow(_ prefix: Bytes, _ body: ([KeyValue]) -> Void) async {
+    package func follow(_ prefix: Bytes, _ body: ([KeyValue]) -> Void) async {
         while !Task.isCancelled {
             do {
                 let listed: RangeResponse = try await range(RangeRequest(.prefix(prefix)))

@@ -1,5 +1,4 @@
 import Basics
-import Keyspace
 import Store
 
 /// The join tokens. The store holds only hashes of their secrets.

@@ -1,19 +1,21 @@
-import APIServer
+package import APIServer
 import Basics
 import HTTP
+import Host
 import PKI
+import Supervisor
 
 extension AccessKeys {
     /// Creates the CA at its first use. Certificate and key are one file, so that servers that
     /// start together agree on both. The client certificate exists only in memory.
-    func frontProxy() throws -> FrontProxy {
+    package func frontProxy() throws -> FrontProxy {
         let path: String = directory.pkiPath + "/front-proxy-ca.pem"
         if !Files.exists(path) {
             let made = try CertificateAuthority.create(
                 commonName: "martlet-front-proxy-ca", now: .now())
             try create(path, made.pair.certificatePEM + "\n" + made.pair.keyPEM)
         }
-        let lines: [Substring] = try Files.readText(path).split(separator: "\n")
+        let lines: [Substring] = try Files.loadText(path).split(separator: "\n")
         let end: Int = lines.firstIndex(of: "-----END CERTIFICATE-----").map { $0 + 1 } ?? 0
         let pair = CertificatePair(
             certificatePEM: lines[..<end].joined(separator: "\n"),
@@ -25,7 +27,7 @@ extension AccessKeys {
             )
         }
         let issued: Locked<(certificate: TLSCertificate, renewal: WallTime)?> = Locked(nil)
-        let users: String = try Files.readText(directory.pkiPath + "/api-ca.crt")
+        let users: String = try Files.loadText(directory.pkiPath + "/api-ca.crt")
         return FrontProxy(authorityPEM: pair.certificatePEM, clientAuthorityPEM: users) {
             let now: WallTime = .now()
             if let known = issued.withLock({ $0 }), now < known.renewal { return known.certificate }

@@ -1,18 +1,25 @@
-import Access
+import Encryption
 import Glibc
-import Keyspace
-import PKI
-import Store
+import Host
+package import Logging
+package import PKI
+package import Store
+package import Supervisor
+package import Tokens
 
 /// The keys for tokens, Secrets and certificate requests. All servers of a cluster share them.
-struct AccessKeys {
+package struct AccessKeys {
     let directory: DataDirectory
 
+    package init(directory: DataDirectory) {
+        self.directory = directory
+    }
+
     /// Creates the key at its first use.
-    func tokenKey() throws(CommandError) -> TokenKey {
+    package func tokenKey() throws(CommandError) -> TokenKey {
         let path: String = directory.pkiPath + "/service-account.key"
         if !Files.exists(path) { try create(path, TokenKey().pem) }
-        let text: String = try Files.readText(path)
+        let text: String = try Files.loadText(path)
         guard let key = try? TokenKey(pem: text) else {
             throw CommandError(
                 "\(path) is not a P-256 private key in PEM: restore it, or remove it to get a new "
@@ -21,15 +28,15 @@ struct AccessKeys {
         return key
     }
 
-    func authority() throws -> CertificateAuthority {
+    package func authority() throws -> CertificateAuthority {
         let base: String = directory.pkiPath + "/api-ca"
         return try CertificateAuthority(
             pair: try CertificateFiles.pair(certificate: base + ".crt", key: base + ".key"))
     }
 
     /// The store as Kubernetes components use it. It encrypts Secrets once the key file exists.
-    func objectStore(
-        _ store: any Store, _ options: AccessOptions, _ log: ProcessLog
+    package func objectStore(
+        _ store: any Store, _ options: AccessOptions, _ log: Logger
     ) async throws(CommandError) -> any Store {
         let path: String = directory.pkiPath + "/secrets.keys"
         // Asked first, because another server may be creating the file and encrypting now.
@@ -41,7 +48,7 @@ struct AccessKeys {
             guard options.encryptsSecrets else { return store }
             try create(path, SecretKeys.generate())
         }
-        let text: String = try Files.readText(path)
+        let text: String = try Files.loadText(path)
         let keys: SecretKeys
         do { keys = try SecretKeys(file: text) } catch { throw CommandError("\(path): \(error)") }
         let encrypting = EncryptingStore(store, keys: keys)
@@ -49,11 +56,11 @@ struct AccessKeys {
         return encrypting
     }
 
-    private static func encryptExisting(_ store: EncryptingStore, _ log: ProcessLog) async {
+    private static func encryptExisting(_ store: EncryptingStore, _ log: Logger) async {
         while true {
             do {
                 let (rewritten, unreadable) = try await store.encryptExisting()
-                return log.line(
+                return log.info(
                     "Secret encryption: \(rewritten) rewritten, \(unreadable) without a key")
             } catch {
                 log.warning("Secret encryption will try again: \(error.message)")
@@ -65,8 +72,8 @@ struct AccessKeys {
     /// Never replaces a file, so servers that start together agree on one key.
     func create(_ path: String, _ text: String) throws(CommandError) {
         let temporary: String = "\(path).\(getpid())"
-        try Files.write(temporary, text: text + "\n", mode: 0o600)
-        defer { Files.removeTree(temporary) }
+        try Files.save(temporary, text: text + "\n", mode: 0o600)
+        defer { Files.remove(temporary) }
         if unsafe link(temporary, path) != 0, errno != EEXIST {
             throw Files.failure("cannot write", path)
         }

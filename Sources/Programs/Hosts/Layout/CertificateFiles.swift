@@ -1,6 +1,9 @@
 import Basics
 package import HTTP
+import Host
+package import Logging
 package import PKI
+package import Supervisor
 
 /// Certificates looked at where the names of their files are known: the TLS library knows none.
 package enum CertificateFiles {
@@ -10,7 +13,7 @@ package enum CertificateFiles {
     ) throws(CommandError) -> TLSCertificate {
         do throws(HTTPError) {
             return try TLSCertificate(
-                chainPath: certificate, keyPath: key, log: { ProcessLog().line($0) })
+                chainPath: certificate, keyPath: key, log: .process)
         } catch {
             throw CommandError(error.message)
         }
@@ -24,7 +27,7 @@ package enum CertificateFiles {
     ///   - warn: is told what the other side will not take; a clock that is put right may mend it.
     package static func own(
         _ folder: String, _ replica: String, _ name: String, authority: String,
-        warn: (String) -> Void
+        log: Logger
     ) throws(CommandError) -> (certificate: TLSCertificate, authorityPEM: String) {
         let path = "\(folder)/\(replica)/\(name).crt"
         let certificate = try shown(certificate: path, key: "\(folder)/\(replica)/\(name).key")
@@ -37,7 +40,7 @@ package enum CertificateFiles {
         }
         for (path, text) in [(path, pair.certificatePEM), (authorityPath, authorityPEM)] {
             if let reason = CertificatePair.invalidity(text, at: .now()) {
-                warn("\(path) \(reason): nobody takes it")
+                log.warning("\(path) \(reason): nobody takes it")
             }
         }
         return (certificate, authorityPEM)
@@ -47,10 +50,10 @@ package enum CertificateFiles {
     package static func server(
         _ folder: String, _ replica: String, _ name: String, authority: String,
         clientCertificates: TLSServerOptions.ClientCertificates = .optional,
-        warn: (String) -> Void
+        log: Logger
     ) throws(CommandError) -> TLSServerOptions {
         let (certificate, authorityPEM) = try own(
-            folder, replica, name, authority: authority, warn: warn)
+            folder, replica, name, authority: authority, log: log)
         return TLSServerOptions(
             certificate: certificate, clientAuthorityPEM: authorityPEM,
             clientCertificates: clientCertificates)
@@ -61,7 +64,7 @@ package enum CertificateFiles {
         certificate: String, key: String
     ) throws(CommandError) -> CertificatePair {
         let pair = CertificatePair(
-            certificatePEM: try Files.readText(certificate), keyPEM: try Files.readText(key))
+            certificatePEM: try Files.loadText(certificate), keyPEM: try Files.loadText(key))
         do throws(CertificatePair.Flaw) {
             try pair.check()
         } catch {
@@ -75,7 +78,7 @@ package enum CertificateFiles {
     }
 
     package static func authority(_ path: String) throws(CommandError) -> String {
-        let text = try Files.readText(path)
+        let text = try Files.loadText(path)
         guard CertificatePair.isCertificate(text) else {
             throw CommandError("\(path) is not a certificate in PEM")
         }

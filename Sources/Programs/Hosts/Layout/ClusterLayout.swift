@@ -1,5 +1,6 @@
 import Basics
 package import Documents
+package import Supervisor
 
 /// What `DATA-DIR/cluster.json` says: who belongs to the cluster, at which addresses and ports.
 package struct ClusterLayout: Sendable, Hashable {

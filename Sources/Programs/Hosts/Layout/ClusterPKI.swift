@@ -1,6 +1,8 @@
 package import Basics
 import FoundationEssentials
+import Host
 package import PKI
+import Supervisor
 
 /// The cluster's authorities and certificates under `DATA-DIR/pki`.
 ///
@@ -23,7 +25,7 @@ package struct ClusterPKI {
 
     package init(_ directory: DataDirectory, now: WallTime) throws {
         self.directory = directory
-        try Files.makeDirectory(directory.pkiPath, mode: 0o700)
+        try Files.ensureDirectory(directory.pkiPath, mode: 0o700)
         store = try Self.authority(directory, file: "ca", name: "martlet-store-ca", now: now)
         peer = try Self.authority(directory, file: "peer-ca", name: "martlet-peer-ca", now: now)
         api = try Self.authority(directory, file: "api-ca", name: "martlet-api-ca", now: now)
@@ -63,7 +65,7 @@ package struct ClusterPKI {
         if let joined { apiNames += joined.tlsNames + layout.nodes }
         for replica in layout.replicas {
             let folder = directory.pkiPath + "/" + replica.name
-            try Files.makeDirectory(folder, mode: 0o700)
+            try Files.ensureDirectory(folder, mode: 0o700)
             var names = Self.serverNames + ["kubernetes"]
             if !names.contains(replica.host) { names.append(replica.host) }
             for (authority, file) in [(store, "store"), (peer, "peer"), (api, "api")] {
@@ -92,16 +94,16 @@ package struct ClusterPKI {
                 commonName: "system:network:" + hostName(), organizations: ["system:network"],
                 isClient: true)
             try Self.write(
-                api.issue(network, now: now), directory.pkiPath + "/" + NetworkProcess.name)
+                api.issue(network, now: now), directory.pkiPath + "/" + DataDirectory.networkName)
         }
         if !layout.isStoreOnly {
-            try Files.write(directory.kubeconfigPath, text: text, mode: 0o600)
+            try Files.save(directory.kubeconfigPath, text: text, mode: 0o600)
         }
     }
 
     private static func write(_ pair: CertificatePair, _ base: String) throws(CommandError) {
-        try Files.write(base + ".crt", text: pair.certificatePEM + "\n", mode: 0o600)
-        try Files.write(base + ".key", text: pair.keyPEM + "\n", mode: 0o600)
+        try Files.save(base + ".crt", text: pair.certificatePEM + "\n", mode: 0o600)
+        try Files.save(base + ".key", text: pair.keyPEM + "\n", mode: 0o600)
     }
 }
 

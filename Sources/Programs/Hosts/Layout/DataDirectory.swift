@@ -1,8 +1,13 @@
 import Basics
 import Documents
+import Host
+package import Supervisor
 
 /// The folder that holds a cluster: names of what is in it, and the layout file.
 package struct DataDirectory: Sendable, Hashable {
+    /// Names the network process, its folder and its certificate.
+    package static let networkName: String = "network"
+
     /// Absolute path without a slash at the end.
     package let path: String
 
@@ -13,14 +18,14 @@ package struct DataDirectory: Sendable, Hashable {
     }
 
     package var layoutPath: String { path + "/cluster.json" }
-    var kubeconfigPath: String { path + "/kubeconfig" }
+    package var kubeconfigPath: String { path + "/kubeconfig" }
     package var pkiPath: String { path + "/pki" }
     package var lockPath: String { path + "/lock" }
 
     package func replicaPath(_ number: Int) -> String { path + "/replica-\(number)" }
     /// The name of a joined host is the user's choice, and could be that of another folder.
-    func nodePath(_ name: String) -> String { path + "/" + (isJoinedHost ? "node" : name) }
-    func pidPath(_ name: String) -> String { path + "/\(name).pid" }
+    package func nodePath(_ name: String) -> String { path + "/" + (isJoinedHost ? "node" : name) }
+    package func pidPath(_ name: String) -> String { path + "/\(name).pid" }
 
     package var hasLayout: Bool { Files.exists(layoutPath) }
 
@@ -28,7 +33,7 @@ package struct DataDirectory: Sendable, Hashable {
         guard hasLayout else {
             throw CommandError("\(path) holds no cluster: there is no cluster.json")
         }
-        let bytes = try Files.read(layoutPath)
+        let bytes = try Files.load(layoutPath)
         let json: JSON
         do {
             json = try JSON.parse(bytes)
@@ -39,14 +44,14 @@ package struct DataDirectory: Sendable, Hashable {
     }
 
     package func write(_ layout: ClusterLayout) throws(CommandError) {
-        try Files.write(layoutPath, layout.json.bytes() + [0x0a], mode: 0o600)
+        try Files.save(layoutPath, layout.json.bytes() + [0x0a], mode: 0o600)
     }
 
     /// The layout for a run of `martlet up`: of the cluster that is there, or of a new one.
     package func layout(for shape: ClusterShape) throws(CommandError) -> ClusterLayout {
-        try Files.makeDirectory(path, mode: 0o700)
+        try Files.ensureDirectory(path, mode: 0o700)
         guard hasLayout else {
-            if let stray = try Files.list(path).first(where: { $0.hasPrefix("replica-") }) {
+            if let stray = try Files.names(path).first(where: { $0.hasPrefix("replica-") }) {
                 throw CommandError(
                     "\(path) has \(stray) but no cluster.json: not a directory of this cluster",
                     exitCode: FatalExit.foreignDirectory.rawValue)

@@ -3,6 +3,7 @@ package import Documents
 package import HTTP
 import NIOCore
 import PKI
+package import Supervisor
 
 /// A store that this cluster does not run itself: the client ports of an etcd cluster, or of
 /// another Martlet, and the files that open them.
@@ -48,8 +49,8 @@ package struct ExternalStore: Sendable, Hashable {
 
     /// What the flags that name the parts are called, for messages.
     package struct Flags: Sendable {
-        var endpoints = "--store-endpoints"
-        var authority = "--store-cacert"
+        package var endpoints = "--store-endpoints"
+        package var authority = "--store-cacert"
         var pair = "--store-cert and --store-key"
 
         /// The flags of `martlet store`.

@@ -1,5 +1,6 @@
 import Basics
 package import ReplicaCore
+package import Supervisor
 
 /// Lays out a replica's directory from a snapshot, before the replica's first start.
 package enum ReplicaSeed {

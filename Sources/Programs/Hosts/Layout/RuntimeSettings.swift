@@ -1,6 +1,9 @@
 import Basics
+import CRI
 import Documents
-package import NodeAgent
+import Host
+package import PodRuntime
+package import Supervisor
 
 /// The nodes' container runtime, remembered in `DATA-DIR/runtime.json`.
 package struct RuntimeSettings: Sendable, Hashable {
@@ -19,12 +22,12 @@ package struct RuntimeSettings: Sendable, Hashable {
 
     private static let formatVersion: Int64 = 1
 
-    var kind: Kind = .process
-    var socketPath: String = ""
-    var mirrors: [RegistryMirror] = []
+    package var kind: Kind = .process
+    package var socketPath: String = ""
+    package var mirrors: [RegistryMirror] = []
 
     /// The settings for a run of `martlet up`, checked against this host.
-    static func resolve(
+    package static func resolve(
         _ request: Request, in directory: DataDirectory
     ) throws(CommandError) -> RuntimeSettings {
         let stored: RuntimeSettings = try read(directory)
@@ -59,8 +62,8 @@ package struct RuntimeSettings: Sendable, Hashable {
     private static func hasRunningPods(_ directory: DataDirectory) -> Bool {
         for node in (try? directory.readLayout())?.nodes ?? [] {
             let path: String = directory.nodePath(node)
-            if (try? Files.list(path))?.contains("containerd.sock") == true { return true }
-            let pods: [String] = (try? Files.list(path + "/pods")) ?? []
+            if (try? Files.names(path))?.contains("containerd.sock") == true { return true }
+            let pods: [String] = (try? Files.names(path + "/pods")) ?? []
             if pods.contains(where: { Files.exists("\(path)/pods/\($0)/shim.sock") }) {
                 return true
             }
@@ -68,10 +71,10 @@ package struct RuntimeSettings: Sendable, Hashable {
         return false
     }
 
-    static func read(_ directory: DataDirectory) throws(CommandError) -> RuntimeSettings {
+    package static func read(_ directory: DataDirectory) throws(CommandError) -> RuntimeSettings {
         let path: String = directory.path + "/runtime.json"
         guard Files.exists(path) else { return RuntimeSettings() }
-        let bytes: Bytes = try Files.read(path)
+        let bytes: Bytes = try Files.load(path)
         guard let json = try? JSON.parse(bytes), let format = json["format"]?.intValue else {
             throw CommandError("\(path) is not JSON with a format number")
         }
@@ -89,13 +92,13 @@ package struct RuntimeSettings: Sendable, Hashable {
             kind: kind, socketPath: json["socket"]?.stringValue ?? "", mirrors: mirrors)
     }
 
-    func write(to directory: DataDirectory) throws(CommandError) {
+    package func write(to directory: DataDirectory) throws(CommandError) {
         guard try Self.read(directory) != self else { return }
         let json: JSON = [
             "format": .integer(Self.formatVersion), "runtime": .string(kind.rawValue),
             "socket": .string(socketPath),
             "mirrors": .array(mirrors.map { .string($0.description) }),
         ]
-        try Files.write(directory.path + "/runtime.json", json.bytes() + [0x0a], mode: 0o600)
+        try Files.save(directory.path + "/runtime.json", json.bytes() + [0x0a], mode: 0o600)
     }
 }

@@ -1,7 +1,7 @@
 import Basics
 import HTTP
-package import Joining
 import PKI
+import Supervisor
 
 /// Manages tokens and hosts with the keys in a server's data directory.
 package struct HostAdministration {

@@ -1,25 +1,26 @@
 import Basics
 import Glibc
 import HTTP
-import Joining
+import Logging
 import Objects
 import PKI
+package import Supervisor
 
 /// Keeps a joined host registered and its certificates valid. It runs in the agent.
 ///
 /// Its requests carry the host's proof instead of a certificate, so they also work on a host that
 /// was switched off until its certificates had expired.
-actor HostMembership {
+package actor HostMembership {
     private static let renewalSeconds: Int64 = 120 * 86_400
 
     private let directory: DataDirectory
     private let servers: KnownServers
     private let link: SupervisorLink?
-    private let log: ProcessLog = ProcessLog()
+    private let log: Logger = .process
     private var host: HostSettings
     private var lastFailure: String = ""
 
-    init(
+    package init(
         _ directory: DataDirectory, _ host: HostSettings, _ servers: KnownServers,
         _ link: SupervisorLink?
     ) {
@@ -30,14 +31,14 @@ actor HostMembership {
     }
 
     /// Replaces certificates with which the agent could not start.
-    func repair(until stop: StopLatch) async {
+    package func repair(until stop: StopLatch) async {
         while !stop.isRaised, !hasCertificates(at: .now()), await !register() {
             try? await Task.sleep(for: .seconds(1))
         }
     }
 
     /// Registers once, and again whenever renewal is due, until the task is cancelled.
-    func run() async {
+    package func run() async {
         var isRegistered: Bool = false
         while !Task.isCancelled {
             if !isRegistered || isRenewalDue { isRegistered = await register() }
@@ -47,7 +48,7 @@ actor HostMembership {
 
     /// Has a server create the Node if it is missing. Returns whether one answered.
     @discardableResult
-    func register() async -> Bool {
+    package func register() async -> Bool {
         do {
             let authority: String = try CertificateFiles.authority(
                 directory.pkiPath + "/api-ca.crt")
@@ -70,7 +71,7 @@ actor HostMembership {
     private func accept(_ response: JoinResponse) throws {
         if isRenewalDue {
             try directory.install(response.files)
-            log.line("renewed the node's certificates")
+            log.info("renewed the node's certificates")
         }
         var updated: HostSettings = host
         updated.identity.podCIDR = response.podCIDR

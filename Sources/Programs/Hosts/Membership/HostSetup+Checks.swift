@@ -1,12 +1,14 @@
 import Basics
 import Glibc
 import HTTP
-import Joining
+import Host
 import NIOCore
 import NIOPosix
 import Objects
+import RemoteStore
 import ServiceProxy
 import Store
+import Supervisor
 
 extension HostSetup {
     static func address(

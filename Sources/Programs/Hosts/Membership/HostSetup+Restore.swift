@@ -1,8 +1,8 @@
 import Backup
 import Basics
 import Host
-import Joining
 import Keyspace
+import Supervisor
 
 extension HostSetup {
     /// Clients that saw revisions after the snapshot must list again instead of missing changes.
@@ -24,10 +24,10 @@ extension HostSetup {
         let credentials: HostCredentials = try ownCredentials()
         try check(hasReplica: true)
         let scratch: String = directory.path + "/restoring"
-        Files.removeTree(scratch)
-        defer { Files.removeTree(scratch) }
-        try Files.makeDirectory(scratch, mode: 0o700)
-        let isFolder: Bool = Files.isFolder(snapshot)
+        Files.remove(scratch)
+        defer { Files.remove(scratch) }
+        try Files.ensureDirectory(scratch, mode: 0o700)
+        let isFolder: Bool = Files.isDirectory(snapshot)
         var restore = Restore(
             source: snapshot, archives: isFolder ? [snapshot] : [],
             goal: isFolder ? .everything : .snapshot)
@@ -36,11 +36,11 @@ extension HostSetup {
         let prepared: Restore.Prepared = try restore.prepare(scratch: scratch)
         let layout: ClusterLayout = layout(clusterID: .random(in: 1 ... .max))
         let staging: String = scratch + "/new-replica"
-        try Files.makeDirectory(staging, mode: 0o700)
+        try Files.ensureDirectory(staging, mode: 0o700)
         try ReplicaSeed.lay(
             snapshot: prepared.path, into: staging, layout: layout, replica: layout.replicas[0])
         try directory.install(try credentials.files(for: host.identity, now: .now()))
-        try Host.Files.rename(staging, to: target)
+        try Files.rename(staging, to: target)
         host.server = nil
         for note in prepared.notes { say("note: \(note)") }
         say("restored \(snapshot) as revision \(prepared.header.revision)")

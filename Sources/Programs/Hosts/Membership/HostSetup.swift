@@ -1,25 +1,26 @@
 import Basics
 import HTTP
-import Joining
+import Host
 import Objects
 import PKI
 import ServiceProxy
+import Supervisor
 
 /// Prepares the data directory of a host that founds a cluster, joins one, or starts again.
 ///
 /// Everything that can be checked is checked before the cluster or the directory changes.
-struct HostSetup {
+package struct HostSetup {
     let directory: DataDirectory
     let options: HostOptions
-    var host: HostSettings
-    var network: NetworkSettings
+    package var host: HostSettings
+    package var network: NetworkSettings
     let runtime: RuntimeSettings
     private let isNew: Bool
 
     /// Holds the host's secret between the first attempt to join and its success.
     private var pendingPath: String { directory.path + "/joining.json" }
 
-    init(_ directory: DataDirectory, _ options: HostOptions) throws {
+    package init(_ directory: DataDirectory, _ options: HostOptions) throws {
         self.directory = directory
         self.options = options
         let stored: HostSettings? = try HostSettings.read(directory)
@@ -47,7 +48,7 @@ struct HostSetup {
         try checkName()
     }
 
-    mutating func run() async throws {
+    package mutating func run() async throws {
         if isNew, directory.hasLayout, !Files.exists(pendingPath) {
             throw CommandError(
                 "\(directory.path) belongs to `martlet up` or a store member; choose another"
@@ -68,7 +69,7 @@ struct HostSetup {
         try runtime.write(to: directory)
         try directory.write(layout)
         try host.write(to: directory)
-        Files.removeTree(pendingPath)
+        Files.remove(pendingPath)
         if options.role == .server {
             try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
         }
@@ -81,7 +82,7 @@ struct HostSetup {
         host.podNetwork = options.podNetwork ?? .vxlan
         try check(hasReplica: options.externalStore == nil)
         try checkRoutes()
-        try Files.write(pendingPath, try JoinCoding.encode(host.identity), mode: 0o600)
+        try Files.save(pendingPath, try JoinCoding.encode(host.identity), mode: 0o600)
         let credentials = HostCredentials(try ClusterPKI(directory, now: .now()).api)
         _ = try AccessKeys(directory: directory).tokenKey()
         host.identity.proof = credentials.proof(of: host.identity)
@@ -98,17 +99,17 @@ struct HostSetup {
         let cluster: ClusterDescription = try await client.ask(
             .describe, JoinRequest(host.identity, token: token))
         var layout: ClusterLayout = try adopt(cluster)
-        if let earlier = try? JoinCoding.decode(Files.read(pendingPath)) as HostIdentity,
+        if let earlier = try? JoinCoding.decode(Files.load(pendingPath)) as HostIdentity,
             earlier.name == host.identity.name, earlier.role == options.role
         {
             host.identity.secret = earlier.secret
         }
-        try Files.write(pendingPath, try JoinCoding.encode(host.identity), mode: 0o600)
+        try Files.save(pendingPath, try JoinCoding.encode(host.identity), mode: 0o600)
         let response: JoinResponse
         do {
             response = try await client.ask(.register, JoinRequest(host.identity, token: token))
         } catch let error as APIError where error.code < 500 && !directory.hasLayout {
-            Files.removeTree(pendingPath)
+            Files.remove(pendingPath)
             throw error
         }
         host.identity.proof = response.proof
@@ -146,7 +147,7 @@ struct HostSetup {
             throw CommandError("\(directory.path) has keys but no cluster.json; pass --restore")
         }
         if let token = try? options.readToken(),
-            !token.pins(try Files.readText(directory.pkiPath + "/api-ca.crt"))
+            !token.pins(try Files.loadText(directory.pkiPath + "/api-ca.crt"))
         {
             throw CommandError(
                 "the token pins another CA than that of the cluster in \(directory.path); to change"

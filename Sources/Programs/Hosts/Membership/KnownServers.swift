@@ -1,22 +1,25 @@
 import Basics
-import HTTP
-import Joining
-import NIOCore
+package import HTTP
+import Host
+import Logging
+package import NIOCore
+import RemoteStore
 import Store
+package import Supervisor
 
 /// The API servers that a host's processes can use. On a joined host the list follows the cluster
 /// and is kept in `servers.json`, so that a restart does not depend on any one server.
-final class KnownServers: Sendable {
+package final class KnownServers: Sendable {
     private let path: String
     private let host: HostSettings?
     private let servers: Locked<[ServerAddress]> = Locked([])
 
-    init(_ directory: DataDirectory) throws(CommandError) {
+    package init(_ directory: DataDirectory) throws(CommandError) {
         path = directory.path + "/servers.json"
         host = try HostSettings.read(directory)
         if host != nil {
             // A damaged file is replaced as soon as any server answers.
-            set((try? JoinCoding.decode(Files.read(path)) as [ServerAddress]) ?? [])
+            set((try? JoinCoding.decode(Files.load(path)) as [ServerAddress]) ?? [])
         } else if directory.hasLayout {
             let local: [ServerAddress] = try directory.readLayout().replicas.map {
                 ServerAddress(name: $0.name, host: $0.host, port: UInt16(clamping: $0.apiPort))
@@ -26,10 +29,11 @@ final class KnownServers: Sendable {
     }
 
     /// In the order in which to try them. The last may be a load balancer, which has no name.
-    var all: [ServerAddress] { servers.withLock { $0 } }
-    var endpoints: [GRPCChannel.Endpoint] { all.map(\.endpoint) }
+    package var all: [ServerAddress] { servers.withLock { $0 } }
+    package var endpoints: [GRPCChannel.Endpoint] { all.map(\.endpoint) }
 
-    func channel(_ tls: TLSClientOptions, _ group: any EventLoopGroup) throws -> GRPCChannel {
+    package func channel(_ tls: TLSClientOptions, _ group: any EventLoopGroup) throws -> GRPCChannel
+    {
         guard !all.isEmpty else { throw CommandError("no server is known; pass --server") }
         var limits = HTTPLimits()
         // A silent server must be left well before the node's Lease runs out.
@@ -38,7 +42,9 @@ final class KnownServers: Sendable {
     }
 
     /// Keeps the list and the channel current until the task is cancelled.
-    func follow(_ channel: GRPCChannel, onChange: ([ServerAddress]) -> Void = { _ in }) async {
+    package func follow(_ channel: GRPCChannel, onChange: ([ServerAddress]) -> Void = { _ in })
+        async
+    {
         guard host != nil else { return }
         var last: [ServerAddress] = []
         await ServerList(RemoteStore(channel: channel)).follow { listed in
@@ -51,7 +57,7 @@ final class KnownServers: Sendable {
     }
 
     /// Follows and saves the list, and runs `work` for each server for as long as it is listed.
-    func runForEach(
+    package func runForEach(
         following channel: GRPCChannel,
         _ work: @escaping @Sendable (GRPCChannel.Endpoint) async -> Void
     ) async {
@@ -68,7 +74,7 @@ final class KnownServers: Sendable {
         adjust()
         await follow(channel) { listed in
             adjust()
-            do { try save(listed) } catch { ProcessLog().warning("\(error)") }
+            do { try save(listed) } catch { Logger.process.warning("\(error)") }
         }
         let running: [Task<Void, Never>] = Array(tasks.values)
         await withTaskCancellationHandler {
@@ -79,7 +85,7 @@ final class KnownServers: Sendable {
     }
 
     func save(_ listed: [ServerAddress]) throws {
-        try Files.write(path, try JoinCoding.encode(listed) + [0x0a], mode: 0o600)
+        try Files.save(path, try JoinCoding.encode(listed) + [0x0a], mode: 0o600)
     }
 
     /// The random order spreads agents over the servers.

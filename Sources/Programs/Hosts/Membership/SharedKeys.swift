@@ -1,31 +1,33 @@
-import Basics
+package import Basics
+import Host
+package import Supervisor
 
 /// The key material that a joining server receives.
-struct SharedKeys: Sendable {
+package struct SharedKeys: Sendable {
     /// Each host has its own files with these names.
     private static let ownPrefixes: [String] = ["client.", "network.", "node."]
     private static let etcdFiles: [String] = ["etcd-ca.crt", "etcd-client.crt", "etcd-client.key"]
 
     private let directory: DataDirectory
 
-    init(_ directory: DataDirectory) { self.directory = directory }
+    package init(_ directory: DataDirectory) { self.directory = directory }
 
-    var hasSecretsKey: Bool { Files.exists(directory.pkiPath + "/secrets.keys") }
+    package var hasSecretsKey: Bool { Files.exists(directory.pkiPath + "/secrets.keys") }
 
     /// The other files directly in `pki`, and the credentials for an external etcd.
-    func read() throws(CommandError) -> [String: Bytes] {
+    package func read() throws(CommandError) -> [String: Bytes] {
         var files: [String: Bytes] = [:]
-        for name in try Files.list(directory.pkiPath) {
+        for name in try Files.names(directory.pkiPath) {
             let path: String = "\(directory.pkiPath)/\(name)"
-            if Files.isFolder(path) || Self.ownPrefixes.contains(where: { name.hasPrefix($0) }) {
+            if Files.isDirectory(path) || Self.ownPrefixes.contains(where: { name.hasPrefix($0) }) {
                 continue
             }
-            files[name] = try Files.read(path)
+            files[name] = try Files.load(path)
         }
         let etcd: ExternalStore? = try directory.readLayout().externalStore
         let paths: [String?] = [etcd?.authorityPath, etcd?.certificatePath, etcd?.keyPath]
         for case (let name, let path?) in zip(Self.etcdFiles, paths) {
-            files[name] = try Files.read(path)
+            files[name] = try Files.load(path)
         }
         return files
     }

@@ -1,7 +1,10 @@
-import Access
+package import Audit
 import Basics
 import Documents
+import Host
+package import Logging
 import Objects
+package import Supervisor
 
 /// Settings of the audit log and of Secret encryption.
 package struct AccessOptions: Sendable {
@@ -13,11 +16,11 @@ package struct AccessOptions: Sendable {
 
     package init() {}
 
-    func openAuditLog(_ log: ProcessLog) throws(CommandError) -> AuditLog? {
+    package func openAuditLog(_ log: Logger) throws(CommandError) -> AuditLog? {
         guard let auditLogPath else { return nil }
         var policy = AuditPolicy()
         if let auditPolicyPath {
-            let bytes: Bytes = try Files.read(auditPolicyPath)
+            let bytes: Bytes = try Files.load(auditPolicyPath)
             do {
                 policy = try AuditPolicy(try YAML.parse(bytes))
             } catch {
@@ -27,7 +30,7 @@ package struct AccessOptions: Sendable {
         do {
             return try AuditLog(
                 path: auditLogPath, policy: policy, bytesMax: auditLogMegabytesMax << 20,
-                backups: auditLogBackups, log: { log.warning($0) })
+                backups: auditLogBackups, log: log)
         } catch {
             throw CommandError("--audit-log-path: \(error)")
         }

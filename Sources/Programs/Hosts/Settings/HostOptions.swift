@@ -1,5 +1,6 @@
 package import Basics
-package import Joining
+import Host
+import Supervisor
 
 /// What the flags of a joining host ask for. Nil or empty means the remembered or default value.
 package struct HostOptions: Sendable {
@@ -33,7 +34,7 @@ package struct HostOptions: Sendable {
         var text: String? = token
         if let tokenPath {
             // A token is ASCII, so this also reads the UTF-16 that PowerShell writes.
-            let bytes: Bytes = try Files.read(tokenPath).filter { $0 != 0 && $0 < 0xfe }
+            let bytes: Bytes = try Files.load(tokenPath).filter { $0 != 0 && $0 < 0xfe }
             text = String(decoding: bytes, as: UTF8.self)
         }
         guard let text else { throw CommandError("--server needs --token or --token-file") }

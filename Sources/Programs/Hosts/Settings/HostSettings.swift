@@ -1,36 +1,37 @@
 import Basics
 import Documents
-import Joining
-import NodeAgent
+import Host
+package import PodRuntime
 import ServiceProxy
+package import Supervisor
 
 /// `DATA-DIR/host.json`: what makes a directory one host of several. A join writes it last.
-struct HostSettings: Codable, Sendable {
+package struct HostSettings: Codable, Sendable {
     private static let formatVersion: Int64 = 1
     /// Pods reach the API through this port of their own host.
-    static let relayPort: UInt16 = 6444
+    package static let relayPort: UInt16 = 6444
 
     private var format: Int64 = HostSettings.formatVersion
-    var identity: HostIdentity
-    var podNetwork: PodNetworkMode = .vxlan
+    package var identity: HostIdentity
+    package var podNetwork: PodNetworkMode = .vxlan
     /// Of the interface that has the node's address.
     var mtu: Int64 = 1_500
     var apiPort: UInt16 = 6443
-    var tlsNames: [String] = []
+    package var tlsNames: [String] = []
     /// The value of `--server`, which is tried after the known servers.
-    var server: ServerAddress?
+    package var server: ServerAddress?
     /// The components that the servers had turned off when an agent last asked.
-    var disabled: [String] = []
-    var cniConfiguration: String = "/etc/cni/net.d"
+    package var disabled: [String] = []
+    package var cniConfiguration: String = "/etc/cni/net.d"
     var cniPlugins: String = "/opt/cni/bin"
 
     init(_ identity: HostIdentity) { self.identity = identity }
 
-    var podMTU: Int64 {
+    package var podMTU: Int64 {
         max(mtu, 576) - (podNetwork == .vxlan ? OverlayPlan.vxlanOverheadBytes : 0)
     }
 
-    var nodeNetwork: NodeNetwork {
+    package var nodeNetwork: NodeNetwork {
         var network = NodeNetwork()
         network.address = identity.address
         network.mtu = podMTU
@@ -39,15 +40,15 @@ struct HostSettings: Codable, Sendable {
     }
 
     /// Nil on an agent.
-    var ownServer: ServerAddress? {
+    package var ownServer: ServerAddress? {
         guard identity.role == .server else { return nil }
         return ServerAddress(name: identity.name, host: "\(identity.address)", port: apiPort)
     }
 
     /// Nil for a directory of `martlet up`.
-    static func read(_ directory: DataDirectory) throws(CommandError) -> HostSettings? {
+    package static func read(_ directory: DataDirectory) throws(CommandError) -> HostSettings? {
         guard directory.isJoinedHost else { return nil }
-        let bytes: Bytes = try Files.read(directory.hostPath)
+        let bytes: Bytes = try Files.load(directory.hostPath)
         if let format = (try? JSON.parse(bytes))?["format"]?.intValue, format > formatVersion {
             throw CommandError(
                 "\(directory.hostPath): format \(format) is newer than this martlet understands",
@@ -60,8 +61,8 @@ struct HostSettings: Codable, Sendable {
         }
     }
 
-    func write(to directory: DataDirectory) throws {
-        try Files.write(directory.hostPath, try JoinCoding.encode(self) + [0x0a], mode: 0o600)
+    package func write(to directory: DataDirectory) throws {
+        try Files.save(directory.hostPath, try JoinCoding.encode(self) + [0x0a], mode: 0o600)
         try Files.syncFolder(of: directory.hostPath)
     }
 }
@@ -75,12 +76,12 @@ extension DataDirectory {
 
     /// Writes files that a server has sent into `pki`.
     func install(_ files: [String: Bytes]) throws(CommandError) {
-        try Files.makeDirectory(pkiPath, mode: 0o700)
+        try Files.ensureDirectory(pkiPath, mode: 0o700)
         for (name, content) in files {
             guard !name.utf8.contains(UInt8(ascii: "/")) else {
                 throw CommandError("the server sent a file with the invalid name \(name)")
             }
-            try Files.write("\(pkiPath)/\(name)", content, mode: 0o600)
+            try Files.save("\(pkiPath)/\(name)", content, mode: 0o600)
         }
         try Files.syncFolder(of: pkiPath + "/.")
     }

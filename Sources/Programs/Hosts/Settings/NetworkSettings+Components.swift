@@ -1,8 +1,9 @@
-import APIServer
+package import APIServer
 import Basics
 import CMartlet
 import ClusterDNS
-import ServiceProxy
+package import ServiceProxy
+package import Supervisor
 
 /// The settings as the other components take them.
 extension NetworkSettings {
@@ -15,7 +16,7 @@ extension NetworkSettings {
         ]
     }
 
-    func topology(_ layout: ClusterLayout) -> HostTopology {
+    package func topology(_ layout: ClusterLayout) -> HostTopology {
         let nodes: [HostTopology.Node] = layout.nodes.compactMap { name in
             podRange(ofNode: name).map {
                 HostTopology.Node(name: name, address: $0.host(1), podRange: $0)
@@ -29,7 +30,7 @@ extension NetworkSettings {
         return host
     }
 
-    func systemNetwork(
+    package func systemNetwork(
         _ directory: DataDirectory, _ options: KubernetesOptions
     ) throws(CommandError) -> SystemNetwork {
         let layout: ClusterLayout = try directory.readLayout()

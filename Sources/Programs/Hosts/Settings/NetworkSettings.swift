@@ -1,24 +1,26 @@
-import Basics
+package import Basics
 import CMartlet
 import Controllers
 import Documents
-import ServiceProxy
+import Host
+package import ServiceProxy
+package import Supervisor
 
 /// The cluster's address ranges, remembered in `DATA-DIR/network.json`.
-struct NetworkSettings: Sendable, Hashable {
+package struct NetworkSettings: Sendable, Hashable {
     private static let formatVersion: Int64 = 1
 
     /// Whether this process may create interfaces and packet rules.
-    static let isPrivileged: Bool = martlet_can_isolate()
+    package static let isPrivileged: Bool = martlet_can_isolate()
     /// Whether `hostAddress` can exist.
-    static var hasHostAddress: Bool { isPrivileged && HostInterface.isSupported }
+    package static var hasHostAddress: Bool { isPrivileged && HostInterface.isSupported }
 
     /// The defaults apply to a directory without the file, whose Services are in 10.96.0.0/16.
-    var serviceRange: IPNetwork = NetworkSettings.privateRange(96)
-    var clusterRange: IPNetwork = NetworkSettings.privateRange(244)
+    package var serviceRange: IPNetwork = NetworkSettings.privateRange(96)
+    package var clusterRange: IPNetwork = NetworkSettings.privateRange(244)
     /// A range that the user did not name is replaced when something else on the host uses it.
     var isClusterRangeFixed: Bool = false
-    var proxyMode: ProxyMode = .nftables
+    package var proxyMode: ProxyMode = .nftables
 
     /// `10.N.0.0/16`
     static func privateRange(_ number: UInt8) -> IPNetwork {
@@ -27,32 +29,34 @@ struct NetworkSettings: Sendable, Hashable {
         return range
     }
 
-    var hostAddress: IPAddress { clusterRange.host(1) }
+    package var hostAddress: IPAddress { clusterRange.host(1) }
     var apiAddress: IPAddress { serviceRange.host(1) }
     /// No two running clusters share a pod range, so it also names their interfaces and tables.
-    var interfaceName: String { Self.interfaceName(for: clusterRange) }
-    var tableName: String { "martlet-\(clusterRange.base)" }
+    package var interfaceName: String { Self.interfaceName(for: clusterRange) }
+    package var tableName: String { "martlet-\(clusterRange.base)" }
 
     static let interfacePrefix: String = HostTopology.interfacePrefix + "h"
 
-    static func interfaceName(for range: IPNetwork) -> String {
+    package static func interfaceName(for range: IPNetwork) -> String {
         interfacePrefix + range.base.bytes.hex
     }
 
-    func podRange(ofNode name: String) -> IPNetwork? { PodRanges(clusterRange).range(ofNode: name) }
+    package func podRange(ofNode name: String) -> IPNetwork? {
+        PodRanges(clusterRange).range(ofNode: name)
+    }
 
     /// What pods use; nil for the host's own. A replacement for our server gets the usual address.
-    func nameserver(_ options: KubernetesOptions) -> IPAddress? {
+    package func nameserver(_ options: KubernetesOptions) -> IPAddress? {
         guard Self.hasHostAddress else { return nil }
         return options.isEnabled(.dns) ? hostAddress : serviceRange.host(10)
     }
 
     static func path(in directory: DataDirectory) -> String { directory.path + "/network.json" }
 
-    static func read(_ directory: DataDirectory) throws(CommandError) -> NetworkSettings {
+    package static func read(_ directory: DataDirectory) throws(CommandError) -> NetworkSettings {
         let path: String = path(in: directory)
         guard Files.exists(path) else { return NetworkSettings() }
-        let bytes: Bytes = try Files.read(path)
+        let bytes: Bytes = try Files.load(path)
         guard let json = try? JSON.parse(bytes), let format = json["format"]?.intValue else {
             throw CommandError("\(path) is not JSON with a format number")
         }
@@ -75,7 +79,7 @@ struct NetworkSettings: Sendable, Hashable {
             proxyMode: try field("proxyMode", ProxyMode.init))
     }
 
-    func write(to directory: DataDirectory) throws(CommandError) {
+    package func write(to directory: DataDirectory) throws(CommandError) {
         let json: JSON = [
             "format": .integer(Self.formatVersion),
             "serviceCIDR": .string(serviceRange.description),
@@ -83,11 +87,11 @@ struct NetworkSettings: Sendable, Hashable {
             "clusterCIDRFixed": .bool(isClusterRangeFixed),
             "proxyMode": .string(proxyMode.rawValue),
         ]
-        try Files.write(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
+        try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
     }
 }
 
 extension IPNetwork {
     /// For offsets below 16, which every accepted range has.
-    func host(_ offset: UInt128) -> IPAddress { address(at: offset) ?? base }
+    package func host(_ offset: UInt128) -> IPAddress { address(at: offset) ?? base }
 }

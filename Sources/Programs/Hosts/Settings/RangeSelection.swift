@@ -1,16 +1,20 @@
 import Basics
-import ClusterDNS
+package import ClusterDNS
 import Controllers
 import Glibc
+import Host
 import ServiceProxy
+package import Supervisor
 
 /// Chooses ranges that neither the host nor another cluster on it uses.
-struct RangeSelection {
+package struct RangeSelection {
     private let routes: [HostInterface.Route] = HostInterface.routes()
     private let nameservers: [DNSUpstream] = DNSUpstream.ofHost()
 
+    package init() {}
+
     /// The settings for this run. The ranges stay reserved until the process ends.
-    func settings(
+    package func settings(
         for directory: DataDirectory, _ options: NetworkOptions, nodeCount: Int
     ) throws(CommandError) -> NetworkSettings {
         let isRemembered: Bool = Files.exists(NetworkSettings.path(in: directory))
@@ -105,7 +109,7 @@ struct RangeSelection {
 }
 
 extension DNSUpstream {
-    static func ofHost() -> [DNSUpstream] {
-        all(inResolverFile: (try? Files.readText("/etc/resolv.conf")) ?? "")
+    package static func ofHost() -> [DNSUpstream] {
+        all(inResolverFile: (try? Files.loadText("/etc/resolv.conf")) ?? "")
     }
 }

@@ -1,8 +1,10 @@
 import APIServer
-import Access
 import Dashboard
 import HTTP
+import Hosts
 import NIOCore
+import RBAC
+import RemoteStore
 import Store
 
 extension ControlPlane {

@@ -1,6 +1,6 @@
-import Admission
 import Basics
-import Joining
+import Hosts
+import Pipeline
 import ServiceProxy
 
 extension ControlPlane {
@@ -25,6 +25,6 @@ extension ControlPlane {
             cluster: cluster, own: own,
             credentials: HostCredentials(try ClusterPKI(directory, now: .now()).api),
             pipeline: pipeline, admin: admin, serverFiles: { try keys.read() },
-            log: { [log] in log.line($0) })
+            log: log)
     }
 }

@@ -1,22 +1,27 @@
 import APIServer
-import Access
 import Admission
 import Basics
 import EtcdAPI
 import HTTP
-import Joining
+import Hosts
+import Identity
+import LocalStore
+import Logging
 import NIOCore
 import NodeGate
 import ObjectCache
 import Objects
+import Pipeline
+import RBAC
 import Store
+import Supervisor
 
 /// What makes a cluster of a store: API server, controllers and scheduler.
 struct ControlPlane {
     let directory: DataDirectory
     let replica: ClusterLayout.Replica
     var store: any Store
-    let log: ProcessLog
+    let log: Logger
     let kubernetes: KubernetesOptions
     var limits = HTTPLimits()
     var snapshotFolder: String?
@@ -40,7 +45,7 @@ struct ControlPlane {
         let network: NetworkSettings = try NetworkSettings.read(directory)
         options.serviceRange = network.serviceRange.description
         options.network = try network.systemNetwork(directory, kubernetes)
-        options.log = { log.warning($0) }
+        options.log = log
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
         options.auditLog = try kubernetes.access.openAuditLog(log)
         let cache = ObjectCache(store: store, log: options.log)
@@ -56,7 +61,8 @@ struct ControlPlane {
         acceptDashboardSessions(&options)
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
-        let join: JoinService? = try await joinService(WritePipeline(cache: cache))
+        let join: JoinService? = try await joinService(
+            WritePipeline(cache: cache, plugins: .standard))
         let handler: any HTTPHandler = withDashboard(server, group)
         var limits: HTTPLimits = self.limits
         limits.connectionsMax = DescriptorLimit.apiConnectionsMax
@@ -64,11 +70,11 @@ struct ControlPlane {
             host: join == nil ? replica.host : "0.0.0.0", port: replica.apiPort,
             tls: try CertificateFiles.server(
                 directory.pkiPath, replica.name, "api", authority: "api-ca",
-                warn: { log.warning($0) }),
+                log: log),
             group: group, limits: limits, handler: join?.handler(before: handler) ?? handler,
             onTunnel: { join?.isRevoked($0) == true ? $1.close() : server.tunnels.accept($0, $1) },
-            log: { log.warning($0) })
-        log.line("\(replica.name) serves the Kubernetes API on port \(port.port)")
+            log: log)
+        log.info("\(replica.name) serves the Kubernetes API on port \(port.port)")
         var told = ""
         while !stop.isRaised {
             do {

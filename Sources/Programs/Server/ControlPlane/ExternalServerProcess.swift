@@ -1,10 +1,13 @@
 import APIServer
 import Basics
 import HTTP
-import Keyspace
+package import Hosts
+package import Logging
 import NIOCore
 import NIOPosix
+import RemoteStore
 import Store
+package import Supervisor
 
 /// One server without a replica: the API server, controllers and scheduler over the client ports
 /// of an etcd cluster.
@@ -17,7 +20,7 @@ package struct ExternalServerProcess {
     package let external: ExternalStore
     /// 0: another looks after the compaction.
     package let compactionSeconds: UInt64
-    package let log: ProcessLog
+    package let log: Logger
     package let link: SupervisorLink?
     package let kubernetes: KubernetesOptions
 
@@ -43,12 +46,12 @@ package struct ExternalServerProcess {
             port = try await plane.serve(APIServer.eventLoops, until: stop)
             link?.send(.ready)
             let compaction = CompactionService(
-                store: store, intervalSeconds: compactionSeconds, log: { log.warning($0) })
+                store: store, intervalSeconds: compactionSeconds, log: log)
             async let compacting: Void = stop.run(compaction.run)
             await plane.runPlugins(group, isOnEtcd: true, until: stop)
             await compacting
         }
-        log.line("\(replica.name) stops")
+        log.info("\(replica.name) stops")
         await port?.stop()
         channel.close()
         try? await group.shutdownGracefully()
@@ -63,7 +66,7 @@ package struct ExternalServerProcess {
             let look = await wait.look(store)
             if let version = look.version {
                 store.use(version)
-                log.line("the state is in etcd \(version) at \(external.text)")
+                log.info("the state is in etcd \(version) at \(external.text)")
                 for trouble in look.troubles { log.warning(trouble) }
                 return true
             }
@@ -80,7 +83,7 @@ package struct ExternalServerProcess {
 
     package init(
         directory: DataDirectory, replica: ClusterLayout.Replica, external: ExternalStore,
-        compactionSeconds: UInt64, log: ProcessLog, link: SupervisorLink?,
+        compactionSeconds: UInt64, log: Logger, link: SupervisorLink?,
         kubernetes: KubernetesOptions
     ) {
         self.directory = directory

@@ -1,4 +1,6 @@
 import Glibc
+import Host
+import Supervisor
 
 /// How much memory this process may have: the machine's, or less if a control group says so.
 enum MemoryLimit {
@@ -17,7 +19,7 @@ enum MemoryLimit {
 
     /// Limits of the groups that this process is in, and of those round them.
     private static func controlGroups() -> [UInt64] {
-        guard let text = try? Files.readText("/proc/self/cgroup") else { return [] }
+        guard let text = try? Files.loadText("/proc/self/cgroup") else { return [] }
         var limits: [UInt64] = []
         for line in text.split(separator: "\n") {
             let parts = line.split(separator: ":", maxSplits: 2, omittingEmptySubsequences: false)
@@ -40,7 +42,7 @@ enum MemoryLimit {
         while true {
             let folder = ([Substring(root)] + names).joined(separator: "/")
             // "max" is no number, and no limit.
-            if let text = try? Files.readText("\(folder)/\(file)"),
+            if let text = try? Files.loadText("\(folder)/\(file)"),
                 let limit = UInt64(text.filter { !$0.isWhitespace }), limit > 0
             {
                 limits.append(limit)

@@ -1,8 +1,10 @@
 import Basics
 import Keyspace
+import LocalStore
 import Replica
 import ReplicaCore
 import Store
+import Supervisor
 
 /// `StoreAdmin` over the replica of this process.
 struct ReplicaAdmin: StoreAdmin {

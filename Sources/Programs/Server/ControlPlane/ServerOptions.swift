@@ -1,5 +1,6 @@
 package import EtcdAPI
 package import HTTP
+package import Hosts
 package import Replica
 
 /// What one server is told beside its place in the cluster.

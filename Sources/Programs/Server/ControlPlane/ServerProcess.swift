@@ -3,12 +3,16 @@ import Basics
 import EtcdAPI
 import Glibc
 import HTTP
-import Keyspace
+import Host
+package import Hosts
+import LocalStore
+package import Logging
 import NIOCore
 import NIOPosix
 import Replica
 import ReplicaCore
 import Store
+package import Supervisor
 
 /// One server: a store replica with its client port, and beside it the API server, controllers
 /// and scheduler.
@@ -16,7 +20,7 @@ package struct ServerProcess {
     package let directory: DataDirectory
     package let layout: ClusterLayout
     package let replica: ClusterLayout.Replica
-    package let log: ProcessLog
+    package let log: Logger
     package let link: SupervisorLink?
     package let snapshots: SnapshotSchedule.Options
     package let options: ServerOptions
@@ -35,7 +39,7 @@ package struct ServerProcess {
             running, folder: directory.replicaPath(replica.number) + "/snapshots")
         let storePorts = try await startStorePorts(store, running, admin, group)
         for port in storePorts {
-            log.line("\(replica.name) serves etcd clients on port \(port.port)")
+            log.info("\(replica.name) serves etcd clients on port \(port.port)")
         }
         watchDirectory(group, stop)
         var apiPort: HTTPServer?
@@ -53,7 +57,7 @@ package struct ServerProcess {
             link?.send(.ready)
             await runPlugins(plane, store, running, group, until: stop)
         }
-        log.line("\(replica.name) stops")
+        log.info("\(replica.name) stops")
         await apiPort?.stop()
         for port in storePorts { await port.stop() }
         running.stop()
@@ -100,7 +104,7 @@ package struct ServerProcess {
         guard !layout.isPlaintext else { return nil }
         if let told = options.peerTLS { return told }
         let (certificate, authority) = try CertificateFiles.own(
-            directory.pkiPath, replica.name, "peer", authority: "peer-ca", warn: { log.warning($0) }
+            directory.pkiPath, replica.name, "peer", authority: "peer-ca", log: log
         )
         return ReplicaConfiguration.PeerTLS(authorityPEM: authority, certificate: certificate)
     }
@@ -133,7 +137,7 @@ package struct ServerProcess {
                         ? nil
                         : try CertificateFiles.server(
                             directory.pkiPath, replica.name, "store", authority: "ca",
-                            clientCertificates: .required, warn: { log.warning($0) }))
+                            clientCertificates: .required, log: log))
             ]
         var started: [HTTPServer] = []
         for port in ports { started.append(try await start(port, handler, group)) }
@@ -150,7 +154,7 @@ package struct ServerProcess {
         limits.concurrentStreamsMax = options.concurrentStreamsMax
         return try await HTTPServer.start(
             host: port.host, port: port.port, tls: port.tls, group: group, limits: limits,
-            handler: handler, log: { log.warning($0) })
+            handler: handler, log: log)
     }
 
     /// From now on an empty directory of this replica has lost data.
@@ -232,7 +236,7 @@ package struct ServerProcess {
 
     package init(
         directory: DataDirectory, layout: ClusterLayout, replica: ClusterLayout.Replica,
-        log: ProcessLog, link: SupervisorLink?, snapshots: SnapshotSchedule.Options,
+        log: Logger, link: SupervisorLink?, snapshots: SnapshotSchedule.Options,
         options: ServerOptions
     ) {
         self.directory = directory

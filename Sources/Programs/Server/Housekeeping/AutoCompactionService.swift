@@ -1,14 +1,15 @@
 import Basics
-import Keyspace
+import LocalStore
+import Logging
 import Store
 
 /// Compacts by the clock, as etcd's auto-compaction.
 struct AutoCompactionService: Sendable {
     private let compaction: AutoCompaction
     private let store: LocalStore
-    private let log: ProcessLog
+    private let log: Logger
 
-    init(_ compaction: AutoCompaction, _ store: LocalStore, _ log: ProcessLog) {
+    init(_ compaction: AutoCompaction, _ store: LocalStore, _ log: Logger) {
         self.compaction = compaction
         self.store = store
         self.log = log
@@ -35,7 +36,7 @@ struct AutoCompactionService: Sendable {
     private func compact(to revision: Int64) async {
         do throws(StoreError) {
             _ = try await store.compact(to: revision)
-            log.line("auto-compaction: history is gone up to revision \(revision)")
+            log.info("auto-compaction: history is gone up to revision \(revision)")
         } catch {
             // Somebody else has compacted further, or the next time does it.
             if error.code != .compacted {

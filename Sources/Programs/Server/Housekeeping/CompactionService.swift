@@ -1,11 +1,12 @@
-import Keyspace
+import Logging
+import RemoteStore
 import Store
 
 /// The shell round `CompactionRound`: compacts a foreign etcd, as kube-apiserver does.
 struct CompactionService {
     let store: any Store
     let intervalSeconds: UInt64
-    let log: @Sendable (String) -> Void
+    let log: Logger
 
     /// Until the task is cancelled.
     func run() async {
@@ -17,10 +18,10 @@ struct CompactionService {
                 let answer = try await store.transaction(round.transaction)
                 guard let revision = round.answered(answer) else { continue }
                 _ = try await store.compact(to: revision)
-                log("etcd is compacted to revision \(revision)")
+                log.info("etcd is compacted to revision \(revision)")
             } catch {
                 // Another server may have compacted further.
-                if error.code != .compacted { log("compaction waits: \(error.message)") }
+                if error.code != .compacted { log.warning("compaction waits: \(error.message)") }
             }
         }
     }

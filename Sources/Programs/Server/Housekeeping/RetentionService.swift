@@ -1,9 +1,11 @@
 import Basics
 import Documents
 import Glibc
-import Keyspace
+import Host
+import Logging
 import ReplicaCore
 import Store
+import Supervisor
 
 /// Applies `HistoryRetention`. Every replica runs it, because each knows only its own disk.
 struct RetentionService: Sendable {
@@ -11,14 +13,14 @@ struct RetentionService: Sendable {
     let store: any Store
     /// The replica's directory.
     let directory: String
-    let log: ProcessLog
+    let log: Logger
 
     /// Runs until the task is cancelled.
     func run() async {
         guard seconds > 0 else { return }
         let path: String = directory + "/retention.json"
         var retention = HistoryRetention(
-            seconds: seconds, saved: try? JSON.parse(Files.read(path)))
+            seconds: seconds, saved: try? JSON.parse(Files.load(path)))
         var last: MonotonicTime = .now()
         var lastSave: MonotonicTime = last
         var wasUnderPressure: Bool = false
@@ -40,7 +42,7 @@ struct RetentionService: Sendable {
             try? await Task.sleep(for: .milliseconds(retention.tickMilliseconds))
             if Task.isCancelled || last.milliseconds(since: lastSave) >= 60_000 {
                 // A failed save only keeps history longer after a restart.
-                try? Files.write(path, retention.saved.bytes(), mode: 0o600)
+                try? Files.save(path, retention.saved.bytes(), mode: 0o600)
                 lastSave = last
             }
         }

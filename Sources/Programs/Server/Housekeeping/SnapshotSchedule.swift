@@ -1,9 +1,11 @@
 import Backup
 import Basics
 import Keyspace
+package import Logging
 import Raft
 package import Replica
 import ReplicaCore
+package import Supervisor
 
 /// Takes snapshots by the clock, keeps the newest of them, and archives the log beside them.
 ///
@@ -36,7 +38,7 @@ package final class SnapshotSchedule: Sendable {
     private let options: Options
     private let replica: Replica
     private let logPath: String
-    private let log: ProcessLog
+    private let log: Logger
     private let link: SupervisorLink?
     private let hold = Locked(LogHold())
     /// What the newest gap in the archive that was told of comes behind.
@@ -47,7 +49,7 @@ package final class SnapshotSchedule: Sendable {
     private static let pauseMilliseconds: UInt64 = 30_000
 
     package init(
-        _ options: Options, _ replica: Replica, logPath: String, log: ProcessLog,
+        _ options: Options, _ replica: Replica, logPath: String, log: Logger,
         link: SupervisorLink?
     ) {
         self.options = options
@@ -129,7 +131,7 @@ package final class SnapshotSchedule: Sendable {
                 return told != after
             }
             if isNew {
-                log.line(
+                log.info(
                     "entries \(after + 1) to \(before - 1) left the log before they were archived:"
                         + " a snapshot bridges them")
             }
@@ -167,7 +169,7 @@ package final class SnapshotSchedule: Sendable {
             let header = try folder.save(
                 keyspace, clusterID: replica.clusterID,
                 leaving: FileSystem.bytesLeft(byBackupsIn: options.folder, beside: logPath))
-            log.line("snapshot of revision \(header.revision) taken")
+            log.info("snapshot of revision \(header.revision) taken")
             try folder.retain(options.keep)
             failure.withLock { $0 = nil }
         } catch {

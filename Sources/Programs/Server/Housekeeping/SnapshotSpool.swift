@@ -1,9 +1,13 @@
 import Basics
 import EtcdAPI
 import Glibc
+import Host
+import Hosts
 import Keyspace
+import LocalStore
 import ReplicaCore
 import Store
+import Supervisor
 
 /// Snapshot files that `martlet store snapshot save` reads in pieces.
 ///
@@ -145,6 +149,6 @@ final class SnapshotSpool: Sendable {
     }
 
     private func failure(_ path: String) -> StoreError {
-        StoreError(.corrupt, "cannot read \(path): \(systemMessage(errno))")
+        StoreError(.corrupt, "cannot read \(path): \(errnoText(errno))")
     }
 }

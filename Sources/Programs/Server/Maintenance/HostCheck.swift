@@ -1,6 +1,8 @@
+import CRI
 import Host
-import NodeAgent
+import Hosts
 import ServiceProxy
+import Supervisor
 
 /// One thing that a host needs.
 package struct HostCheck {
@@ -46,7 +48,7 @@ package struct HostCheck {
     }
 
     private static func cgroup(_ controller: String) -> HostCheck {
-        let unified: String = Host.Files.readText("/sys/fs/cgroup/cgroup.controllers") ?? ""
+        let unified: String = Files.readText("/sys/fs/cgroup/cgroup.controllers") ?? ""
         let isPresent: Bool =
             Files.exists("/sys/fs/cgroup/\(controller)/tasks")
             || unified.split(whereSeparator: \.isWhitespace).contains { $0 == controller }

@@ -1,9 +1,10 @@
 import Basics
 import Host
-import Joining
+package import Hosts
 import NIOPosix
-import NodeAgent
+import PodRuntime
 import ServiceProxy
+package import Supervisor
 
 /// Removes from this host what the cluster in one data directory left running.
 package struct HostReset {
@@ -35,21 +36,21 @@ package struct HostReset {
         say("removed containers, mounts, links and rules")
         guard deletingData else { return say("kept \(directory.path); --delete-data deletes it") }
         // This does not follow links or descend into mounts.
-        for name in Host.Files.list(directory.path) {
-            Host.Files.remove("\(directory.path)/\(name)")
+        for name in Files.list(directory.path) {
+            Files.remove("\(directory.path)/\(name)")
         }
-        if let name = Host.Files.list(directory.path).first {
+        if let name = Files.list(directory.path).first {
             throw CommandError(
                 "cannot delete \(directory.path)/\(name); is something mounted there?")
         }
-        Host.Files.remove(directory.path)
+        Files.remove(directory.path)
         say("deleted \(directory.path)")
     }
 
     /// Links and tables are named after the pod range, which another cluster may have by now.
     private var isRangeServed: Bool {
         let address: String = Bytes(network.hostAddress.bytes.reversed()).hex.uppercased()
-        return (Host.Files.readText("/proc/net/tcp") ?? "").split(separator: "\n").contains {
+        return (Files.readText("/proc/net/tcp") ?? "").split(separator: "\n").contains {
             let fields: [Substring] = $0.split(separator: " ")
             let listening: Substring = "0A"
             return fields.count > 3 && fields[1].hasPrefix(address) && fields[3] == listening
@@ -59,7 +60,7 @@ package struct HostReset {
     private func stopPods(of node: String) async throws {
         let joined: HostSettings? = try HostSettings.read(directory)
         let runtime: any ContainerRuntime = try await AgentProcess(
-            directory: directory, layout: layout, node: node, log: ProcessLog(), link: nil,
+            directory: directory, layout: layout, node: node, log: .process, link: nil,
             kubernetes: KubernetesOptions()
         ).makeRuntime(
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),

@@ -1,6 +1,7 @@
 import Basics
 import ClusterDNS
-import Joining
+import Hosts
+import Logging
 import NIOCore
 import ServiceProxy
 
@@ -62,8 +63,8 @@ struct HostNetwork: Sendable {
         } catch {
             return process.warn("the Service proxy and outbound NAT are off: \(error)")
         }
-        let log: ProcessLog = process.log
-        proxy = backend.map { ProxyPlugin(host: host, backend: $0, log: { log.warning($0) }) }
+        let log: Logger = process.log
+        proxy = backend.map { ProxyPlugin(host: host, backend: $0, log: log) }
         if routesServices, !host.ownsServiceRange {
             process.warn(
                 "cluster IPs work only from pods: this host already routes \(host.serviceRange)")
@@ -91,7 +92,7 @@ struct HostNetwork: Sendable {
     private mutating func startDNS(_ settings: NetworkSettings, _ group: any EventLoopGroup) async {
         let address: IPAddress = settings.hostAddress
         let given: [DNSUpstream] = process.kubernetes.network.dnsUpstreams
-        let log: ProcessLog = process.log
+        let log: Logger = process.log
         let zone = ClusterZone(
             serverAddress: address, ranges: [settings.serviceRange, settings.clusterRange])
         do {
@@ -100,7 +101,7 @@ struct HostNetwork: Sendable {
                 upstreams: {
                     // The file is read anew because a laptop's resolvers change with its network.
                     given.isEmpty ? DNSUpstream.ofHost().filter { $0.address != address } : given
-                }, log: { log.warning($0) })
+                }, log: log)
         } catch {
             process.warn("cluster DNS is off: cannot listen on \(address):53: \(error)")
         }

@@ -1,11 +1,12 @@
 import Basics
-import Informers
+import Hosts
 import Ingress
-import Joining
 import Kinds
 import ObjectCache
 import Objects
+import Reconciling
 import ServiceProxy
+import Supervisor
 import Views
 
 /// What the network process does differently on a joined host.

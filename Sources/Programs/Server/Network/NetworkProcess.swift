@@ -1,20 +1,23 @@
 import Basics
 import ClusterDNS
 import HTTP
-import Informers
+package import Hosts
 import Ingress
-import Joining
 import Kinds
+import Logging
 import NIOCore
 import NIOPosix
 import ObjectCache
 import Objects
+import Reconciling
+import RemoteStore
 import ServiceProxy
 import Store
+package import Supervisor
 
 /// The Service proxy, DNS and ingress of one host. Like an agent, it reads through the gate.
 package struct NetworkProcess: Sendable {
-    static let name: String = "network"
+    static let name: String = DataDirectory.networkName
 
     let directory: DataDirectory
     let layout: ClusterLayout
@@ -22,7 +25,7 @@ package struct NetworkProcess: Sendable {
     let servers: KnownServers
     let kubernetes: KubernetesOptions
     let link: SupervisorLink?
-    let log: ProcessLog = ProcessLog()
+    let log: Logger = .process
 
     package init(
         directory: DataDirectory, kubernetes: KubernetesOptions, link: SupervisorLink?
@@ -47,7 +50,7 @@ package struct NetworkProcess: Sendable {
         let overlay: Overlay? = try makeOverlay(settings)
         let store = RemoteStore(channel: channel)
         let cache = ObjectCache(
-            store: store, scope: .perKind, log: { log.warning($0) })
+            store: store, scope: .perKind, log: log)
         let network = await HostNetwork(self, settings, group: group)
         let ingress: IngressPlugin? = await startIngress(store, cache, group)
         await stop.run(grace: .seconds(2)) {
@@ -95,7 +98,7 @@ package struct NetworkProcess: Sendable {
             statusAddresses: [host], hostName: hostName())
         let ingress: IngressPlugin = await IngressPlugin.start(
             joinedIngressOptions ?? local, store: store, cache: cache, group: group,
-            log: { log.warning($0) })
+            log: log)
         for failure in ingress.failures {
             let flag: String = failure.isTLS ? "--ingress-tls-port" : "--ingress-port"
             warn("the ingress \(failure.message); choose another port with \(flag)")

@@ -1,5 +1,8 @@
 import Glibc
+import Host
+import Hosts
 import MartletPlugin
+import Supervisor
 
 /// The Unix socket on which a server offers its store to its plugin process.
 ///
@@ -25,7 +28,7 @@ struct PluginSocket: Sendable {
 
     func remove() {
         close(descriptor)
-        Files.removeTree(folder)
+        Files.remove(folder)
     }
 }
 

@@ -5,9 +5,12 @@ import EtcdAPI
 import Glibc
 import HTTP
 import Host
-import Informers
+import Hosts
+import Logging
 import NIOCore
+import Reconciling
 import Store
+import Supervisor
 
 /// Runs the controllers and the scheduler in a child process, so that their crashes leave the
 /// store and the API serving. There is no child while other servers lead them.
@@ -23,7 +26,7 @@ struct PluginSupervisor: Sendable {
     let isOnEtcd: Bool
     let group: any EventLoopGroup
     let kubernetes: KubernetesOptions
-    let log: ProcessLog
+    let log: Logger
     let api: APIServer?
     /// The index of a `--plugin` program to run instead. Such a child always runs.
     var userPlugin: Int?
@@ -94,7 +97,7 @@ struct PluginSupervisor: Sendable {
         var ends: [Int32] = [-1, -1]
         let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
         guard unsafe socketpair(AF_UNIX, type, 0, &ends) == 0 else {
-            return "cannot make a socket pair: \(systemMessage(errno))"
+            return "cannot make a socket pair: \(errnoText(errno))"
         }
         let (link, childLink): (Int32, Int32) = (ends[0], ends[1])
         defer { for end in ends { close(end) } }
@@ -115,11 +118,11 @@ struct PluginSupervisor: Sendable {
                     userProgram ?? "/proc/self/exe", words, $0, childLink, STDERR_FILENO)
             }
         }
-        guard pid > 0 else { return "cannot start: \(systemMessage(errno))" }
+        guard pid > 0 else { return "cannot start: \(errnoText(errno))" }
         let pidPath: String = folder + "/pid"
-        try? Files.makeDirectory(folder, mode: 0o700)
-        try? Host.Files.replace(pidPath, with: Bytes("\(pid)\n".utf8))
-        defer { Files.removeTree(pidPath) }
+        try? Files.ensureDirectory(folder, mode: 0o700)
+        try? Files.replace(pidPath, with: Bytes("\(pid)\n".utf8))
+        defer { Files.remove(pidPath) }
         let status: Int32 = await withTaskCancellationHandler {
             await Self.waitForExit(of: pid)
         } onCancel: {

@@ -1,15 +1,17 @@
-import Access
 import Basics
 import Controllers
 import Glibc
 import Host
-import Informers
+package import Hosts
 import Kinds
+import Logging
 import MartletPlugin
 import ObjectCache
 import Objects
+import Reconciling
 import Scheduler
 import Store
+package import Supervisor
 
 /// The child of a server that runs the controllers and the scheduler.
 package struct PluginsProcess: Sendable {
@@ -20,7 +22,7 @@ package struct PluginsProcess: Sendable {
     private let replica: Int
     private let isOnEtcd: Bool
     private let kubernetes: KubernetesOptions
-    private let log: ProcessLog = ProcessLog()
+    private let log: Logger = .process
 
     package init(
         directory: DataDirectory, replica: Int, isOnEtcd: Bool, kubernetes: KubernetesOptions
@@ -41,14 +43,13 @@ package struct PluginsProcess: Sendable {
             usleep(700_000)
             _exit(0)
         }
-        try? Host.Files.write(Bytes("martlet".utf8), to: "/proc/self/comm")
+        try? Files.write(Bytes("martlet".utf8), to: "/proc/self/comm")
         // When memory runs out, the kernel should end this process rather than the store.
-        try? Host.Files.write(Bytes("500".utf8), to: "/proc/self/oom_score_adj")
+        try? Files.write(Bytes("500".utf8), to: "/proc/self/oom_score_adj")
         let server = try ServerLink(socketFolder: socketFolder, isOnEtcd: isOnEtcd)
         let leading: Locked<Int> = Locked(0)
         var environment: PluginEnvironment = server.environment(
-            namesOnly: [.event], log: log.warning)
-        environment.notice = log.line
+            namesOnly: [.event], log: log)
         environment.crashDirectory = directory.pluginsPath(replica)
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
         let standby: Task<Void, any Error> = Task {
@@ -69,8 +70,8 @@ package struct PluginsProcess: Sendable {
         var controllers = ControllerService.Configuration()
         controllers.environment = environment
         controllers.podMetrics = { try await server.podMetrics(namespace: $0, labelSelector: $1) }
-        controllers.log = { log.warning($0) }
-        controllers.rootCertificatePEM = try? Files.readText(directory.pkiPath + "/api-ca.crt")
+        controllers.log = log
+        controllers.rootCertificatePEM = try? Files.loadText(directory.pkiPath + "/api-ca.crt")
         do {
             controllers.tokenKey = try AccessKeys(directory: directory).tokenKey()
             controllers.authority = try AccessKeys(directory: directory).authority()
@@ -89,7 +90,7 @@ package struct PluginsProcess: Sendable {
         let metricsPort: Int? = kubernetes.schedulerMetricsPort
         let metrics: SchedulerMetrics? = metricsPort == nil ? nil : SchedulerMetrics()
         scheduler.metrics = metrics
-        scheduler.log = { log.warning($0) }
+        scheduler.log = log
         let controllerService = ControllerService(store: store, controllers)
         let schedulerService = SchedulerService(store: store, scheduler)
         await withTaskGroup(of: Void.self) { tasks in

@@ -1,4 +1,5 @@
 import Basics
+import Host
 
 /// Makes a state that could have come about of what a salvage finds: first everything is noted,
 /// then everything is written.

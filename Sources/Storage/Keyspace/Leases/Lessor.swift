@@ -1,4 +1,5 @@
 public import Basics
+import HeapModule
 
 /// Decides when leases end. A pure instance of the leader: time is an argument, and what it
 /// says goes through the log as `leaseRevoke` before anything is deleted.
@@ -175,8 +176,8 @@ public struct Lessor: Sendable {
     /// meet a lease that was granted under the same id meanwhile.
     public mutating func expired(now: MonotonicTime, limit: Int = 4000) -> [Int64] {
         var ids: [Int64] = []
-        while ids.count < limit, let alarm = expiries.first, alarm.time <= now {
-            expiries.removeFirst()
+        while ids.count < limit, let alarm = expiries.min, alarm.time <= now {
+            expiries.removeMin()
             guard leases[alarm.id]?.alarm == alarm.time else { continue }
             ids.append(alarm.id)
             leases[alarm.id]?.alarm = MonotonicTime(nanoseconds: .max)
@@ -194,7 +195,7 @@ public struct Lessor: Sendable {
     }
 
     /// When to ask `expired` next, perhaps too early; nil when there is no lease.
-    public var nextExpiry: MonotonicTime? { expiries.first?.time }
+    public var nextExpiry: MonotonicTime? { expiries.min?.time }
 
     /// The first checkpoint comes when half of the time is gone, so that a lease that is kept alive
     /// needs none; from then on one with each eighth. After a failover a lease ends late by an
@@ -227,8 +228,8 @@ public struct Lessor: Sendable {
         let first = renewed.prefix(limit)
         renewed.removeFirst(first.count)
         for id in first where leases[id]?.telling.isDue == true { tell(id, now, &due) }
-        while due.count < limit, let alarm = checkpointAlarms.first, alarm.time <= now {
-            checkpointAlarms.removeFirst()
+        while due.count < limit, let alarm = checkpointAlarms.min, alarm.time <= now {
+            checkpointAlarms.removeMin()
             guard let lease = leases[alarm.id], lease.checkpoint == alarm.time else { continue }
             let remaining = tell(alarm.id, now, &due)
             leases[alarm.id]?.checkpoint = nil
@@ -279,11 +280,11 @@ public struct Lessor: Sendable {
     private mutating func tidy() {
         if expiries.count > 64, expiries.count > 4 * leases.count {
             let leases = self.leases
-            expiries.keep { leases[$0.id]?.alarm == $0.time }
+            expiries.removeAll { leases[$0.id]?.alarm != $0.time }
         }
         if checkpointAlarms.count > 64, checkpointAlarms.count > 4 * leases.count {
             let leases = self.leases
-            checkpointAlarms.keep { leases[$0.id]?.checkpoint == $0.time }
+            checkpointAlarms.removeAll { leases[$0.id]?.checkpoint != $0.time }
         }
     }
 }

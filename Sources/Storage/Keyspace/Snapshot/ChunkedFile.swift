@@ -1,4 +1,5 @@
 public import Basics
+import Host
 
 /// A kind of chunked file, and the numbers that all kinds share; docs/formats/snapshot.md.
 public struct ChunkedFile: Sendable {

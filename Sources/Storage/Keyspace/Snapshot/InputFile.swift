@@ -1,5 +1,6 @@
 import Basics
 import Glibc
+import Host
 
 /// A file that is read from its beginning, with a buffer, or in parts.
 final class InputFile {

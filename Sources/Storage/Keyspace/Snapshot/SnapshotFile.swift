@@ -1,5 +1,6 @@
 public import Basics
 import Glibc
+import Host
 
 /// Snapshots as files. `docs/formats/snapshot.md` has the bytes.
 public enum SnapshotFile {
@@ -100,7 +101,7 @@ public enum SnapshotFile {
         guard unsafe rmdir(directory) == 0 || errno == ENOENT else {
             throw Files.failure("replace", directory)
         }
-        try Files.rename(temporary, to: directory)
+        try Files.moveIntoPlace(temporary, to: directory)
         return reader.header
     }
 }
@@ -112,7 +113,7 @@ extension Files {
             Keyspace.fileName, "lock.mdb", CrashCount.fileName, BootMark.fileName,
             BootMark.fileName + ".new",
         ] {
-            try remove(directory + "/" + name)
+            try unlinkIfPresent(directory + "/" + name)
         }
         guard unsafe rmdir(directory) == 0 || errno == ENOENT else {
             throw failure("remove", directory)

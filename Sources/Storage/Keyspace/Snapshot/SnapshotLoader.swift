@@ -1,4 +1,5 @@
 import Basics
+import Host
 import LMDB
 
 /// Fills an empty keyspace from a snapshot: records as they are, indexes made anew from them.

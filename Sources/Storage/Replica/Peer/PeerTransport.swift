@@ -1,6 +1,7 @@
 import Basics
 import HTTP
 import Keyspace
+import Logging
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -63,7 +64,7 @@ final class PeerTransport: Sendable {
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHandler(
-                        AcceptLimiter(log: { notice("peers: \($0)") }))
+                        AcceptLimiter(log: Logger(lines: { notice("peers: \($0)") })))
                 }
             }
             .childChannelInitializer { channel in

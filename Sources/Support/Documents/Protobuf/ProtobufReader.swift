@@ -1,78 +1,108 @@
-import Basics
+public import Basics
 
-/// Reads protobuf's wire format out of a part of a buffer.
-struct ProtobufReader {
-    enum Value {
-        case varint(UInt64)
-        case fixed64(UInt64)
-        case fixed32(UInt32)
-        case bytes(Range<Int>)
+/// Walks the fields of one protobuf message without copying the messages within it.
+public struct ProtobufReader: Sendable {
+    public enum Wire: UInt64, Sendable { case varint = 0, fixed64 = 1, counted = 2, fixed32 = 5 }
+
+    private var reader: ByteReader
+    private let name: String
+    private var wire = Wire.varint
+
+    /// `name` is the message's, for errors.
+    public init(_ bytes: Bytes, _ name: String) {
+        reader = ByteReader(bytes)
+        self.name = name
     }
 
-    let bytes: Bytes
-    private(set) var position: Int
-    private let end: Int
-
-    init(_ bytes: Bytes, in range: Range<Int>) {
-        self.bytes = bytes
-        position = range.lowerBound
-        end = range.upperBound
+    private init(_ reader: ByteReader, _ name: String) {
+        self.reader = reader
+        self.name = name
     }
 
-    var isAtEnd: Bool { position >= end }
-
-    mutating func readVarint() throws(ProtobufError) -> UInt64 {
-        var value: UInt64 = 0
-        var shift: UInt64 = 0
-        while position < end {
-            let byte = bytes[position]
-            position += 1
-            if shift == 63, byte > 1 { throw ProtobufError("integer overflow") }
-            value |= UInt64(byte & 0x7f) << shift
-            if byte < 0x80 { return value }
-            shift += 7
-            if shift > 63 { throw ProtobufError("integer overflow") }
+    /// The next field's number, or nil at the end. The field is then read or skipped.
+    public mutating func next() throws(DecodingFailure) -> Int? {
+        guard !reader.isAtEnd else { return nil }
+        let tag = try reader.readVarint(name)
+        guard let wire = Wire(rawValue: tag & 7), tag >> 3 > 0, tag >> 3 < 1 << 29 else {
+            throw reader.failure(name, "malformed field tag")
         }
-        throw ProtobufError("unexpected EOF")
+        self.wire = wire
+        return Int(tag >> 3)
     }
 
-    /// The next field's number and value.
-    mutating func readField() throws(ProtobufError) -> (number: UInt64, value: Value) {
-        let tag = try readVarint()
-        let number = tag >> 3
-        guard number > 0, number <= 0x1fff_ffff else {
-            throw ProtobufError("illegal tag \(number) (wire type \(tag & 7))")
-        }
-        switch tag & 7 {
-        case 0: return (number, .varint(try readVarint()))
-        case 1: return (number, .fixed64(try readFixed(8)))
-        case 2:
-            let count = try readVarint()
-            guard count <= UInt64(end - position) else { throw ProtobufError("unexpected EOF") }
-            let start = position
-            position += Int(count)
-            return (number, .bytes(start..<position))
-        case 5: return (number, .fixed32(UInt32(try readFixed(4))))
-        default: throw ProtobufError("illegal wireType \(tag & 7)")
+    public mutating func skip() throws(DecodingFailure) {
+        switch wire {
+        case .varint: _ = try reader.readVarint(name)
+        case .fixed64: try reader.skip(name, count: 8)
+        case .fixed32: try reader.skip(name, count: 4)
+        case .counted:
+            let count = try reader.readVarint(name)
+            guard count <= UInt64(reader.remaining) else {
+                throw reader.failure(name, "input ends early")
+            }
+            try reader.skip(name, count: Int(count))
         }
     }
 
-    private mutating func readFixed(_ width: Int) throws(ProtobufError) -> UInt64 {
-        guard end - position >= width else { throw ProtobufError("unexpected EOF") }
-        var value: UInt64 = 0
-        for index in 0..<width { value |= UInt64(bytes[position + index]) << UInt64(8 * index) }
-        position += width
-        return value
-    }
-}
-
-/// Why bytes are not the protobuf message that was expected.
-public struct ProtobufError: Error, Sendable, Hashable, CustomStringConvertible {
-    public let reason: String
-
-    init(_ reason: String) {
-        self.reason = reason
+    public mutating func unsigned() throws(DecodingFailure) -> UInt64 {
+        try expect(.varint)
+        return try reader.readVarint(name)
     }
 
-    public var description: String { "proto: \(reason)" }
+    public mutating func signed() throws(DecodingFailure) -> Int64 {
+        Int64(bitPattern: try unsigned())
+    }
+
+    public mutating func bool() throws(DecodingFailure) -> Bool {
+        try unsigned() != 0
+    }
+
+    public mutating func bytes() throws(DecodingFailure) -> Bytes {
+        try expect(.counted)
+        return try reader.readCounted(name)
+    }
+
+    /// A string, which is UTF-8 or refused, as protobuf has it.
+    public mutating func text() throws(DecodingFailure) -> String {
+        guard let text = String(validating: try bytes(), as: UTF8.self) else {
+            throw failure("string field contains invalid UTF-8")
+        }
+        return text
+    }
+
+    /// A string that is kept as bytes.
+    public mutating func textBytes() throws(DecodingFailure) -> Bytes {
+        Bytes(try text().utf8)
+    }
+
+    /// A message within this one.
+    public mutating func message(_ name: String) throws(DecodingFailure) -> ProtobufReader {
+        try expect(.counted)
+        let count = try reader.readVarint(name)
+        guard count <= UInt64(reader.remaining) else {
+            throw reader.failure(name, "input ends early")
+        }
+        let start = reader.offset
+        try reader.skip(name, count: Int(count))
+        return ProtobufReader(ByteReader(reader.bytes, in: start..<start + Int(count)), name)
+    }
+
+    /// One element of a repeated number, or all of them if they come packed.
+    public mutating func numbers() throws(DecodingFailure) -> [UInt64] {
+        guard wire == .counted else { return [try unsigned()] }
+        var packed = try message(name)
+        var values: [UInt64] = []
+        while !packed.reader.isAtEnd { values.append(try packed.reader.readVarint(name)) }
+        return values
+    }
+
+    public func failure(
+        _ reason: String, _ kind: DecodingFailure.Kind = .malformed
+    ) -> DecodingFailure {
+        reader.failure(name, reason, kind)
+    }
+
+    private func expect(_ expected: Wire) throws(DecodingFailure) {
+        guard wire == expected else { throw failure("wrong wire type") }
+    }
 }

@@ -1,62 +1,120 @@
-import Basics
+public import Basics
 
-/// Writes protobuf's wire format.
-struct ProtobufWriter {
-    var bytes: Bytes = []
+/// Writes protobuf fields; zero, false and empty are left out, as proto3 has it.
+public struct ProtobufWriter: Sendable {
+    private var writer: ByteWriter
 
-    mutating func integer(_ number: Int, _ value: Int64) {
-        varint(UInt64(number) << 3)
-        varint(UInt64(bitPattern: value))
+    public init(reserving capacity: Int = 64) {
+        writer = ByteWriter(reserving: capacity)
     }
 
-    mutating func double(_ number: Int, _ value: Double) {
-        varint(UInt64(number) << 3 | 1)
-        for shift in stride(from: 0, to: 64, by: 8) {
-            bytes.append(UInt8(truncatingIfNeeded: value.bitPattern >> shift))
-        }
+    public var bytes: Bytes { writer.bytes }
+    public var count: Int { writer.count }
+
+    public mutating func write(_ field: Int, _ value: UInt64) {
+        guard value != 0 else { return }
+        writer.writeVarint(UInt64(field << 3))
+        writer.writeVarint(value)
     }
 
-    mutating func data(_ number: Int, _ value: some Collection<UInt8>) {
-        varint(UInt64(number) << 3 | 2)
-        varint(UInt64(value.count))
-        bytes.append(contentsOf: value)
+    public mutating func write(_ field: Int, _ value: Int64) {
+        write(field, UInt64(bitPattern: value))
     }
 
-    mutating func string(_ number: Int, _ value: String) { data(number, value.utf8) }
+    public mutating func write(_ field: Int, _ value: Bool) {
+        write(field, value ? 1 as UInt64 : 0)
+    }
 
-    /// Writes a nested message in place. Most are short enough for the one length byte reserved.
-    mutating func message(_ number: Int, _ body: (inout ProtobufWriter) -> Void) {
-        let place: Int = beginMessage(number)
+    public mutating func write(_ field: Int, _ value: Bytes) {
+        if !value.isEmpty { writeElement(field, value) }
+    }
+
+    public mutating func write(_ field: Int, _ value: String) {
+        if !value.isEmpty { writeElement(field, Bytes(value.utf8)) }
+    }
+
+    /// An element of a repeated field, or a member of a oneof: written even if empty.
+    public mutating func writeElement(_ field: Int, _ value: Bytes) {
+        writer.writeVarint(UInt64(field << 3 | 2))
+        writer.writeCounted(value)
+    }
+
+    /// What stands before an element of `count` bytes, which come next.
+    public mutating func beginElement(_ field: Int, count: Int) {
+        writer.writeVarint(UInt64(field << 3 | 2))
+        writer.writeVarint(UInt64(count))
+    }
+
+    /// A message field, written even if empty.
+    public mutating func write(_ field: Int, _ message: some ProtobufEncodable) {
+        write(field) { message.encode(to: &$0) }
+    }
+
+    /// The same, written in place by `body`.
+    package mutating func write(_ field: Int, _ body: (inout ProtobufWriter) -> Void) {
+        writer.writeVarint(UInt64(field << 3 | 2))
+        let start = writer.beginCounted()
         body(&self)
-        endMessage(at: place)
+        writer.endCounted(from: start)
+    }
+}
+
+extension ProtobufWriter {
+    /// Bytes of a field, without writing it; 0 for what is left out. For fields up to 15.
+    public static func bytes(of value: Int64) -> Int {
+        value == 0 ? 0 : 1 + UInt64(bitPattern: value).varintBytes
     }
 
-    mutating func beginMessage(_ number: Int) -> Int {
-        varint(UInt64(number) << 3 | 2)
-        bytes.append(0)
-        return bytes.count - 1
+    /// Bytes of a field that holds `count` bytes, written even if empty.
+    public static func elementBytes(_ count: Int) -> Int {
+        1 + UInt64(count).varintBytes + count
+    }
+}
+
+extension MeasuredWriter {
+    /// As `ProtobufWriter` has it.
+    package mutating func write(_ field: Int, _ value: Int64) {
+        guard value != 0 else { return }
+        writeVarint(UInt64(field << 3))
+        writeVarint(UInt64(bitPattern: value))
     }
 
-    mutating func endMessage(at place: Int) {
-        let length: Int = bytes.count - place - 1
-        if length < 0x80 {
-            bytes[place] = UInt8(length)
-        } else if length < 0x4000 {
-            bytes[place] = UInt8(length >> 7)
-            bytes.insert(UInt8(truncatingIfNeeded: length) | 0x80, at: place)
-        } else {
-            var prefix = ProtobufWriter()
-            prefix.varint(UInt64(length))
-            bytes.replaceSubrange(place...place, with: prefix.bytes)
-        }
+    /// What stands before an element of `count` bytes, which come next.
+    package mutating func beginElement(_ field: Int, count: Int) {
+        writeVarint(UInt64(field << 3 | 2))
+        writeVarint(UInt64(count))
+    }
+}
+
+/// What has a protobuf form in etcd's messages.
+public protocol ProtobufEncodable {
+    func encode(to writer: inout ProtobufWriter)
+}
+
+/// What is read from one of etcd's messages.
+public protocol ProtobufDecodable {
+    /// The message's name, for errors.
+    static var messageName: String { get }
+    init(from reader: inout ProtobufReader) throws(DecodingFailure)
+}
+
+extension ProtobufEncodable {
+    public var protobufBytes: Bytes {
+        var writer = ProtobufWriter()
+        encode(to: &writer)
+        return writer.bytes
+    }
+}
+
+extension ProtobufDecodable {
+    public init(protobuf bytes: Bytes) throws(DecodingFailure) {
+        var reader = ProtobufReader(bytes, Self.messageName)
+        self = try Self(from: &reader)
     }
 
-    mutating func varint(_ value: UInt64) {
-        var rest: UInt64 = value
-        while rest >= 0x80 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        bytes.append(UInt8(rest))
+    /// Reads the message that is the reader's current field.
+    public init(within reader: inout ProtobufReader) throws(DecodingFailure) {
+        var inner = try reader.message(Self.messageName)
+        self = try Self(from: &inner)
     }
 }

@@ -1,5 +1,4 @@
 public import Basics
-public import Documents
 
 extension YAML {
     /// A value as a YAML document in block style.

@@ -1,5 +1,4 @@
 public import Basics
-public import Documents
 
 /// YAML bodies: the first document, converted to JSON as sigs.k8s.io/yaml does.
 public enum YAML {

@@ -1,6 +1,5 @@
 import Basics
 import CYAML
-import Documents
 
 /// libyaml's event parser. Events come one at a time, so limits apply before work piles up.
 @safe final class YAMLEvents {

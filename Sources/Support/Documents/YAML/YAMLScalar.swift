@@ -1,5 +1,3 @@
-import Documents
-
 /// A scalar, typed as Kubernetes types it: YAML 1.1 without base-60 numbers and timestamps.
 struct YAMLScalar {
     let text: String

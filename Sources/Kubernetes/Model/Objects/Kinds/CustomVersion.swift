@@ -1,5 +1,5 @@
 public import Documents
-public import Keyspace
+public import Store
 
 /// What one version of a CustomResourceDefinition adds to its `ResourceKind`.
 ///

@@ -1,6 +1,6 @@
 public import Basics
 public import Documents
-public import Keyspace
+public import Store
 
 /// An API object and the revision it was last written at.
 public struct Object: Sendable, Hashable {

@@ -1,6 +1,6 @@
 public import Basics
 public import Documents
-public import Keyspace
+public import Store
 
 /// One kind of API object with its names, its place in the store and its rules.
 ///

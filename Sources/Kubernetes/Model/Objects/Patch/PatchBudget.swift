@@ -1,3 +1,5 @@
+import Documents
+
 /// Stops a small patch from causing a large amount of work or a huge result.
 struct PatchBudget {
     private var steps: Int = 0

@@ -1,3 +1,5 @@
+import Documents
+
 /// Where the keys and values of a compact JSON text are, in document order.
 struct JSONOutline {
     struct Node {

@@ -1,5 +1,4 @@
 public import Documents
-public import Objects
 
 /// A `metav1.LabelSelector` as controllers use it.
 public struct LabelMatcher: Sendable {

@@ -1,6 +1,7 @@
 import Basics
 import Kinds
 import Objects
+import Pipeline
 import Views
 
 /// Gives a new PersistentVolumeClaim or Ingress without a class the newest default class.

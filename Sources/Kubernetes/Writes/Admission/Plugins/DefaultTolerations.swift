@@ -1,6 +1,7 @@
 import Documents
 import Kinds
 import Objects
+import Pipeline
 import Views
 
 /// Lets a pod stay for five minutes on a node that is not ready or unreachable.

@@ -1,6 +1,8 @@
 import Documents
 import Kinds
 import Objects
+import Pipeline
+import PodRules
 import Views
 
 /// Applies the defaults and bounds of a namespace's LimitRanges to pods and claims.
@@ -41,15 +43,17 @@ struct LimitRanger: MutatingAdmission, ValidatingAdmission {
         let spec: CoreV1.PodSpec = CoreV1.Pod(request.object).spec
         for item in try await items(request, session) {
             if item.type == request.kind.kind, request.kind == .pod {
-                faults += check(item, spec.peak { $0.requests }, spec.peak { $0.limits })
+                faults += check(
+                    item, spec.peakQuantities { $0.requests }, spec.peakQuantities { $0.limits })
             } else if item.type == request.kind.kind {
                 let claim = CoreV1.PersistentVolumeClaim(request.object)
-                let requests: ResourceAmounts = amounts(claim.spec.resources.requests)
+                let requests: ResourceList = quantities(claim.spec.resources.requests)
                 faults += check(item, requests, requests)
             } else if item.type == "Container" {
                 for container in spec.containers + spec.initContainers {
                     let resources: CoreV1.ResourceRequirements = container.resources
-                    faults += check(item, amounts(resources.requests), amounts(resources.limits))
+                    faults += check(
+                        item, quantities(resources.requests), quantities(resources.limits))
                 }
             }
         }
@@ -71,10 +75,10 @@ struct LimitRanger: MutatingAdmission, ValidatingAdmission {
     }
 
     private func check(
-        _ item: CoreV1.LimitRangeItem, _ requests: ResourceAmounts, _ limits: ResourceAmounts
+        _ item: CoreV1.LimitRangeItem, _ requests: ResourceList, _ limits: ResourceList
     ) -> [String] {
         var faults: [String] = []
-        for (name, bound) in amounts(item.min) {
+        for (name, bound) in quantities(item.min) {
             let rule = "minimum \(name) usage per \(item.type) is \(bound)"
             guard let request = requests[name] else {
                 faults.append("\(rule), but there is no request")
@@ -83,7 +87,7 @@ struct LimitRanger: MutatingAdmission, ValidatingAdmission {
             let least: Quantity = min(request, limits[name] ?? request)
             if least < bound { faults.append("\(rule), but \(least) is specified") }
         }
-        for (name, bound) in amounts(item.max) {
+        for (name, bound) in quantities(item.max) {
             let rule = "maximum \(name) usage per \(item.type) is \(bound)"
             guard let limit = limits[name] else {
                 faults.append("\(rule), but there is no limit")
@@ -92,7 +96,7 @@ struct LimitRanger: MutatingAdmission, ValidatingAdmission {
             let most: Quantity = max(limit, requests[name] ?? limit)
             if most > bound { faults.append("\(rule), but \(most) is specified") }
         }
-        for (name, bound) in amounts(item.maxLimitRequestRatio) {
+        for (name, bound) in quantities(item.maxLimitRequestRatio) {
             let rule = "maximum \(name) limit to request ratio per \(item.type) is \(bound)"
             guard let request = requests[name], let limit = limits[name], !request.isZero,
                 !limit.isZero

@@ -1,6 +1,7 @@
-import Keyspace
 import Kinds
 import Objects
+import Pipeline
+import Store
 
 /// Objects are created only in active namespaces, and the system namespaces cannot be deleted.
 struct NamespaceLifecycle: MutatingAdmission {

@@ -1,6 +1,8 @@
 import Documents
+import Identity
 import Kinds
 import Objects
+import Pipeline
 import Views
 
 /// Keeps a node from attracting workloads, and their Secrets, by editing Node objects.

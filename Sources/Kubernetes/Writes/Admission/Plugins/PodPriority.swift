@@ -1,5 +1,6 @@
 import Kinds
 import Objects
+import Pipeline
 import Views
 
 /// Resolves a new pod's PriorityClass.

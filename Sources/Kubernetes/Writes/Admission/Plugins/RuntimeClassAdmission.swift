@@ -1,6 +1,8 @@
 import Documents
 import Kinds
 import Objects
+import Pipeline
+import PodRules
 import Views
 
 /// Gives a new pod the overhead and the scheduling constraints of its RuntimeClass.
@@ -20,7 +22,7 @@ struct RuntimeClassAdmission: MutatingAdmission {
         }
         let runtime = NodeV1.RuntimeClass(found)
         let overhead: JSONObject = runtime.overhead.podFixed
-        if !pod.spec.overhead.isEmpty, amounts(pod.spec.overhead) != amounts(overhead) {
+        if !pod.spec.overhead.isEmpty, quantities(pod.spec.overhead) != quantities(overhead) {
             throw request.forbidden(
                 "pod rejected: spec.overhead differs from that of RuntimeClass \"\(name)\"")
         }

@@ -2,6 +2,8 @@ import Basics
 import Documents
 import Kinds
 import Objects
+import Pipeline
+import PodRules
 import Views
 
 /// Gives a new pod its ServiceAccount, the account's pull secrets, and a token volume.

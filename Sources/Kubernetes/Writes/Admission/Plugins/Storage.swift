@@ -1,6 +1,7 @@
 import Documents
 import Kinds
 import Objects
+import Pipeline
 import Views
 
 /// Adds the finalizer that keeps a volume, claim or attributes class while it is in use.
@@ -36,13 +37,4 @@ struct ClaimResize: ValidatingAdmission {
             throw request.forbidden("the claim's StorageClass does not allow volume expansion")
         }
     }
-}
-
-extension CoreV1.PersistentVolumeClaim {
-    /// The deprecated annotation takes precedence over the field.
-    var storageClassForAdmission: String? {
-        metadata.annotations["volume.beta.kubernetes.io/storage-class"] ?? spec.storageClassName
-    }
-
-    var requestedSize: Quantity { Quantity(spec.resources.requests["storage"]) ?? .zero }
 }

@@ -1,6 +1,9 @@
 import Documents
+import Identity
 import Kinds
 import Objects
+import Pipeline
+import PodRules
 import Views
 
 /// Enforces the Pod Security Standards that a namespace's labels select.

@@ -1,4 +1,5 @@
 import Documents
+import PodRules
 import Views
 
 /// The controls of the baseline and restricted Pod Security Standards, applied to one pod.

@@ -2,20 +2,21 @@ public import Basics
 public import Documents
 import Kinds
 public import Objects
+import PodRules
 import Views
 
 /// A ResourceQuota's limits and usage. Admission and the quota controller share these rules.
 public struct Quota: Sendable {
     let object: Object
-    let hard: ResourceAmounts
-    var used: ResourceAmounts
+    let hard: ResourceList
+    var used: ResourceList
     private let scopes: [CoreV1.ScopedResourceSelectorRequirement]
 
     public init(_ object: Object) {
         let quota = CoreV1.ResourceQuota(object)
         self.object = object
-        hard = amounts(quota.spec.hard)
-        used = amounts(quota.status.used)
+        hard = quantities(quota.spec.hard)
+        used = quantities(quota.status.used)
         var scopes = quota.spec.scopeSelector.matchExpressions
         for name in quota.spec.scopes {
             var scope = CoreV1.ScopedResourceSelectorRequirement()
@@ -48,7 +49,7 @@ public struct Quota: Sendable {
         for name in hard.keys where QuotaUsage.kind(using: name) == kind { used[name] = .zero }
         var next: WallTime?
         for object in objects {
-            var charge: ResourceAmounts = usage(of: object)
+            var charge: ResourceList = usage(of: object)
             if let now, let release: WallTime = Self.releaseTime(of: object) {
                 if release <= now {
                     charge = charge.filter { $0.key == "count/pods" }

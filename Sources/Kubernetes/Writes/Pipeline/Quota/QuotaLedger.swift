@@ -1,8 +1,9 @@
 import Documents
-import Keyspace
 import Kinds
 import ObjectCache
 import Objects
+import PodRules
+import Store
 import Views
 
 /// The quotas of one namespace, with the charges of one commit.
@@ -53,13 +54,13 @@ struct QuotaLedger {
         for index in ledger.quotas.indices where ledger.quotas[index].selects(object) {
             var quota: Quota = ledger.quotas[index]
             if request.creates(.pod) { try requireResources(request, quota) }
-            var increase: ResourceAmounts = quota.usage(of: object)
+            var increase: ResourceList = quota.usage(of: object)
             for (name, before) in quota.usage(of: request.old) { increase[name]? -= before }
             increase = increase.filter { $0.value > .zero }
             if increase.isEmpty { continue }
             // A limit applies at once, also before the controller has counted its usage.
             if increase.keys.contains(where: { quota.used[$0] == nil }) {
-                let known: ResourceAmounts = quota.used
+                let known: ResourceList = quota.used
                 let objects = try await session.list(request.kind, namespace: namespace)
                 quota.recount(request.kind, objects)
                 quota.used.merge(known) { _, stored in stored }
@@ -99,7 +100,7 @@ struct QuotaLedger {
     }
 
     private static func requireRoom(
-        for increase: ResourceAmounts, in quota: Quota, _ request: AdmissionRequest
+        for increase: ResourceList, in quota: Quota, _ request: AdmissionRequest
     ) throws(APIError) {
         var exceeded: [String] = []
         for (name, amount) in increase {
@@ -107,7 +108,7 @@ struct QuotaLedger {
             if let limit = quota.hard[name], total > limit { exceeded.append(name) }
         }
         guard !exceeded.isEmpty else { return }
-        func text(_ values: ResourceAmounts) -> String {
+        func text(_ values: ResourceList) -> String {
             exceeded.sorted().map { "\($0)=\(values[$0] ?? .zero)" }.joined(separator: ",")
         }
         throw request.forbidden(

@@ -1,6 +1,7 @@
 import Documents
 import Kinds
 import Objects
+import PodRules
 import Views
 
 /// What one object counts for, by the resource names of a ResourceQuota.
@@ -28,8 +29,8 @@ enum QuotaUsage {
         return ["requests.", "limits.", "hugepages-"].contains { name.hasPrefix($0) } ? .pod : nil
     }
 
-    static func of(_ object: Object) -> ResourceAmounts {
-        var usage: ResourceAmounts = ["count/" + object.kind.qualifiedPlural: count(1)]
+    static func of(_ object: Object) -> ResourceList {
+        var usage: ResourceList = ["count/" + object.kind.qualifiedPlural: count(1)]
         if plainCounts.contains(object.kind) { usage[object.kind.plural] = count(1) }
         if object.kind == .pod { add(CoreV1.Pod(object), to: &usage) }
         if object.kind == .service { add(CoreV1.Service(object).spec, to: &usage) }
@@ -41,21 +42,23 @@ enum QuotaUsage {
 
     private static func count(_ number: Int) -> Quantity { Quantity(Int64(number)) }
 
-    private static func add(_ pod: CoreV1.Pod, to usage: inout ResourceAmounts) {
+    private static func add(_ pod: CoreV1.Pod, to usage: inout ResourceList) {
         guard pod.status.phase != "Succeeded", pod.status.phase != "Failed" else { return }
         usage["pods"] = count(1)
-        let overhead: ResourceAmounts = amounts(pod.spec.overhead)
-        let requests: ResourceAmounts = pod.spec.peak { $0.requests }.merging(overhead) { $0 + $1 }
+        let overhead: ResourceList = quantities(pod.spec.overhead)
+        let requests: ResourceList = pod.spec.peakQuantities { $0.requests }.merging(overhead) {
+            $0 + $1
+        }
         for (name, amount) in requests {
             usage["requests." + name] = amount
             if computeNames.contains(name) || name.hasPrefix("hugepages-") { usage[name] = amount }
         }
-        for (name, amount) in pod.spec.peak({ $0.limits }) {
+        for (name, amount) in pod.spec.peakQuantities({ $0.limits }) {
             usage["limits." + name] = amount + (overhead[name] ?? .zero)
         }
     }
 
-    private static func add(_ spec: CoreV1.ServiceSpec, to usage: inout ResourceAmounts) {
+    private static func add(_ spec: CoreV1.ServiceSpec, to usage: inout ResourceList) {
         guard spec.type == "NodePort" || spec.type == "LoadBalancer" else { return }
         if spec.type == "LoadBalancer" { usage["services.loadbalancers"] = count(1) }
         let allocates: Bool = spec.allocateLoadBalancerNodePorts ?? true
@@ -63,7 +66,7 @@ enum QuotaUsage {
     }
 
     private static func add(
-        _ claim: CoreV1.PersistentVolumeClaim, to usage: inout ResourceAmounts
+        _ claim: CoreV1.PersistentVolumeClaim, to usage: inout ResourceList
     ) {
         let allocated = Quantity(claim.status.allocatedResources["storage"]) ?? .zero
         let size: Quantity = max(claim.requestedSize, allocated)

@@ -1,7 +1,7 @@
 import Basics
 public import Documents
-import NodeResources
 public import Objects
+import PodRules
 import Views
 
 /// What the downward API can be asked about a pod that runs here.

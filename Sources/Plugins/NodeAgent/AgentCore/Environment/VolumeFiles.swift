@@ -2,8 +2,8 @@ public import Basics
 public import Documents
 import Host
 import Kinds
-import NodeResources
 import Objects
+import PodRules
 import Views
 
 /// One file of a volume that is made of API data.

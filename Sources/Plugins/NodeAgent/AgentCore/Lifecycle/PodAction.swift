@@ -1,6 +1,6 @@
 public import Documents
-public import NodeResources
 import Objects
+public import PodRules
 
 /// What the shell is to do for a pod. Each but `event` and `remove` is answered by an input.
 public enum PodAction: Sendable, Hashable {

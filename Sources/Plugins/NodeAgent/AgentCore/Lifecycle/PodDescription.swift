@@ -1,6 +1,6 @@
 public import Documents
-import NodeResources
 public import Objects
+import PodRules
 import Views
 
 /// What the lifecycle needs to know of a pod, read once from its object.

@@ -1,5 +1,6 @@
 public import Basics
-public import NodeResources
+public import PodRules
+public import Resources
 import Views
 
 /// A size goes from the pod's spec to `allocated` once it fits on the node, and from there to

@@ -1,7 +1,8 @@
 public import Basics
 public import Documents
-import NodeResources
 import Objects
+import PodRules
+import Resources
 import Views
 
 extension PodLifecycle {

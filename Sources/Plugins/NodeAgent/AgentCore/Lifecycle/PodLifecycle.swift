@@ -1,7 +1,8 @@
 public import Basics
 public import Documents
-public import NodeResources
 import Objects
+public import PodRules
+import Resources
 import Views
 
 /// The life of one pod on this node: what was wanted and what was seen go in, actions come out.

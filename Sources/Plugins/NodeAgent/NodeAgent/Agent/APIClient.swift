@@ -1,7 +1,9 @@
+import AgentCore
 import Basics
 import Documents
 public import HTTP
 import NIOCore
+import PodRuntime
 
 /// Posts to the Kubernetes API with the node's certificate. It shares the store channel's
 /// connection, and if that fails tries each server in turn.

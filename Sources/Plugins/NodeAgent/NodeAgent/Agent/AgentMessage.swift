@@ -1,5 +1,7 @@
+import AgentCore
 import Basics
 import Objects
+import PodRuntime
 
 /// What the agent's loop reacts to.
 enum AgentMessage: Sendable {

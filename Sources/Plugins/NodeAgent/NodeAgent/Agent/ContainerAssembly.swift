@@ -1,8 +1,11 @@
+import AgentCore
 import Basics
 import Documents
 import Host
 import Objects
+import PodRuntime
 import Views
+import Volumes
 
 /// Puts together what the runtime is told of a container. Blocking: it prepares mounts.
 struct ContainerAssembly {

@@ -1,7 +1,7 @@
+import AgentCore
 import Basics
 import Documents
 import Host
-import Keyspace
 import Kinds
 import Objects
 import Store

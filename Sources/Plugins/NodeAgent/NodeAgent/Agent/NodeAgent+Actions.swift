@@ -1,12 +1,15 @@
+import AgentCore
 import Basics
 import Documents
 import Host
-import Informers
-import Keyspace
 import Kinds
-import NodeResources
 import Objects
+import PodRules
+import PodRuntime
+import Reconciling
+import Store
 import Views
+import Volumes
 
 extension NodeAgent {
     /// Upstream lets a hook take as long as it likes; one that hangs would hold a task for ever.

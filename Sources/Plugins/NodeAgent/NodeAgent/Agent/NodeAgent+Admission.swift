@@ -1,8 +1,10 @@
+import AgentCore
 import Basics
-import Informers
 import Kinds
-import NodeResources
 import Objects
+import PodRuntime
+import Reconciling
+import Resources
 
 extension NodeAgent {
     private func fit(_ state: AgentState, without uid: String) -> NodeFit {

@@ -1,10 +1,13 @@
+import AgentCore
 import Basics
 import Documents
 import Host
-import Informers
 import NIOCore
-import NodeResources
 import Objects
+import PodRules
+import PodRuntime
+import Reconciling
+import Resources
 import Views
 
 /// The loop's own state; only `NodeAgent.loop` touches it.
@@ -219,7 +222,7 @@ extension NodeAgent {
     /// A pod that crashed the agent twice is left alone, but it can still be deleted.
     private func skip(_ pod: Object, _ group: inout DiscardingTaskGroup) {
         if let message = crashGuard.takeWarning(for: pod) {
-            configuration.log("pod \(pod.namespace)/\(pod.name): \(message)")
+            configuration.log.warning("pod \(pod.namespace)/\(pod.name): \(message)")
             events.record(PodEvent(CrashGuard.eventReason, message, isWarning: true), pod: pod)
         }
         guard pod.isBeingDeleted else { return }

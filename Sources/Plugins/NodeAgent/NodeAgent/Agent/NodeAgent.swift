@@ -1,10 +1,14 @@
+import AgentCore
 public import Basics
 import Host
-import Informers
+public import Logging
 import NIOCore
-public import NodeResources
 import Objects
+public import PodRuntime
+import Reconciling
+public import Resources
 public import Store
+import Volumes
 
 /// The plugin that runs the pods bound to one node and says how they are.
 public final class NodeAgent: Sendable {
@@ -24,7 +28,7 @@ public final class NodeAgent: Sendable {
         /// For ServiceAccount tokens.
         public var api: APIClient?
         public var settings: NodeSettings = NodeSettings()
-        public var log: @Sendable (String) -> Void = { _ in }
+        public var log: Logger = .silent
 
         public init(nodeName: String, directory: String, hiddenPaths: [String]) {
             self.nodeName = nodeName
@@ -119,7 +123,7 @@ public final class NodeAgent: Sendable {
 
     private func readStaticPods(_ manifests: inout ManifestDirectory) {
         let pods: [Object] = manifests.read { problem in
-            configuration.log(problem)
+            configuration.log.warning(problem)
             events.warnAboutNode("InvalidStaticPod", problem)
         }
         mailbox.post(.housekeeping(staticPods: pods))

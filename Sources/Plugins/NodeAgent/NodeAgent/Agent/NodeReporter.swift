@@ -1,11 +1,14 @@
+import AgentCore
 import Basics
 import Documents
-import Keyspace
 import Kinds
-import NodeResources
 import Objects
+import PodRuntime
+import Reconciling
+import Resources
 import Store
 import Views
+import Volumes
 
 /// Registers the node, keeps its status and renews its Lease.
 struct NodeReporter: Sendable {

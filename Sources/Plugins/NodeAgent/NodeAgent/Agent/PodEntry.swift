@@ -1,7 +1,10 @@
+import AgentCore
 import Basics
 import NIOCore
-import NodeResources
 import Objects
+import PodRules
+import PodRuntime
+import Resources
 
 /// A pod of this node in the agent's loop.
 struct PodEntry {

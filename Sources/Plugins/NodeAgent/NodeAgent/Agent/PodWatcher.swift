@@ -1,7 +1,6 @@
 import Basics
 import Documents
 import Host
-import Keyspace
 import Kinds
 import Objects
 import Store

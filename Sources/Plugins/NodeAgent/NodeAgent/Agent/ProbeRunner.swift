@@ -1,3 +1,4 @@
+import AgentCore
 import Basics
 import Documents
 import HTTP
@@ -5,6 +6,7 @@ import NIOCore
 import NIOPosix
 import NIOSSL
 import Objects
+import PodRuntime
 import Views
 
 /// Runs the checks of probes and of lifecycle hooks.

@@ -1,7 +1,10 @@
+import AgentCore
 import Basics
 import Host
-import NodeResources
 import Objects
+import PodRules
+import PodRuntime
+import Resources
 import Views
 
 /// Only images that this node pulled are collected: an imported one could not be fetched again.
@@ -31,7 +34,7 @@ extension NodeAgent {
             for id in ids {
                 try await images.remove(id: id)
                 Files.remove(record(of: id))
-                configuration.log("removed the unused image \(id)")
+                configuration.log.info("removed the unused image \(id)")
             }
             return !ids.isEmpty
         } catch {

@@ -1,6 +1,8 @@
+import AgentCore
 import Basics
 import Kinds
 import Objects
+import PodRuntime
 import Views
 
 extension NodeAgent {

@@ -1,9 +1,11 @@
+import AgentCore
 import Basics
 import Documents
 public import HTTP
 import Host
 import Kinds
 import Objects
+import PodRuntime
 
 extension NodeAgent {
     /// Answers `GET /containerLogs/NAMESPACE/POD/CONTAINER` from the API server over the tunnel.

@@ -1,7 +1,10 @@
+import AgentCore
 import Basics
 import Host
-import NodeResources
 import Objects
+import PodRules
+import PodRuntime
+import Resources
 import Views
 
 extension NodeAgent {
@@ -12,7 +15,7 @@ extension NodeAgent {
             do {
                 try await step()
             } catch {
-                if !Task.isCancelled { configuration.log("housekeeping: \(error)") }
+                if !Task.isCancelled { configuration.log.warning("housekeeping: \(error)") }
             }
         }
     }

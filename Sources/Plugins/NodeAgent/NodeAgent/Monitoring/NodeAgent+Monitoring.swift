@@ -1,8 +1,10 @@
+import AgentCore
 import Basics
 import Documents
 import HTTP
-import NodeResources
 import Objects
+import PodRuntime
+import Resources
 
 extension NodeAgent {
     /// Serves the kubelet's read-only paths. Returns false if the request is for none of them.

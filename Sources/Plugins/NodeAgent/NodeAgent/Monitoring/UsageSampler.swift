@@ -1,8 +1,11 @@
+import AgentCore
 import Basics
 import Host
-import NodeResources
 import Objects
+import PodRuntime
+import Resources
 import Views
+import Volumes
 
 /// Measures the node and its pods when asked.
 final class UsageSampler: Sendable {

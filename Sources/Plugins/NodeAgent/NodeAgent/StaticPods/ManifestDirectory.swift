@@ -1,8 +1,10 @@
 import Basics
 import Crypto
 import Host
-import NodeResources
 import Objects
+import PodRules
+import PodRuntime
+import Resources
 
 /// The directory of static pods' manifests.
 struct ManifestDirectory: Sendable {

@@ -1,8 +1,10 @@
 import Basics
 import Documents
 import Kinds
-import NodeResources
 import Objects
+import PodRules
+import PodRuntime
+import Reconciling
 
 /// Shows static pods in the API. They run whether or not this succeeds.
 struct MirrorPods: Sendable {

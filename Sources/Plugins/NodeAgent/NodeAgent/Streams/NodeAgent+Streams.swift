@@ -1,5 +1,7 @@
+import AgentCore
 import Basics
 public import HTTP
+import PodRuntime
 import Streams
 
 extension NodeAgent {

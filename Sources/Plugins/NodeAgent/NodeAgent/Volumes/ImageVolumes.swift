@@ -1,26 +1,9 @@
+import AgentCore
 import Basics
 import Host
 import Objects
+import PodRuntime
 import Views
-
-extension PodDirectory {
-    fileprivate var imageRecords: String { path + "/image-volumes" }
-
-    /// Image ids by volume name. An id is empty until the mount has succeeded. Blocking.
-    var mountedImages: [String: String] {
-        var result: [String: String] = [:]
-        for name in Files.list(imageRecords) {
-            result[name] = Files.readText(imageRecords + "/" + name)
-        }
-        return result
-    }
-
-    /// Also releases the snapshots, which would keep the images' layers on disk.
-    func unmountImages(_ images: ImageStore) async {
-        for name in mountedImages.keys { try? await images.unmount(volumes + "/" + name) }
-        Files.remove(imageRecords)
-    }
-}
 
 extension NodeAgent {
     /// Pulls and mounts a pod's `image` volumes. CRI can do that only from containerd 2.1 on.

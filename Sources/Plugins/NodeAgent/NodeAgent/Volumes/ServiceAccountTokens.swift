@@ -1,3 +1,4 @@
+public import AgentCore
 public import Basics
 public import Documents
 public import Objects

@@ -1,14 +1,15 @@
+import AgentCore
 import Basics
 import Crypto
 import Documents
 import Host
 
 /// The images that every node builds from the host's busybox, so that no registry is needed.
-enum BuiltInImages {
-    static let sandbox: String = "martlet.local/pause:1"
-    static let busybox: String = "martlet.local/busybox:1"
+package enum BuiltInImages {
+    package static let sandbox: String = "martlet.local/pause:1"
+    package static let busybox: String = "martlet.local/busybox:1"
 
-    static func staticBusybox() -> String? {
+    package static func staticBusybox() -> String? {
         // A dynamically linked program names its loader in its first page.
         guard let path = Subprocess.find("busybox"),
             let head = try? Files.read(path, bytesMax: 4096),
@@ -18,7 +19,7 @@ enum BuiltInImages {
     }
 
     /// Writes both images as one `docker save` archive in `folder` and returns its path. Blocking.
-    static func build(in folder: String) throws -> String {
+    package static func build(in folder: String) throws -> String {
         Files.remove(folder)
         try layOut(root: folder + "/root")
         try pack(["."], of: folder + "/root", to: folder + "/layer.tar")

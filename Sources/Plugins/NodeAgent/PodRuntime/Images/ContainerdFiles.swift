@@ -1,20 +1,20 @@
 import Basics
 import CNode
 import Documents
-import Host
+package import Host
 
 /// The directories and configuration of a node's private containerd.
-struct ContainerdFiles: Sendable {
+package struct ContainerdFiles: Sendable {
     /// Images, containers and configuration.
-    let root: String
+    package let root: String
     /// Sockets and state that must not survive a reboot. The path is short, whatever the data
     /// directory's length, because socket paths are limited to 108 bytes.
-    let run: String
-    let log: String
+    package let run: String
+    package let log: String
     /// A symbolic link to the socket, for `ctr` and `crictl`.
-    let socketLink: String
+    package let socketLink: String
 
-    init(nodeDirectory: String, clusterID: String) {
+    package init(nodeDirectory: String, clusterID: String) {
         let nodeDirectory: String = Files.resolved(nodeDirectory) ?? nodeDirectory
         let hash: UInt64 = PodNetwork.hash(clusterID + nodeDirectory)
         root = nodeDirectory + "/containerd"
@@ -23,17 +23,19 @@ struct ContainerdFiles: Sendable {
         socketLink = nodeDirectory + "/containerd.sock"
     }
 
-    var socket: String { run + "/containerd.sock" }
-    var config: String { root + "/config.toml" }
-    var pidFile: String { root + "/pid" }
+    package var socket: String { run + "/containerd.sock" }
+    package var config: String { root + "/config.toml" }
+    package var pidFile: String { root + "/pid" }
 
     /// Overlay layers cannot lie on an overlay, or under a path with a separator of mount options.
-    var snapshotter: String {
+    package var snapshotter: String {
         let isOnOverlay: Bool = unsafe martlet_is_on_overlay(root)
         return isOnOverlay || root.contains { ":,\\".contains($0) } ? "native" : "overlayfs"
     }
 
-    func write(network: PodNetwork, plugins: String, mirrors: [RegistryMirror]) throws(FileError) {
+    package func write(network: PodNetwork, plugins: String, mirrors: [RegistryMirror])
+        throws(FileError)
+    {
         try Files.makeDirectories(root)
         try Files.makeDirectories(run + "/cni")
         // Root in a user namespace has to reach its container's root file system below these.

@@ -1,5 +1,6 @@
+import AgentCore
 import Basics
-import CRI
+package import CRIClient
 import Host
 public import NIOCore
 
@@ -30,7 +31,7 @@ public struct ImageStore: Sendable {
     /// Nil for containerd's default.
     private let snapshotter: String?
 
-    init(_ client: CRIClient, snapshotter: String?) {
+    package init(_ client: CRIClient, snapshotter: String?) {
         self.client = client
         self.snapshotter = snapshotter
     }
@@ -52,11 +53,11 @@ public struct ImageStore: Sendable {
         try await client.images().map { RuntimeImage($0) }
     }
 
-    func find(_ name: String) async throws -> RuntimeImage? {
+    package func find(_ name: String) async throws -> RuntimeImage? {
         try await client.image(name).map { RuntimeImage($0) }
     }
 
-    func pull(_ name: String, login: RegistryLogin?) async throws -> RuntimeImage {
+    package func pull(_ name: String, login: RegistryLogin?) async throws -> RuntimeImage {
         var auth: CRIAuthConfig?
         if let login {
             auth = CRIAuthConfig()
@@ -88,14 +89,14 @@ public struct ImageStore: Sendable {
         return true
     }
 
-    func remove(id: String) async throws { try await client.removeImage(id) }
+    package func remove(id: String) async throws { try await client.removeImage(id) }
 
     /// Mounts an image's files read-only.
-    func mount(_ id: String, at path: String) async throws {
+    package func mount(_ id: String, at path: String) async throws {
         _ = try await ctr(["mount"] + snapshotterOption + [id, path])
     }
 
-    func unmount(_ path: String) async throws {
+    package func unmount(_ path: String) async throws {
         _ = try await ctr(["unmount", "--rm"] + snapshotterOption + [path])
     }
 

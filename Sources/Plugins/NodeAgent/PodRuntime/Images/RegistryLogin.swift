@@ -9,7 +9,7 @@ public struct RegistryLogin: Sendable, Hashable {
     /// A host, in which `*` stands for part of one label.
     let host: String
     /// A prefix of the repositories that the entry covers.
-    let path: String
+    package let path: String
     public private(set) var user: String
     public private(set) var password: String
     let identityToken: String

@@ -1,3 +1,4 @@
+public import AgentCore
 public import Basics
 
 /// One record of a CRI log: `TIME stdout|stderr F|P TEXT`.
@@ -75,8 +76,8 @@ public struct LogOptions: Sendable, Hashable {
     }
 }
 
-enum PercentDecoding {
-    static func decode(_ text: Substring) -> String {
+package enum PercentDecoding {
+    package static func decode(_ text: Substring) -> String {
         var output = Bytes()
         var rest = text.utf8[...]
         while let byte = rest.popFirst() {

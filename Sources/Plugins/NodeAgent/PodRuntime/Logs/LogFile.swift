@@ -1,11 +1,11 @@
-import Basics
+package import Basics
 import Glibc
 import Host
 
 /// Reads a container's log, its rotated files first. Blocking.
-final class LogFile: Sendable {
+package final class LogFile: Sendable {
     private static let chunkBytes = 65_536
-    static let rotatedMax = 4
+    package static let rotatedMax = 4
 
     private struct State {
         var descriptor: Int32 = -1
@@ -17,7 +17,7 @@ final class LogFile: Sendable {
     private let path: String
     private let state = Locked(State())
 
-    init(_ path: String) {
+    package init(_ path: String) {
         self.path = path
     }
 
@@ -27,7 +27,7 @@ final class LogFile: Sendable {
     }
 
     /// Goes to the beginning, or to the last `lines` records.
-    func open(tailLines lines: Int64?) {
+    package func open(tailLines lines: Int64?) {
         let rotated = (1...Self.rotatedMax).reversed().map { "\(path).\($0)" }
             .filter(Files.exists)
         state.withLock { state in
@@ -55,7 +55,7 @@ final class LogFile: Sendable {
     }
 
     /// The next bytes; empty at the end of what there is now.
-    func read() -> Bytes {
+    package func read() -> Bytes {
         state.withLock { state in
             while true {
                 if state.descriptor < 0 { Self.openNext(&state, path) }

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Kinds
 public import Objects
+import PodRules
 import Views
 
 /// What an admitted pod holds on its node.

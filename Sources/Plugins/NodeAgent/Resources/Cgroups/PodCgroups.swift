@@ -3,6 +3,7 @@ import Documents
 import Glibc
 import Host
 import Kinds
+import PodRules
 public import Views
 
 /// The cgroups above a node's containers: `NODE[/burstable|/besteffort]/podUID`. Blocking.

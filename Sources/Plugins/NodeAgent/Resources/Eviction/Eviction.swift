@@ -1,6 +1,7 @@
 import Basics
 import Documents
 public import Objects
+import PodRules
 import Views
 
 /// Chooses the pods that a node evicts. Pure.

@@ -1,6 +1,7 @@
 import Basics
 public import Documents
 import Objects
+import PodRules
 import Views
 
 extension NodeUsage {

@@ -1,4 +1,7 @@
 import Basics
+import Host
+import Hosts
+import Supervisor
 
 /// Lays out a whole new cluster, with ids of its own, from one snapshot file.
 enum ClusterSeed {
@@ -14,7 +17,7 @@ enum ClusterSeed {
     ) throws(CommandError) {
         for replica in layout.replicas {
             let path = directory.replicaPath(replica.number)
-            try Files.makeDirectory(path, mode: 0o700)
+            try Files.ensureDirectory(path, mode: 0o700)
             try ReplicaSeed.lay(snapshot: snapshot, into: path, layout: layout, replica: replica)
         }
         var bootstrapped = layout

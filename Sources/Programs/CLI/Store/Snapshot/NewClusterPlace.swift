@@ -1,5 +1,8 @@
 import Basics
 import Glibc
+import Host
+import Hosts
+import Supervisor
 
 /// The folder of a cluster that is to be: laid out beside its place and moved there whole, so that
 /// an error leaves nothing behind.
@@ -9,7 +12,7 @@ struct NewClusterPlace {
     /// The folder is absent or empty.
     init(_ path: String) throws(CommandError) {
         target = DataDirectory(path)
-        if Files.exists(target.path), try !Files.list(target.path).isEmpty {
+        if Files.exists(target.path), try !Files.names(target.path).isEmpty {
             throw CommandError("\(target.path) is not empty")
         }
     }
@@ -21,20 +24,20 @@ struct NewClusterPlace {
     ) throws -> Prepared {
         let staging = DataDirectory(target.path + ".restoring")
         let scratch = target.path + ".scratch"
-        for path in [staging.path, scratch] { Files.removeTree(path) }
-        defer { for path in [staging.path, scratch] { Files.removeTree(path) } }
+        for path in [staging.path, scratch] { Files.remove(path) }
+        defer { for path in [staging.path, scratch] { Files.remove(path) } }
         // The lock keeps a half-removed folder from being moved into place.
         let lock: Locked<Bool> = Locked(false)
         StopSignals.whenRaised {
             lock.withLock { _ -> Void in
                 for path in [staging.path, scratch] {
                     // The restore may still be adding files.
-                    for _ in 0..<100 where Files.exists(path) { Files.removeTree(path) }
+                    for _ in 0..<100 where Files.exists(path) { Files.remove(path) }
                 }
                 _exit(130)
             }
         }
-        try Files.makeDirectory(scratch, mode: 0o700)
+        try Files.ensureDirectory(scratch, mode: 0o700)
         let (path, prepared) = try prepare(scratch)
         try ClusterSeed.lay(snapshot: path, into: staging, replicas: replicas)
         unsafe rmdir(target.path)

@@ -1,6 +1,9 @@
 import Basics
 import Glibc
 import HTTP
+import Host
+import Hosts
+import Supervisor
 
 /// Where a download that was cut off goes on: lies beside the unfinished file as `FILE.part.from`.
 /// The replica keeps what it made for ten minutes.
@@ -20,7 +23,7 @@ struct SnapshotResumeNote: Equatable {
 
     /// nil where there is none, or another file.
     init?(beside part: String) {
-        guard let text = try? Files.readText(Self.path(of: part)) else { return nil }
+        guard let text = try? Files.loadText(Self.path(of: part)) else { return nil }
         let words = text.split(whereSeparator: { $0 == " " || $0 == "\n" })
         guard words.count == 4, let port = Int(words[1]), let token = UInt64(words[2], radix: 16),
             let bytes = UInt64(words[3])
@@ -32,7 +35,7 @@ struct SnapshotResumeNote: Equatable {
 
     func write(beside part: String) throws(CommandError) {
         let text = "\(endpoint.host) \(endpoint.port) \(hexadecimal(token)) \(bytes)\n"
-        try Files.write(Self.path(of: part), text: text, mode: 0o600)
+        try Files.save(Self.path(of: part), text: text, mode: 0o600)
     }
 
     static func remove(beside part: String) {

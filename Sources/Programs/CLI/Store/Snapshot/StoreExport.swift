@@ -1,10 +1,13 @@
 import ArgumentParser
 import Basics
+import Documents
 import EtcdAPI
 import EtcdMessages
 import Glibc
 import HTTP
-import Keyspace
+import Host
+import Store
+import Supervisor
 
 struct StoreExport: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -21,7 +24,7 @@ struct StoreExport: AsyncParsableCommand {
     func run() async throws {
         try await reportingErrors {
             let connection = try await StoreConnection(connection)
-            if Files.isFolder(file) { throw CommandError("\(file) is a folder") }
+            if Files.isDirectory(file) { throw CommandError("\(file) is a folder") }
             let part = file + ".part"
             let descriptor = unsafe open(part, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
             guard descriptor >= 0 else { throw Files.failure("cannot write", part) }

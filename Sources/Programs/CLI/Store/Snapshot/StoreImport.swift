@@ -2,7 +2,9 @@ import ArgumentParser
 import Backup
 import Basics
 import EtcdAPI
+import Host
 import Keyspace
+import Supervisor
 
 struct StoreImport: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -65,7 +67,7 @@ struct StoreImport: ParsableCommand {
         _ scratch: String
     ) throws -> (path: String, (EtcdDatabase.Imported, SnapshotHeader)) {
         let folder = scratch + "/import"
-        try Files.makeDirectory(folder, mode: 0o700)
+        try Files.ensureDirectory(folder, mode: 0o700)
         let keyspace = try Keyspace.open(directory: folder)
         defer { keyspace.stop() }
         let imported = try EtcdDatabase.read(file, into: keyspace, checksHash: !skipHashCheck)

@@ -2,9 +2,12 @@ import ArgumentParser
 import Backup
 import Basics
 import Glibc
+import Host
+import Hosts
 import Keyspace
 import Raft
 import ReplicaCore
+import Supervisor
 import WriteAheadLog
 
 struct StoreRecover: ParsableCommand {
@@ -61,16 +64,16 @@ struct StoreRecover: ParsableCommand {
         defer { lock.release() }
         let survivor = try chooseSurvivor(directory, old)
         let scratch = directory.path + "/recovering"
-        Files.removeTree(scratch)
-        defer { Files.removeTree(scratch) }
-        try Files.makeDirectory(scratch, mode: 0o700)
+        Files.remove(scratch)
+        defer { Files.remove(scratch) }
+        try Files.ensureDirectory(scratch, mode: 0o700)
         let recovered = try Recovery(
             replica: directory.replicaPath(survivor), committedOnly: committedOnly
         ).run(scratch: scratch)
         let snapshot = try bumped(recovered, scratch)
         let layout = try newLayout(old, survivor)
         let staging = DataDirectory(scratch + "/cluster")
-        try Files.makeDirectory(staging.path, mode: 0o700)
+        try Files.ensureDirectory(staging.path, mode: 0o700)
         try ClusterSeed.lay(snapshot: snapshot.path, into: staging, layout: layout)
         let aside = try putInPlace(staging, directory, old, layout)
         report(recovered, survivor, layout, aside, revision: snapshot.revision)
@@ -84,7 +87,7 @@ struct StoreRecover: ParsableCommand {
         restore.bumpRevision = bumpRevision
         restore.marksCompacted = true
         let folder = scratch + "/bumped"
-        try Files.makeDirectory(folder, mode: 0o700)
+        try Files.ensureDirectory(folder, mode: 0o700)
         let prepared = try restore.prepare(scratch: folder)
         return (prepared.path, prepared.header.revision)
     }
@@ -108,7 +111,7 @@ struct StoreRecover: ParsableCommand {
                 members -= 1
                 continue
             }
-            guard Files.exists(path + "/member"), Files.isFolder(path + "/log") else { continue }
+            guard Files.exists(path + "/member"), Files.isDirectory(path + "/log") else { continue }
             do {
                 let newest = try ReplicaDirectory(path).snapshotIndexes().last ?? 0
                 let log = try ReplicaLog.scan(path + "/log", behind: newest)
@@ -185,8 +188,8 @@ struct StoreRecover: ParsableCommand {
             number += 1
             aside = directory.path + "/before-recover-\(number)"
         }
-        try Files.makeDirectory(aside, mode: 0o700)
-        try Files.write(aside + "/cluster.json", try Files.read(directory.layoutPath), mode: 0o600)
+        try Files.ensureDirectory(aside, mode: 0o700)
+        try Files.save(aside + "/cluster.json", try Files.load(directory.layoutPath), mode: 0o600)
         for replica in old.replicas where Files.exists(directory.replicaPath(replica.number)) {
             try move(directory.replicaPath(replica.number), aside + "/" + replica.name)
         }

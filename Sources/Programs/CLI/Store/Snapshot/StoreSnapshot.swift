@@ -2,8 +2,10 @@ import ArgumentParser
 import Backup
 import Basics
 import Documents
+import Hosts
 import Keyspace
 import Objects
+import Supervisor
 
 struct StoreSnapshot: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -2,7 +2,9 @@ import ArgumentParser
 import Backup
 import Basics
 import Glibc
+import Host
 import Keyspace
+import Supervisor
 
 struct StoreSnapshotRestore: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -57,7 +59,7 @@ struct StoreSnapshotRestore: ParsableCommand {
     private var goal: RestoreGoal {
         if let toRevision { return .revision(toRevision) }
         if let time = toTime.flatMap({ WallTime(written: $0) }) { return .time(time.milliseconds) }
-        return archive.isEmpty && !Files.isFolder(file) ? .snapshot : .everything
+        return archive.isEmpty && !Files.isDirectory(file) ? .snapshot : .everything
     }
 
     private func restore() throws {
@@ -78,7 +80,7 @@ struct StoreSnapshotRestore: ParsableCommand {
 
     /// A folder of snapshots has the archive that belongs to them.
     private var archiveFolders: [String] {
-        if Files.isFolder(file) { return [file] + archive.filter { $0 != file } }
+        if Files.isDirectory(file) { return [file] + archive.filter { $0 != file } }
         return archive.isEmpty ? [Files.folder(of: file)] : archive
     }
 

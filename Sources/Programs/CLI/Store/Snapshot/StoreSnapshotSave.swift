@@ -4,7 +4,9 @@ import Basics
 import EtcdAPI
 import Glibc
 import HTTP
+import Host
 import Keyspace
+import Supervisor
 
 struct StoreSnapshotSave: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -21,7 +23,7 @@ struct StoreSnapshotSave: AsyncParsableCommand {
     func run() async throws {
         try await reportingErrors {
             let connection = try await StoreConnection(connection)
-            if Files.isFolder(file) { throw CommandError("\(file) is a folder") }
+            if Files.isDirectory(file) { throw CommandError("\(file) is a folder") }
             let part = file + ".part"
             let descriptor = unsafe open(part, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
             guard descriptor >= 0 else { throw Files.failure("cannot write", part) }

@@ -1,5 +1,6 @@
 import Documents
 import Objects
+import PodRules
 
 extension Defaults {
     /// What pods get beyond the templates that they are made from.

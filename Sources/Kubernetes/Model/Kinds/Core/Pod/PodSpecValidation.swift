@@ -1,5 +1,6 @@
 import Documents
 import Objects
+import PodRules
 
 extension ValidatedField {
     static let containerLists: [String] = ["containers", "initContainers", "ephemeralContainers"]

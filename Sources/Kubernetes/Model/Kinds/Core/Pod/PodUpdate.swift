@@ -1,5 +1,6 @@
 import Documents
 import Objects
+import PodRules
 
 /// What may change in a stored pod, by subresource.
 enum PodUpdate {

@@ -1,21 +1,27 @@
-import Basics
-import Keyspace
+package import AgentCore
+package import Basics
 import Kinds
-import Objects
-import Store
+package import Logging
+package import Objects
+package import Store
 import Views
 
 /// The agent's reads and writes of single objects.
-struct ObjectAccess: Sendable {
-    enum WriteResult: Sendable {
+package struct ObjectAccess: Sendable {
+    package enum WriteResult: Sendable {
         case written(Object)
         /// Somebody else wrote first; nil if the object is gone.
         case conflict(Object?)
         case failed(StoreError)
     }
 
-    let store: any Store
-    var log: @Sendable (String) -> Void = { _ in }
+    package let store: any Store
+    package var log: Logger = .silent
+
+    package init(store: any Store, log: Logger = .silent) {
+        self.store = store
+        self.log = log
+    }
     /// Writes are retried, so each distinct failure is logged once.
     private let logged: Locked<Set<String>> = Locked([])
 
@@ -25,11 +31,11 @@ struct ObjectAccess: Sendable {
             if logged.count > 1_000 { logged = [] }
             return logged.insert(line).inserted
         }
-        if isNew { log(line) }
+        if isNew { log.warning(line) }
         return WriteResult.failed(error)
     }
 
-    func get(_ key: Bytes) async throws(StoreError) -> Object? {
+    package func get(_ key: Bytes) async throws(StoreError) -> Object? {
         let response = try await store.range(RangeRequest(.key(key)))
         guard let found = response.keyValues.first else { return nil }
         do {
@@ -39,7 +45,8 @@ struct ObjectAccess: Sendable {
         }
     }
 
-    func require(_ kind: ResourceKind, namespace: String, name: String) async throws(RuntimeError)
+    package func require(_ kind: ResourceKind, namespace: String, name: String)
+        async throws(RuntimeError)
         -> Object
     {
         do {
@@ -54,7 +61,7 @@ struct ObjectAccess: Sendable {
     }
 
     /// The API server's Service, and with service links those of the pod's namespace.
-    func services(for pod: Object) async throws(StoreError) -> [Object] {
+    package func services(for pod: Object) async throws(StoreError) -> [Object] {
         let hasLinks: Bool = CoreV1.Pod(pod).spec.enableServiceLinks != false
         var services: [Object] = []
         if !hasLinks || pod.namespace != "default",
@@ -70,7 +77,7 @@ struct ObjectAccess: Sendable {
     }
 
     /// Writes the object if it still is the one that was read; `revision` 0 creates it.
-    func put(_ object: Object, lease: Int64 = 0) async -> WriteResult {
+    package func put(_ object: Object, lease: Int64 = 0) async -> WriteResult {
         let key = object.key
         let request = CommitRequest(
             guards: [.modRevision(key: key, equals: object.revision)],
@@ -88,7 +95,7 @@ struct ObjectAccess: Sendable {
         }
     }
 
-    func delete(_ object: Object) async -> WriteResult {
+    package func delete(_ object: Object) async -> WriteResult {
         let key = object.key
         let request = CommitRequest(
             guards: [.modRevision(key: key, equals: object.revision)],
@@ -104,7 +111,7 @@ struct ObjectAccess: Sendable {
     }
 
     /// Those of the references that exist.
-    func sources(
+    package func sources(
         _ references: [ConfigSources.Reference], namespace: String
     ) async throws(StoreError) -> ConfigSources {
         var sources = ConfigSources()

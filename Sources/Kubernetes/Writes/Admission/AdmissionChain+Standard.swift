@@ -1,0 +1,16 @@
+public import Pipeline
+
+extension AdmissionChain {
+    /// The plugins that apply to every writer.
+    public static var standard: AdmissionChain {
+        var chain = AdmissionChain()
+        chain.mutators = [
+            NamespaceLifecycle(), LimitRanger(), ServiceAccountAdmission(), PodPriority(),
+            DefaultTolerations(), RuntimeClassAdmission(), DefaultClasses(), StorageProtection(),
+        ]
+        chain.validators = [
+            NodeRestriction(), LimitRanger(), PodSecurity(), SingleDefaultPriority(), ClaimResize(),
+        ]
+        return chain
+    }
+}

@@ -1,2 +1,0 @@
-// The runtimes' interface is written in these types.
-@_exported public import PodModel

@@ -1,0 +1,54 @@
+package import Basics
+package import Glibc
+package import Host
+
+/// File operations whose errors are sentences for the terminal.
+extension Files {
+    package static func ensureDirectory(_ path: String, mode: mode_t) throws(CommandError) {
+        do { try makeDirectory(path, mode: mode) } catch {
+            throw failure("cannot make directory", path, code: error.code)
+        }
+    }
+
+    package static func names(_ path: String) throws(CommandError) -> [String] {
+        do { return try entries(path) } catch {
+            throw failure("cannot list", path, code: error.code)
+        }
+    }
+
+    package static func load(_ path: String) throws(CommandError) -> Bytes {
+        do { return try read(path, bytesMax: .max) } catch {
+            throw failure("cannot read", path, code: error.code)
+        }
+    }
+
+    package static func loadText(_ path: String) throws(CommandError) -> String {
+        String(decoding: try load(path), as: UTF8.self)
+    }
+
+    /// Readers see the old content or the new one, also after a power cut.
+    package static func save(_ path: String, _ content: Bytes, mode: mode_t) throws(CommandError) {
+        do { try replace(path, with: content, mode: mode, syncs: true) } catch {
+            throw failure("cannot write", error.path, code: error.code)
+        }
+    }
+
+    package static func save(_ path: String, text: String, mode: mode_t) throws(CommandError) {
+        try save(path, Bytes(text.utf8), mode: mode)
+    }
+
+    /// Makes a rename in the file's folder survive a power cut.
+    package static func syncFolder(of path: String) throws(CommandError) {
+        do { try sync(directory: folder(of: path)) } catch {
+            throw failure("cannot " + error.operation, error.path, code: error.code)
+        }
+    }
+
+    package static func failure(
+        _ what: String, _ path: String, code: Int32 = errno
+    ) -> CommandError {
+        CommandError("\(what) \(path): \(errnoText(code))")
+    }
+}
+
+package func currentDirectory() -> String { Files.resolved(".") ?? "." }

@@ -1,0 +1,2 @@
+// The keyspace answers in the values of the store protocol.
+@_exported public import Store
