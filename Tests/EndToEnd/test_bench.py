@@ -194,7 +194,7 @@ class BenchTests(unittest.TestCase):
         self.assertIn("old watch\n", text)
         self.assertNotIn("old gap\n", text)
         self.assertIn("`tools/bench store --rounds 2 --only gap`", text)
-        self.assertIn("| gap s | 2 | 4 | 0.50x (goal <= 0.5x met) | 0.50x |\n", text)
+        self.assertIn("| gap s | 2 | 4 | 0.50x | 0.50x |\n", text)
 
 
 class ProfileTests(unittest.TestCase):

@@ -115,16 +115,17 @@ class Table:
             values = " | ".join(f"{value:,.0f}" if value >= 1000 else f"{value:.3g}"
                                 for value in map(row.median, KINDS))
             cpu = f"{row.ratio('cpu'):.2f}x" if row.cost() else ""
-            text += f"| {name} | {values} | {row.ratio():.2f}x{row.verdict()} | {cpu} |\n"
-        return text + (f"\n{self.mean_line()}\n" if section == "heat" else "")
+            text += f"| {name} | {values} | {row.ratio():.2f}x | {cpu} |\n"
+        return text + (f"\n{self.mean_line(False)}\n" if section == "heat" else "")
 
-    def mean_line(self):
+    def mean_line(self, with_goal=True):
         rows = self.of("heat").values()
         mean, cpu = (
             math.exp(statistics.fmean(math.log(max(1e-9, row.ratio(what))) for row in rows))
             for what in ("value", "cpu"))
-        return (f"mixed, geometric mean of {len(rows)} cells: {mean:.2f}x (goal >= 3x"
-                f" {'met' if mean >= 3 else 'MISSED'}); of server CPU: {cpu:.2f}x")
+        verdict = f" (goal >= 3x {'met' if mean >= 3 else 'MISSED'})" if with_goal else ""
+        return (f"mixed, geometric mean of {len(rows)} cells: {mean:.2f}x{verdict};"
+                f" of server CPU: {cpu:.2f}x")
 
     def read(self, path, without):
         """What was recorded in a file, but for some sections. Older records have no CPU."""
