@@ -118,6 +118,8 @@ IN_SENTENCES = {
     "martlet dashboard": "Tests/EndToEnd/test_dashboard.py",
     "tools/up": "test_0_up",
     "tools/up --help": "test_1_flags",
+    "martlet up": "test_0_up",
+    "etcdctl auth enable": "test_3_etcdctl",
     "etcdctl snapshot save": "test_5_snapshots_for_etcd",
     "etcdutl snapshot restore": "test_5_snapshots_for_etcd",
     "martlet store recover --force-new-cluster": "docs/runbooks/lost-quorum.md",
