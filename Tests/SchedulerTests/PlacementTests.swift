@@ -63,9 +63,11 @@ extension SchedulerTests {
                 .flatMap { view.pods(onNode: $0.name) }
         }
         func count(_ node: Object, _ term: JSON) -> Int {
-            near(node, term).count { LabelMatcher(term["labelSelector"]).matches($0) }
+            near(node, term).count { LabelSelector(stored: term["labelSelector"]).matches($0) }
         }
-        func selects(_ term: JSON) -> Bool { LabelMatcher(term["labelSelector"]).matches(pod) }
+        func selects(_ term: JSON) -> Bool {
+            LabelSelector(stored: term["labelSelector"]).matches(pod)
+        }
         func terms(_ pod: Object, _ kind: String) -> [JSON] {
             pod.spec.path("affinity", kind, required)?.elements ?? []
         }

@@ -1,3 +1,4 @@
+import Basics
 package import Documents
 import DynamicAdmission
 import Glibc
@@ -60,12 +61,10 @@ package struct ServerLink: Sendable {
 
     /// Returns a `PodMetricsList`.
     package func podMetrics(namespace: String, labelSelector: String) async throws -> JSON {
-        let escaped: [String] = labelSelector.utf8.map {
-            ($0 < 16 ? "%0" : "%") + String($0, radix: 16)
-        }
+        let escaped: String = PercentCoding.encode(labelSelector)
         let path: String = "/apis/metrics.k8s.io/v1beta1/namespaces/\(namespace)/pods"
         let response: HTTPClientResponse = try await socket.connection()
-            .request(HTTPClientRequest(target: path + "?labelSelector=" + escaped.joined()))
+            .request(HTTPClientRequest(target: path + "?labelSelector=" + escaped))
         let body: JSON = try JSON.parse(response.body)
         guard response.status == 200 else {
             throw HTTPError(.refused, body["message"]?.stringValue ?? "status \(response.status)")

@@ -17,7 +17,7 @@ struct Round {
 
     private struct Budget {
         let stored: Object
-        let selector: LabelMatcher
+        let selector: LabelSelector
         var current: PolicyV1.PodDisruptionBudget
     }
 
@@ -161,7 +161,8 @@ struct Round {
         budgets[namespace] = view.all(.podDisruptionBudget, in: namespace).map {
             let budget = PolicyV1.PodDisruptionBudget($0)
             return Budget(
-                stored: $0, selector: LabelMatcher(budget.spec.selector.json), current: budget)
+                stored: $0, selector: LabelSelector(stored: budget.spec.selector.json),
+                current: budget)
         }
     }
 

@@ -1,7 +1,7 @@
-package import Basics
+public import Basics
 
 extension CommitRequest.Mutation {
-    package var key: Bytes {
+    public var key: Bytes {
         switch self {
         case .put(let key, _, _), .delete(let key): key
         }

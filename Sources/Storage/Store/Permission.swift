@@ -16,11 +16,11 @@ public struct Permission: Sendable, Hashable {
         self.range = range
     }
 
-    package var grantsRead: Bool { kind != .write }
-    package var grantsWrite: Bool { kind != .read }
+    public var grantsRead: Bool { kind != .write }
+    public var grantsWrite: Bool { kind != .read }
 
     /// etcd takes no empty key, and no range that holds nothing.
-    package var isValid: Bool {
+    public var isValid: Bool {
         guard !range.start.isEmpty else { return false }
         guard case .before(let end) = range.end else { return true }
         return isOrderedBefore(range.start, end)

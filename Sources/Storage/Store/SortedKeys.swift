@@ -1,11 +1,11 @@
-package import Basics
+public import Basics
 
 /// Keys in order, to be searched.
-package struct SortedKeys {
+public struct SortedKeys {
     let keys: [Bytes]
 
     /// - Parameter keys: in order.
-    package init(_ keys: [Bytes]) {
+    public init(_ keys: [Bytes]) {
         self.keys = keys
     }
 
@@ -19,7 +19,7 @@ package struct SortedKeys {
         return low
     }
 
-    package func places(of range: KeyRange) -> Range<Int> {
+    public func places(of range: KeyRange) -> Range<Int> {
         let start = place(of: range.start)
         let end =
             switch range.end {

@@ -23,7 +23,7 @@ extension TransactionRequest {
     }
 
     /// Whether either branch, or one below it, puts anything.
-    package var puts: Bool {
+    public var puts: Bool {
         contains { operation in
             if case .put = operation { true } else { false }
         }

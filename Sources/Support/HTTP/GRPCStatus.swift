@@ -1,3 +1,5 @@
+import Basics
+
 /// How a call ended, in gRPC's terms.
 public struct GRPCStatus: Error, Sendable, Hashable, CustomStringConvertible {
     public enum Code: Int, Sendable, Hashable, CaseIterable {
@@ -60,7 +62,10 @@ extension GRPCStatus {
     var trailers: HTTPHeaders {
         var headers = HTTPHeaders()
         headers.appendLowered("grpc-status", String(code.rawValue))
-        if !message.isEmpty { headers.appendLowered("grpc-message", percentEncoded(message)) }
+        if !message.isEmpty {
+            let text = PercentCoding.encode(message.utf8) { $0 >= 0x20 && $0 <= 0x7e && $0 != 0x25 }
+            headers.appendLowered("grpc-message", text)
+        }
         return headers
     }
 
@@ -68,41 +73,6 @@ extension GRPCStatus {
     public init?(trailers: HTTPHeaders) {
         guard let text = trailers.first("grpc-status"), let number = Int(text) else { return nil }
         code = Code(rawValue: number) ?? .unknown
-        message = percentDecoded(trailers.first("grpc-message") ?? "")
+        message = PercentCoding.decode(trailers.first("grpc-message") ?? "")
     }
-}
-
-private func percentEncoded(_ text: String) -> String {
-    let plain = text.utf8.allSatisfy { $0 >= 0x20 && $0 <= 0x7e && $0 != 0x25 }
-    if plain { return text }
-    let digits = Array("0123456789ABCDEF".utf8)
-    var out: [UInt8] = []
-    for byte in text.utf8 {
-        if byte >= 0x20 && byte <= 0x7e && byte != 0x25 {
-            out.append(byte)
-        } else {
-            out += [0x25, digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-        }
-    }
-    return String(decoding: out, as: UTF8.self)
-}
-
-private func percentDecoded(_ text: String) -> String {
-    guard text.utf8.contains(0x25) else { return text }
-    let bytes = Array(text.utf8)
-    var out: [UInt8] = []
-    var index = 0
-    while index < bytes.count {
-        if bytes[index] == 0x25, index + 2 < bytes.count,
-            let value = UInt8(
-                String(decoding: bytes[index + 1...index + 2], as: UTF8.self), radix: 16)
-        {
-            out.append(value)
-            index += 3
-        } else {
-            out.append(bytes[index])
-            index += 1
-        }
-    }
-    return String(decoding: out, as: UTF8.self)
 }

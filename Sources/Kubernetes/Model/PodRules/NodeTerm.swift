@@ -1,50 +1,42 @@
 public import Documents
+import Objects
 
 /// A node selector term: requirements on labels and on the node's name, all of which must hold.
 public struct NodeTerm: Sendable, Hashable {
-    private struct Requirement: Sendable, Hashable {
-        var key: String
-        var relation: String
-        var values: [String]
-    }
+    private static let operators: [String: LabelSelector.Requirement.Operator] = [
+        "In": .isIn, "NotIn": .notIn, "Exists": .exists, "DoesNotExist": .doesNotExist,
+        "Gt": .greaterThan, "Lt": .lessThan,
+    ]
 
-    private let labels: [Requirement]
-    private let fields: [Requirement]
+    private let labels: LabelSelector
+    private let fields: LabelSelector
 
+    /// From a `NodeSelectorTerm`. One with an unknown operator matches no node.
     public init(_ json: JSON) {
-        labels = Self.requirements(json["matchExpressions"])
-        fields = Self.requirements(json["matchFields"])
+        labels = Self.selector(json["matchExpressions"])
+        fields = Self.selector(json["matchFields"])
     }
 
-    private static func requirements(_ json: JSON?) -> [Requirement] {
-        (json?.elements ?? []).map {
-            Requirement(
-                key: $0["key"]?.stringValue ?? "", relation: $0["operator"]?.stringValue ?? "",
-                values: $0["values"]?.elements.compactMap(\.stringValue) ?? [])
+    private static func selector(_ json: JSON?) -> LabelSelector {
+        var selector = LabelSelector()
+        for rule in json?.elements ?? [] {
+            guard let relation = operators[rule["operator"]?.stringValue ?? ""] else {
+                return .nothing
+            }
+            selector.requirements.append(
+                LabelSelector.Requirement(
+                    key: rule["key"]?.stringValue ?? "", operator: relation,
+                    values: rule["values"]?.elements.compactMap(\.stringValue) ?? []))
         }
+        return selector
     }
 
-    var nodeNames: [String]? { fields.first { $0.relation == "In" }?.values }
+    var nodeNames: [String]? { fields.requirements.first { $0.operator == .isIn }?.values }
 
     /// An empty term matches no node.
     public func matches(name: String, labels nodeLabels: [String: String]) -> Bool {
-        if labels.isEmpty, fields.isEmpty { return false }
-        return labels.allSatisfy { holds($0, nodeLabels[$0.key]) }
-            && fields.allSatisfy { $0.key == "metadata.name" && holds($0, name) }
-    }
-
-    private func holds(_ requirement: Requirement, _ value: String?) -> Bool {
-        switch requirement.relation {
-        case "In": return value.map(requirement.values.contains) ?? false
-        case "NotIn": return !(value.map(requirement.values.contains) ?? false)
-        case "Exists": return value != nil
-        case "DoesNotExist": return value == nil
-        case "Gt", "Lt":
-            guard let number = value.flatMap({ Int64($0) }),
-                let bound = requirement.values.first.flatMap({ Int64($0) })
-            else { return false }
-            return requirement.relation == "Gt" ? number > bound : number < bound
-        default: return false
-        }
+        if labels.isEverything, fields.isEverything { return false }
+        return labels.matches { nodeLabels[$0] } && !fields.selectsNothing
+            && fields.requirements.allSatisfy { $0.key == "metadata.name" && $0.matches(name) }
     }
 }

@@ -1,5 +1,5 @@
-package import Documents
-package import Objects
+import Documents
+import Objects
 public import Views
 
 extension CoreV1.PodSpec {
@@ -23,29 +23,4 @@ extension CoreV1.PodSpec {
             }
         }
     }
-
-    /// The most that the pod requests, or is limited to, at any time, without its overhead.
-    package func peakQuantities(_ side: (CoreV1.ResourceRequirements) -> JSONObject) -> ResourceList
-    {
-        var running: ResourceList = [:]
-        var peak: ResourceList = [:]
-        for container in initContainers {
-            let during = running.merging(quantities(side(container.resources))) { $0 + $1 }
-            if container.restartPolicy == "Always" { running = during }
-            peak.merge(during) { max($0, $1) }
-        }
-        for container in containers {
-            running.merge(quantities(side(container.resources))) { $0 + $1 }
-        }
-        peak.merge(running) { max($0, $1) }
-        return peak.merging(quantities(side(resources))) { _, podLevel in podLevel }
-    }
-}
-
-package typealias ResourceList = [String: Quantity]
-
-package func quantities(_ list: JSONObject) -> ResourceList {
-    var result: ResourceList = [:]
-    for member in list { result[member.key] = Quantity(member.value) }
-    return result
 }

@@ -1,4 +1,4 @@
-public import Basics
+import Basics
 import ObjectCache
 public import Store
 
@@ -76,13 +76,5 @@ public struct CommitBatch: Sendable {
             first += member.guards.count
         }
         return nil
-    }
-}
-
-extension CommitRequest.Mutation {
-    public var key: Bytes {
-        switch self {
-        case .put(let key, _, _), .delete(let key): key
-        }
     }
 }

@@ -84,8 +84,9 @@ public enum VolumeRules {
 
     /// The free volumes that suit the claim: fewest access modes first, then the smallest.
     public static func freeVolumes(for claim: Object, in view: ClusterView) -> [Object] {
-        let selector = LabelMatcher(
-            CoreV1.PersistentVolumeClaim(claim).spec.selector.ifPresent?.json ?? [:])
+        let selector = LabelSelector(
+            stored:
+                CoreV1.PersistentVolumeClaim(claim).spec.selector.ifPresent?.json ?? [:])
         func rank(_ volume: Object) -> (Int, Quantity) {
             (CoreV1.PersistentVolume(volume).spec.accessModes.count, capacity(of: volume))
         }

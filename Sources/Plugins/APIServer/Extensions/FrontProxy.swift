@@ -36,11 +36,11 @@ public struct FrontProxy: Sendable {
         if !user.uid.isEmpty { headers.add("x-remote-uid", user.uid) }
         for group in user.groups { headers.add("x-remote-group", group) }
         for (key, values) in user.extra {
-            let parts: [String] = key.utf8.map { (byte: UInt8) -> String in
-                let isPlain: Bool = "abcdefghijklmnopqrstuvwxyz0123456789.-_".utf8.contains(byte)
-                return isPlain ? String(Unicode.Scalar(byte)) : "%" + Bytes([byte]).hex
+            // Header names lose their case, so upper-case letters are escaped too.
+            let name: String = PercentCoding.encode(key.utf8) {
+                "abcdefghijklmnopqrstuvwxyz0123456789.-_".utf8.contains($0)
             }
-            for value in values { headers.add("x-remote-extra-" + parts.joined(), value) }
+            for value in values { headers.add("x-remote-extra-" + name, value) }
         }
         return headers
     }

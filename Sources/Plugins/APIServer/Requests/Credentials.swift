@@ -27,7 +27,7 @@ extension HTTPHeaders {
         var user = UserInfo(name: first("impersonate-user") ?? "", groups: all("impersonate-group"))
         user.uid = first("impersonate-uid") ?? ""
         for field in self where field.name.hasPrefix(Self.extraPrefix) {
-            let key: String = percentDecoded(field.name.dropFirst(Self.extraPrefix.count))
+            let key: String = PercentCoding.decode(field.name.dropFirst(Self.extraPrefix.count))
             user.extra[key, default: []].append(field.value)
         }
         return user

@@ -1,3 +1,5 @@
+import Basics
+
 /// The decoded query of a request; a name may come more than once.
 struct QueryParameters: Sendable {
     private let items: [(name: String, value: String)]
@@ -6,8 +8,8 @@ struct QueryParameters: Sendable {
         items = query.fields(separator: "&").map { item in
             let parts = item.cut(at: "=")
             return (
-                percentDecoded(parts.before, plusIsSpace: true),
-                percentDecoded(parts.after ?? "", plusIsSpace: true)
+                PercentCoding.decode(parts.before, plusIsSpace: true),
+                PercentCoding.decode(parts.after ?? "", plusIsSpace: true)
             )
         }
     }
@@ -35,33 +37,4 @@ struct QueryParameters: Sendable {
         }
         return false
     }
-}
-
-func percentDecoded(_ text: Substring) -> String { percentDecoded(String(text)) }
-
-/// Decodes `%XX`; what is not such an escape stays as it is.
-func percentDecoded(_ text: String, plusIsSpace: Bool = false) -> String {
-    let bytes = text.utf8
-    guard bytes.contains(where: { $0 == 0x25 || (plusIsSpace && $0 == 0x2b) }) else {
-        return text
-    }
-    var out: [UInt8] = []
-    out.reserveCapacity(bytes.count)
-    var index = bytes.startIndex
-    while index < bytes.endIndex {
-        let byte = bytes[index]
-        index = bytes.index(after: index)
-        if byte == 0x2b, plusIsSpace {
-            out.append(0x20)
-        } else if byte == 0x25,
-            let end = bytes.index(index, offsetBy: 2, limitedBy: bytes.endIndex),
-            let value = UInt8(String(decoding: bytes[index..<end], as: UTF8.self), radix: 16)
-        {
-            out.append(value)
-            index = end
-        } else {
-            out.append(byte)
-        }
-    }
-    return String(decoding: out, as: UTF8.self)
 }

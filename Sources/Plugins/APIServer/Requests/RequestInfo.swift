@@ -1,3 +1,4 @@
+import Basics
 import Objects
 
 /// What a request asks for, read from its method, path and query.
@@ -26,7 +27,7 @@ struct RequestInfo: Sendable {
         self.path = trimmed
         target = .path
         verb = method.lowercased()
-        var parts = trimmed.fields(separator: "/").map { percentDecoded($0) }[...]
+        var parts = trimmed.fields(separator: "/").map { PercentCoding.decode($0) }[...]
         switch parts.first {
         case "api"? where parts.count >= 3:
             version = parts[1]

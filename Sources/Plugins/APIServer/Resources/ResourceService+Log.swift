@@ -23,10 +23,10 @@ extension ResourceService {
         var parameters: [String] = Self.logFlags.filter(context.query.flag).map { $0 + "=true" }
         for name in Self.logParameters {
             if let value = context.query[name] {
-                parameters.append(name + "=" + percentEncoded(value))
+                parameters.append(name + "=" + PercentCoding.encode(value))
             }
         }
-        let path = [info.namespace, info.name, container].map(percentEncoded)
+        let path = [info.namespace, info.name, container].map(PercentCoding.encode)
         let target =
             "/containerLogs/" + path.joined(separator: "/")
             + (parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&"))
@@ -100,17 +100,4 @@ extension ResourceService {
     private func names(_ containers: JSON?) -> [String] {
         (containers?.elements ?? []).compactMap { $0["name"]?.stringValue }
     }
-}
-
-/// For one segment of a path or one value of a query.
-func percentEncoded(_ text: String) -> String {
-    let digits = Bytes("0123456789ABCDEF".utf8)
-    var out = Bytes()
-    for byte in text.utf8 {
-        switch byte {
-        case 0x30...0x39, 0x41...0x5a, 0x61...0x7a, 0x2d, 0x2e, 0x5f, 0x7e: out.append(byte)
-        default: out += [0x25, digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-        }
-    }
-    return String(decoding: out, as: UTF8.self)
 }

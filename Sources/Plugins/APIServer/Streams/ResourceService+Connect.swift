@@ -1,3 +1,4 @@
+import Basics
 import HTTP
 import Kinds
 import Objects
@@ -71,7 +72,7 @@ extension ResourceService {
         }
         let command: [String] = query.allIncludingEmpty("command")
         if isExec, command.isEmpty { throw .badRequest("you must specify a command") }
-        let arguments: [String] = command.map { "command=" + percentEncoded($0) }
+        let arguments: [String] = command.map { "command=" + PercentCoding.encode($0) }
         let text: String = (streams.map { "stream=" + $0 } + arguments).joined(separator: "&")
         guard text.utf8.count <= 60_000 else {
             throw .badRequest("the command is longer than 60000 bytes when URL-encoded")

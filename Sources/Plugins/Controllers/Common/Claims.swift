@@ -13,7 +13,7 @@ struct Claims {
     /// - Parameters:
     ///   - controlled: objects whose controller is `owner`.
     ///   - orphans: objects of the namespace without a controller.
-    init(owner: Object, selector: LabelMatcher, controlled: [Object], orphans: [Object]) {
+    init(owner: Object, selector: LabelSelector, controlled: [Object], orphans: [Object]) {
         for object in controlled {
             if selector.matches(object) {
                 owned.append(object)

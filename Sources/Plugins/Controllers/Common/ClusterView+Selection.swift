@@ -53,20 +53,20 @@ extension ClusterView {
         guard count(kind, in: namespace) > 0 else { return [] }
         let keys: [String] = ObjectIndex.labelKeys(namespace, object.metadata["labels"])
         return (keys + [namespace]).flatMap { entries(kind, index: .selector, key: $0) }.decoded
-            .filter { LabelMatcher($0.workloadSelector).matches(object) }
+            .filter { LabelSelector(stored: $0.workloadSelector).matches(object) }
     }
 
     /// The objects without a controller that the workload's selector matches.
     func orphans(_ kind: ResourceKind, selectedBy owner: Object) -> [Object] {
         let selector: JSON? = owner.workloadSelector
-        let matcher = LabelMatcher(selector)
+        let matcher = LabelSelector(stored: selector)
         func size(_ key: String) -> Int { count(.pod, index: .orphanLabel, key: key) }
         let keys: [String] = ObjectIndex.labelKeys(owner.namespace, selector?["matchLabels"])
         guard kind == .pod, let rarest: String = keys.min(by: { size($0) < size($1) }) else {
             return orphans(kind, in: owner.namespace).filter { matcher.matches($0) }
         }
         return entries(.pod, index: .orphanLabel, key: rarest)
-            .filter { matcher.matches($0.labels) }.decoded
+            .filter { matcher.matches(labels: $0.labels) }.decoded
     }
 }
 

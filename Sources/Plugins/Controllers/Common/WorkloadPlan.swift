@@ -47,7 +47,7 @@ struct WorkloadPlan {
         adopts: (Object) -> Bool = { _ in true }
     ) -> [Object]? {
         let claims = Claims(
-            owner: owner, selector: LabelMatcher(owner.workloadSelector),
+            owner: owner, selector: LabelSelector(stored: owner.workloadSelector),
             controlled: view.controlled(kind, by: owner),
             orphans: view.orphans(kind, selectedBy: owner).filter(adopts))
         for (old, new) in claims.released { update(old, to: new) }

@@ -34,7 +34,7 @@ struct DaemonRoster {
     let template: DaemonTemplate
     private(set) var groups: [Slot: Set<String>] = [:]
     private let set: Object
-    private let selector: LabelMatcher
+    private let selector: LabelSelector
     private var slots: [String: Slot] = [:]
     /// By node. Pods that name no node are under the empty string.
     private var podNames: [String: [String]] = [:]
@@ -45,7 +45,7 @@ struct DaemonRoster {
     init(_ set: Object, revision: Object, nodes: Set<String>, pods: [Object]) {
         self.set = set
         template = DaemonTemplate(set, revision: revision)
-        selector = LabelMatcher(set.workloadSelector)
+        selector = LabelSelector(stored: set.workloadSelector)
         stale = nodes
         for pod in pods { _ = note(pod, isPresent: true) }
     }

@@ -26,7 +26,7 @@ public struct DeploymentController: Reconciler {
             }
             if let set = change.new, set.controllerOwner == nil, !set.isBeingDeleted {
                 for deployment in view.all(.deployment, in: set.namespace)
-                where LabelMatcher(deployment.spec["selector"]).matches(set) {
+                where LabelSelector(stored: deployment.spec["selector"]).matches(set) {
                     dirty.mark(deployment)
                 }
             }
@@ -55,8 +55,8 @@ public struct DeploymentController: Reconciler {
         _ key: ObjectReference, _ context: inout ReconcileContext
     ) -> Plan {
         guard let deployment = context.view[key] else { return Plan() }
-        let selector = LabelMatcher(deployment.spec["selector"])
-        if selector.matchesEverything { return selectsAll(deployment) }
+        let selector = LabelSelector(stored: deployment.spec["selector"])
+        if selector.isEverything { return selectsAll(deployment) }
         let claims = Claims(
             owner: deployment, selector: selector,
             controlled: context.view.controlled(.replicaSet, by: deployment),

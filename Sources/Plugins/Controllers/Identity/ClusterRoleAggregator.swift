@@ -27,7 +27,9 @@ struct ClusterRoleAggregator: Reconciler {
         var selected: [Int: [Int]] = [:]
         for (index, role) in roles.enumerated() {
             guard let rule = RBACV1.ClusterRole(role).aggregationRule.ifPresent else { continue }
-            let selectors: [LabelMatcher] = rule.clusterRoleSelectors.map { LabelMatcher($0.json) }
+            let selectors: [LabelSelector] = rule.clusterRoleSelectors.map {
+                LabelSelector(stored: $0.json)
+            }
             selected[index] = roles.indices.filter { other in
                 selectors.contains { $0.matches(roles[other]) }
             }

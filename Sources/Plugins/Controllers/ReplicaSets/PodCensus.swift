@@ -45,13 +45,13 @@ struct PodCensus {
         if let time: WallTime = pod.readySince { readySince.adjust(time, by: amount) }
     }
 
-    func activeCount(matching selector: LabelMatcher) -> Int {
-        activeByLabels.reduce(0) { selector.matches($1.key) ? $0 + $1.value : $0 }
+    func activeCount(matching selector: LabelSelector) -> Int {
+        activeByLabels.reduce(0) { selector.matches(labels: $1.key) ? $0 + $1.value : $0 }
     }
 
-    func allMatch(_ selector: LabelMatcher) -> Bool {
+    func allMatch(_ selector: LabelSelector) -> Bool {
         activeCount(matching: selector) == active
-            && inactiveByLabels.keys.allSatisfy { selector.matches($0) }
+            && inactiveByLabels.keys.allSatisfy { selector.matches(labels: $0) }
     }
 }
 

@@ -75,8 +75,8 @@ public struct ReplicaSetController: Reconciler {
     ) -> Plan {
         guard let set = context.view[key] else { return Plan() }
         var plan = Plan()
-        let selector = LabelMatcher(set.workloadSelector)
-        if selector.matchesEverything { return plan }
+        let selector = LabelSelector(stored: set.workloadSelector)
+        if selector.isEverything { return plan }
         // The set's pods are read only if one has to be released.
         let known: PodCensus? = census(of: set, context.view).flatMap {
             $0.allMatch(selector) ? $0 : nil

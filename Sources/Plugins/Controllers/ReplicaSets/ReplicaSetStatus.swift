@@ -17,7 +17,7 @@ struct ReplicaSetStatus {
     init(set: Object, pods: PodCensus, now: WallTime) {
         self.set = set
         (replicas, ready, terminating) = (pods.active, pods.ready, pods.terminating)
-        let template = LabelMatcher([
+        let template = LabelSelector(stored: [
             "matchLabels": set.spec.path("template", "metadata", "labels") ?? [:]
         ])
         fullyLabeled = pods.activeCount(matching: template)

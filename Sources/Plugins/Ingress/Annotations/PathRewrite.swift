@@ -41,9 +41,8 @@ enum PathRewrite {
 
     private static func escaped(_ bytes: ArraySlice<UInt8>, inQuery: Bool) -> String {
         let special: String = "\"#%<>?\\^`{|}" + (inQuery ? "&+;=" : "")
-        return bytes.map { (byte: UInt8) -> String in
-            let isPlain: Bool = (0x21...0x7e).contains(byte) && !special.utf8.contains(byte)
-            return isPlain ? String(UnicodeScalar(byte)) : "%" + [byte].hex.uppercased()
-        }.joined()
+        return PercentCoding.encode(bytes) {
+            (0x21...0x7e).contains($0) && !special.utf8.contains($0)
+        }
     }
 }

@@ -102,11 +102,6 @@ extension UInt8 {
     var isBlank: Bool { self == 0x20 || self == 0x09 }
     var lowered: UInt8 { self &- 0x41 < 26 ? self | 0x20 : self }
 
-    var hexValue: UInt8? {
-        if self &- 0x30 < 10 { return self - 0x30 }
-        return lowered &- 0x61 < 6 ? lowered - 0x57 : nil
-    }
-
     /// Letters, digits and ``!#$%&'*+-.^_`|~`` (RFC 9110, 5.6.2), as a bit set.
     var isToken: Bool {
         let set: UInt64 = self < 64 ? 0x03ff_6cfa_0000_0000 : 0x57ff_ffff_c7ff_fffe

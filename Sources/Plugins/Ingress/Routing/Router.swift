@@ -139,17 +139,7 @@ package func normalizedPath(_ path: Bytes) -> Bytes? {
         return byte != percent
     }
     if isNormal { return path }
-    var decoded = Bytes()
-    var rest = path[...]
-    while var byte = rest.popFirst() {
-        if byte == percent {
-            guard let high = rest.popFirst()?.hexValue, let low = rest.popFirst()?.hexValue
-            else { return nil }
-            byte = high << 4 | low
-        }
-        guard byte != 0 else { return nil }
-        decoded.append(byte)
-    }
+    guard let decoded = PercentCoding.decodeStrictly(path), !decoded.contains(0) else { return nil }
     var segments: [ArraySlice<UInt8>] = []
     var isDirectory = true
     for segment in decoded.split(separator: .slash, omittingEmptySubsequences: false) {

@@ -1,5 +1,6 @@
 import Documents
 import Objects
+import PodRules
 import ViewRules
 import Views
 
@@ -20,6 +21,10 @@ final class Footprint: Sendable, Hashable {
         }
     }
 
+    private static let scoringDefaults: ResourceList = [
+        "cpu": Quantity(milli: 100), "memory": Quantity(200 << 20),
+    ]
+
     let namespace: String
     let labels: [String: String]
     let ownerUID: String?
@@ -39,8 +44,9 @@ final class Footprint: Sendable, Hashable {
         labels = object.labels
         ownerUID = object.controllerOwner?.uid
         priority = pod.spec.priority ?? 0
-        requests = Resources(requestsOf: pod, withDefaults: false)
-        scored = Resources(requestsOf: pod, withDefaults: true)
+        let held = PodResources(heldBy: pod)
+        requests = Resources(amounts: held.total(.requests))
+        scored = Resources(amounts: held.total(.requests, defaults: Self.scoringDefaults))
         let sidecars = pod.spec.initContainers.filter { $0.restartPolicy == "Always" }
         let ports: [CoreV1.ContainerPort] = (pod.spec.containers + sidecars).flatMap(\.ports)
         hostPorts = ports.filter { $0.hostPort > 0 }.map {
@@ -89,47 +95,4 @@ final class Footprint: Sendable, Hashable {
     }
 
     func hash(into hasher: inout Hasher) { hasher.combine(digest) }
-}
-
-extension CoreV1.Pod {
-    var hasInfeasibleResize: Bool {
-        status.conditions.contains { $0.type == "PodResizePending" && $0.reason == "Infeasible" }
-    }
-}
-
-extension Resources {
-    /// The peak over the pod's life. Each init container runs beside the sidecars before it.
-    fileprivate init(requestsOf pod: CoreV1.Pod, withDefaults: Bool) {
-        let statuses = pod.status.containerStatuses + pod.status.initContainerStatuses
-        let isInfeasible: Bool = pod.hasInfeasibleResize
-        func requests(of container: CoreV1.Container) -> Resources {
-            let listed: JSONObject = container.resources.requests
-            var result = Resources(.object(listed))
-            // During a resize the container may still hold its previous amounts.
-            if let status = statuses.first(where: { $0.name == container.name }) {
-                if isInfeasible, status.resources.exists { result = Resources() }
-                result.formMaximum(with: Resources(.object(status.resources.requests)))
-                result.formMaximum(with: Resources(.object(status.allocatedResources)))
-            }
-            if withDefaults, !listed.contains("cpu") { result.milliCPU = 100 }
-            if withDefaults, !listed.contains("memory") { result.memoryBytes = 200 << 20 }
-            return result
-        }
-        self.init()
-        var running = Resources()
-        for container in pod.spec.initContainers {
-            var step: Resources = running
-            step += requests(of: container)
-            if container.restartPolicy == "Always" { running = step }
-            formMaximum(with: step)
-        }
-        for container in pod.spec.containers { running += requests(of: container) }
-        formMaximum(with: running)
-        let podLevel: JSONObject = pod.spec.resources.requests
-        if podLevel.contains("cpu") { milliCPU = 0 }
-        if podLevel.contains("memory") { memoryBytes = 0 }
-        extended.removeAll { podLevel.contains($0.name) }
-        self += Resources(.object(podLevel))
-        self += Resources(.object(pod.spec.overhead))
-    }
 }

@@ -1,5 +1,6 @@
 import Documents
 import Objects
+import PodRules
 import ViewRules
 import Views
 
@@ -37,7 +38,10 @@ struct FootprintCache: Sendable {
         add(each: status["containerStatuses"], ["name", "resources", "allocatedResources"])
         add(each: status["initContainerStatuses"], ["name", "resources", "allocatedResources"])
         add(.bool(pod.isBeingDeleted))
-        add(.bool(CoreV1.Pod(pod).hasInfeasibleResize))
+        add(.bool(CoreV1.Pod(pod).status.hasInfeasibleResize))
+        if spec["resources"] != nil {
+            for key in ["resources", "allocatedResources"] { add(status[key]) }
+        }
         add(.string(pod.namespace))
         add(pod.metadata["labels"])
         for key in ["priority", "resources", "overhead"] { add(spec[key]) }

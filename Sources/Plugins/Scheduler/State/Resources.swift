@@ -1,5 +1,6 @@
 import Documents
 import Objects
+import PodRules
 
 /// Amounts of compute resources: a pod's requests, or what a node has.
 /// Each quantity fits 64 bits, so sums in 128 bits are exact and can be subtracted again.
@@ -18,15 +19,16 @@ struct Resources: Sendable, Hashable {
     init() {}
 
     /// From a map of quantities; what does not parse counts as 0.
-    init(_ quantities: JSON?) {
-        for member in quantities?.objectValue ?? JSONObject() {
-            guard let quantity = Quantity(member.value) else { continue }
-            switch member.key {
+    init(_ list: JSON?) { self.init(amounts: quantities(list?.objectValue ?? JSONObject())) }
+
+    init(amounts: ResourceList) {
+        for (name, quantity) in amounts {
+            switch name {
             case "cpu": milliCPU = Int128(quantity.milliValue)
             case "memory": memoryBytes = Int128(quantity.value)
             case "ephemeral-storage": ephemeralBytes = Int128(quantity.value)
             case "pods": break
-            default: add(Amount(name: member.key, value: Int128(quantity.value)))
+            default: add(Amount(name: name, value: Int128(quantity.value)))
             }
         }
     }
@@ -62,16 +64,6 @@ struct Resources: Sendable, Hashable {
         left.ephemeralBytes -= right.ephemeralBytes
         for amount in right.extended {
             left.add(Amount(name: amount.name, value: -amount.value))
-        }
-    }
-
-    /// Each resource at its larger amount.
-    mutating func formMaximum(with other: Resources) {
-        milliCPU = max(milliCPU, other.milliCPU)
-        memoryBytes = max(memoryBytes, other.memoryBytes)
-        ephemeralBytes = max(ephemeralBytes, other.ephemeralBytes)
-        for amount in other.extended where amount.value > self.amount(amount.name) {
-            add(Amount(name: amount.name, value: amount.value - self.amount(amount.name)))
         }
     }
 }

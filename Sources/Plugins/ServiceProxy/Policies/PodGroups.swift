@@ -74,7 +74,7 @@ struct PodGroups {
     static func membership(_ criterion: Criterion) -> (Object) -> Member? {
         switch criterion {
         case .labels(let selector):
-            let matcher = LabelMatcher(selector)
+            let matcher = LabelSelector(stored: selector)
             return { pod in
                 guard matcher.matches(pod), let address = address(of: pod) else { return nil }
                 return Member(address: address)

@@ -49,7 +49,7 @@ package struct PolicyCompiler {
     private var groups: PodGroups = PodGroups()
     /// Those with pods on this host. Nil before the first compilation.
     private var namespaces: Set<String>?
-    private var namespaceMatchers: [LabelMatcher] = []
+    private var namespaceMatchers: [LabelSelector] = []
 
     package init(nodes: [String]) { self.nodes = nodes }
 
@@ -135,7 +135,7 @@ package struct PolicyCompiler {
             }
             var names: [String] = [namespace]
             if peer.namespaceSelector.exists {
-                namespaceMatchers.append(LabelMatcher(peer.namespaceSelector.json))
+                namespaceMatchers.append(LabelSelector(stored: peer.namespaceSelector.json))
                 names = Self.select(view.all(.namespace), by: peer.namespaceSelector).map(\.name)
             }
             let selector: JSON = peer.podSelector.exists ? peer.podSelector.json : [:]
@@ -175,7 +175,7 @@ package struct PolicyCompiler {
     }
 
     private static func select(_ objects: [Object], by selector: MetaV1.LabelSelector) -> [Object] {
-        let matcher = LabelMatcher(selector.json)
+        let matcher = LabelSelector(stored: selector.json)
         return selector.exists ? objects.filter { matcher.matches($0) } : objects
     }
 

@@ -54,21 +54,11 @@ struct APIConnection {
         for group in options.asGroup { headers.add("impersonate-group", group) }
     }
 
-    static func escaped(_ text: String) -> String {
-        var out: String = ""
-        for byte in text.utf8 {
-            let character = Character(Unicode.Scalar(byte))
-            let isWord: Bool = character.isLetter || character.isNumber || "-.".contains(character)
-            out += byte < 0x80 && isWord ? String(character) : "%" + [byte].hex
-        }
-        return out
-    }
-
     /// Each call has its own connection, because a prompt may lie between two calls.
     func call(
         _ method: String, _ path: String, _ query: [String: String] = [:], body: Bytes = []
     ) async throws -> JSON {
-        let pairs: [String] = query.map { "\($0.key)=\(Self.escaped($0.value))" }.sorted()
+        let pairs: [String] = query.map { "\($0.key)=\(PercentCoding.encode($0.value))" }.sorted()
         let request = HTTPClientRequest(
             method: method, target: path + "?" + pairs.joined(separator: "&"), headers: headers)
         let response: HTTPClientResponse

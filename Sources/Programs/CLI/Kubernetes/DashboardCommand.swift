@@ -29,8 +29,8 @@ struct DashboardCommand: AsyncParsableCommand {
 
     private func link(_ api: APIConnection) async throws -> String {
         let result: JSON = try await api.call("POST", "/dashboard/api/links")
-        let code: String = APIConnection.escaped(result["code"]?.stringValue ?? "")
-        let filter: String = api.namespace.map { "&ns=" + APIConnection.escaped($0) } ?? ""
+        let code: String = PercentCoding.encode(result["code"]?.stringValue ?? "")
+        let filter: String = api.namespace.map { "&ns=" + PercentCoding.encode($0) } ?? ""
         return "\(api.server)/dashboard/#/?code=\(code)\(filter)"
     }
 

@@ -4,6 +4,15 @@ public import Basics
 public struct ProtobufReader: Sendable {
     public enum Wire: UInt64, Sendable { case varint = 0, fixed64 = 1, counted = 2, fixed32 = 5 }
 
+    /// A field as the wire has it, for a reader that is driven by a schema.
+    public enum Value: Sendable {
+        case varint(UInt64)
+        case fixed64(UInt64)
+        case fixed32(UInt32)
+        /// Where the content is in the reader's bytes.
+        case bytes(Range<Int>)
+    }
+
     private var reader: ByteReader
     private let name: String
     private var wire = Wire.varint
@@ -12,6 +21,11 @@ public struct ProtobufReader: Sendable {
     public init(_ bytes: Bytes, _ name: String) {
         reader = ByteReader(bytes)
         self.name = name
+    }
+
+    /// Reads the message in `range` of `bytes`.
+    public init(_ bytes: Bytes, in range: Range<Int>) {
+        self.init(ByteReader(bytes, in: range), "message")
     }
 
     private init(_ reader: ByteReader, _ name: String) {
@@ -30,17 +44,41 @@ public struct ProtobufReader: Sendable {
         return Int(tag >> 3)
     }
 
+    /// Whether every field has been read.
+    public var isAtEnd: Bool { reader.isAtEnd }
+
+    /// The next field with its value. The end of the message is an error.
+    public mutating func field() throws(DecodingFailure) -> (number: UInt64, value: Value) {
+        guard let number = try next().map(UInt64.init) else { throw failure("input ends early") }
+        switch wire {
+        case .varint: return (number, .varint(try reader.readVarint(name)))
+        case .fixed64: return (number, .fixed64(try reader.readLittleEndian(name)))
+        case .fixed32: return (number, .fixed32(try reader.readLittleEndian(name)))
+        case .counted: return (number, .bytes(try skipCounted(name)))
+        }
+    }
+
+    /// The next element, in a reader of the content of a packed field.
+    public mutating func packedNumber() throws(DecodingFailure) -> UInt64 {
+        try reader.readVarint(name)
+    }
+
+    private mutating func skipCounted(_ name: String) throws(DecodingFailure) -> Range<Int> {
+        let count = try reader.readVarint(name)
+        guard count <= UInt64(reader.remaining) else {
+            throw reader.failure(name, "input ends early")
+        }
+        let start = reader.offset
+        try reader.skip(name, count: Int(count))
+        return start..<reader.offset
+    }
+
     public mutating func skip() throws(DecodingFailure) {
         switch wire {
         case .varint: _ = try reader.readVarint(name)
         case .fixed64: try reader.skip(name, count: 8)
         case .fixed32: try reader.skip(name, count: 4)
-        case .counted:
-            let count = try reader.readVarint(name)
-            guard count <= UInt64(reader.remaining) else {
-                throw reader.failure(name, "input ends early")
-            }
-            try reader.skip(name, count: Int(count))
+        case .counted: _ = try skipCounted(name)
         }
     }
 
@@ -78,13 +116,8 @@ public struct ProtobufReader: Sendable {
     /// A message within this one.
     public mutating func message(_ name: String) throws(DecodingFailure) -> ProtobufReader {
         try expect(.counted)
-        let count = try reader.readVarint(name)
-        guard count <= UInt64(reader.remaining) else {
-            throw reader.failure(name, "input ends early")
-        }
-        let start = reader.offset
-        try reader.skip(name, count: Int(count))
-        return ProtobufReader(ByteReader(reader.bytes, in: start..<start + Int(count)), name)
+        let range = try skipCounted(name)
+        return ProtobufReader(ByteReader(reader.bytes, in: range), name)
     }
 
     /// One element of a repeated number, or all of them if they come packed.

@@ -2,7 +2,7 @@ public import Basics
 
 /// Writes protobuf fields; zero, false and empty are left out, as proto3 has it.
 public struct ProtobufWriter: Sendable {
-    private var writer: ByteWriter
+    var writer: ByteWriter
 
     public init(reserving capacity: Int = 64) {
         writer = ByteWriter(reserving: capacity)
@@ -51,7 +51,7 @@ public struct ProtobufWriter: Sendable {
     }
 
     /// The same, written in place by `body`.
-    package mutating func write(_ field: Int, _ body: (inout ProtobufWriter) -> Void) {
+    public mutating func write(_ field: Int, _ body: (inout ProtobufWriter) -> Void) {
         writer.writeVarint(UInt64(field << 3 | 2))
         let start = writer.beginCounted()
         body(&self)
@@ -73,14 +73,14 @@ extension ProtobufWriter {
 
 extension MeasuredWriter {
     /// As `ProtobufWriter` has it.
-    package mutating func write(_ field: Int, _ value: Int64) {
+    public mutating func write(_ field: Int, _ value: Int64) {
         guard value != 0 else { return }
         writeVarint(UInt64(field << 3))
         writeVarint(UInt64(bitPattern: value))
     }
 
     /// What stands before an element of `count` bytes, which come next.
-    package mutating func beginElement(_ field: Int, count: Int) {
+    public mutating func beginElement(_ field: Int, count: Int) {
         writeVarint(UInt64(field << 3 | 2))
         writeVarint(UInt64(count))
     }

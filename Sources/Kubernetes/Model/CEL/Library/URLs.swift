@@ -1,3 +1,4 @@
+import Basics
 import Documents
 
 /// An absolute URL or an absolute path.
@@ -35,10 +36,8 @@ struct RequestURL: OpaqueValue, Equatable {
             path = rest.map { "/" + $0 } ?? ""
         }
         guard Self.unescape(path) != nil else { throw invalid("URL escape") }
-        for byte in path.cut("#").head.utf8 {
-            let scalar = Unicode.Scalar(byte)
-            let isPlain: Bool = byte < 128 && !scalar.isAny(of: " \"<>\\^`{|}")
-            escapedPath += isPlain ? String(scalar) : "%" + String(byte, radix: 16, uppercase: true)
+        escapedPath += PercentCoding.encode(path.cut("#").head.utf8) {
+            $0 < 128 && !Unicode.Scalar($0).isAny(of: " \"<>\\^`{|}")
         }
     }
 
@@ -75,16 +74,7 @@ struct RequestURL: OpaqueValue, Equatable {
     }
 
     private static func unescape(_ text: String) -> String? {
-        let pieces: [String] = text.parts("%")
-        var bytes: [UInt8] = Array(pieces[0].utf8)
-        for piece in pieces.dropFirst() {
-            guard piece.utf8.count >= 2, piece.first?.isHexDigit == true,
-                let byte = UInt8(String(utf8: piece.utf8.prefix(2)), radix: 16)
-            else { return nil }
-            bytes.append(byte)
-            bytes += piece.utf8.dropFirst(2)
-        }
-        return String(utf8: bytes)
+        PercentCoding.decodeStrictly(Bytes(text.utf8)).map { String(utf8: $0) }
     }
 
     private static func parameters(_ query: String) -> JSONObject {

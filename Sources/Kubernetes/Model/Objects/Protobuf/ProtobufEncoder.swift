@@ -25,7 +25,7 @@ public struct ProtobufEncoder {
         apiVersion = kind.apiVersion
         self.kind = kind.kind
         message = Schema.messages[index]
-        content.bytes = bytes
+        content = ProtobufWriter(bytes: bytes)
     }
 
     /// Like `encode(item:)`. Nil if the text must be parsed.
@@ -50,8 +50,7 @@ public struct ProtobufEncoder {
             $0.string(1, apiVersion)
             $0.string(2, kind)
         }
-        start.varint(2 << 3 | 2)
-        start.varint(UInt64(content.bytes.count + itemBytes))
+        start.beginElement(2, count: content.count + itemBytes)
         var end = ProtobufWriter()
         end.string(3, "")
         end.string(4, "")
@@ -60,8 +59,7 @@ public struct ProtobufEncoder {
 
     /// The object in its envelope.
     public var bytes: Bytes {
-        var writer = ProtobufWriter(bytes: ProtobufEnvelope.magic)
-        writer.bytes.reserveCapacity(content.bytes.count + 128)
+        var writer = ProtobufWriter(bytes: ProtobufEnvelope.magic, reserving: content.count + 128)
         writer.message(1) {
             $0.string(1, apiVersion)
             $0.string(2, kind)
@@ -74,8 +72,7 @@ public struct ProtobufEncoder {
 
     /// Appends the object as a frame of a watch: a big-endian length and a `WatchEvent`.
     public func appendEvent(_ type: String, to out: inout Bytes) {
-        var event = ProtobufWriter()
-        event.bytes.reserveCapacity(content.bytes.count + 160)
+        var event = ProtobufWriter(reserving: content.count + 160)
         event.string(1, type)
         event.message(2) { $0.data(1, bytes) }
         for shift in [24, 16, 8, 0] {

@@ -1,4 +1,5 @@
 public import Basics
+import Documents
 
 /// `k8s\0` and a `runtime.Unknown`: what Kubernetes wraps protobuf objects in.
 public struct ProtobufEnvelope: Sendable {

@@ -56,7 +56,7 @@ struct ProtobufTranscoder {
             return nil
         }
         var run = ProtobufTranscoder(text: text, nodes: outline.nodes)
-        run.writer.bytes.reserveCapacity(text.count)
+        run.writer = ProtobufWriter(reserving: text.count)
         if let number { run.value(number, 0, .message(message)) } else { run.fields(0, message) }
         return run.hasFailed ? nil : run.writer.bytes
     }

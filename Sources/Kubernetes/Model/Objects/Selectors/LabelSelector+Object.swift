@@ -1,6 +1,14 @@
 public import Documents
 
 extension LabelSelector {
+    /// As `init(object:)`, for stored selectors: one that is not valid selects nothing.
+    public init(stored object: JSON?) {
+        self = (try? LabelSelector(object: object)) ?? .nothing
+    }
+
+    /// Whether the object's labels fit.
+    public func matches(_ object: Object) -> Bool { matches(object: object.json) }
+
     /// From a `LabelSelector` object (`matchLabels`, `matchExpressions`): an absent or null one
     /// selects nothing, an empty one everything.
     public init(object: JSON?) throws(SelectorError) {

@@ -43,8 +43,9 @@ struct LimitRanger: MutatingAdmission, ValidatingAdmission {
         let spec: CoreV1.PodSpec = CoreV1.Pod(request.object).spec
         for item in try await items(request, session) {
             if item.type == request.kind.kind, request.kind == .pod {
+                let whole = PodResources(spec)
                 faults += check(
-                    item, spec.peakQuantities { $0.requests }, spec.peakQuantities { $0.limits })
+                    item, whole.withoutOverhead(.requests), whole.withoutOverhead(.limits))
             } else if item.type == request.kind.kind {
                 let claim = CoreV1.PersistentVolumeClaim(request.object)
                 let requests: ResourceList = quantities(claim.spec.resources.requests)

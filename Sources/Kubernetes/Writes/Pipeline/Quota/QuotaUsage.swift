@@ -45,17 +45,12 @@ enum QuotaUsage {
     private static func add(_ pod: CoreV1.Pod, to usage: inout ResourceList) {
         guard pod.status.phase != "Succeeded", pod.status.phase != "Failed" else { return }
         usage["pods"] = count(1)
-        let overhead: ResourceList = quantities(pod.spec.overhead)
-        let requests: ResourceList = pod.spec.peakQuantities { $0.requests }.merging(overhead) {
-            $0 + $1
-        }
-        for (name, amount) in requests {
+        let resources = PodResources(heldBy: pod)
+        for (name, amount) in resources.total(.requests) {
             usage["requests." + name] = amount
             if computeNames.contains(name) || name.hasPrefix("hugepages-") { usage[name] = amount }
         }
-        for (name, amount) in pod.spec.peakQuantities({ $0.limits }) {
-            usage["limits." + name] = amount + (overhead[name] ?? .zero)
-        }
+        for (name, amount) in resources.total(.limits) { usage["limits." + name] = amount }
     }
 
     private static func add(_ spec: CoreV1.ServiceSpec, to usage: inout ResourceList) {

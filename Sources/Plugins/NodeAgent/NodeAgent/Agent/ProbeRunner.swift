@@ -76,15 +76,8 @@ struct ProbeRunner: Sendable {
 
     /// A path as a request target: absolute, with spaces and control characters escaped.
     private static func target(_ path: String) -> String {
-        var text: String = path.hasPrefix("/") ? "" : "/"
-        for byte in path.utf8 {
-            let isPlain: Bool = byte > 0x20 && byte < 0x7f
-            text +=
-                isPlain
-                ? String(UnicodeScalar(byte))
-                : "%" + PodNetwork.hexadecimal(UInt64(byte), digits: 2)
-        }
-        return text
+        (path.hasPrefix("/") ? "" : "/")
+            + PercentCoding.encode(path.utf8) { $0 > 0x20 && $0 < 0x7f }
     }
 
     private func exec(_ command: [String], _ id: String, _ timeout: Int64) async -> Outcome {

@@ -17,7 +17,7 @@ extension NodeAgent {
     }
 
     private func serveLog(_ head: HTTPRequestHead, _ writer: HTTPResponseWriter) async {
-        let parts = head.path.split(separator: "/").map { PercentDecoding.decode($0) }
+        let parts = head.path.split(separator: "/").map { PercentCoding.decode($0) }
         guard head.method == "GET", parts.count == 4, parts[0] == "containerLogs" else {
             return refuse(writer, 404, "the node agent serves no \(head.path)")
         }

@@ -71,6 +71,6 @@ extension NodeAgent {
 extension StreamRequest {
     fileprivate func values(_ name: String) -> [String] {
         head.query.split(separator: "&").filter { $0.hasPrefix(name + "=") }
-            .map { PercentDecoding.decode($0.dropFirst(name.count + 1)) }
+            .map { PercentCoding.decode($0.dropFirst(name.count + 1), plusIsSpace: true) }
     }
 }

@@ -46,7 +46,7 @@ public struct LogOptions: Sendable, Hashable {
     public init(query: String, now: WallTime) throws(RuntimeError) {
         for part in query.split(separator: "&") {
             let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            let value = pair.count > 1 ? PercentDecoding.decode(pair[1]) : ""
+            let value = pair.count > 1 ? PercentCoding.decode(pair[1], plusIsSpace: true) : ""
             switch pair[0] {
             case "follow": isFollowing = value == "true" || value == "1"
             case "previous": isPrevious = value == "true" || value == "1"
@@ -73,23 +73,5 @@ public struct LogOptions: Sendable, Hashable {
             throw RuntimeError("BadRequest", "invalid \(name) \"\(text)\"")
         }
         return number
-    }
-}
-
-package enum PercentDecoding {
-    package static func decode(_ text: Substring) -> String {
-        var output = Bytes()
-        var rest = text.utf8[...]
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%"), rest.count >= 2,
-                let value = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
-            {
-                output.append(value)
-                rest = rest.dropFirst(2)
-            } else {
-                output.append(byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
-            }
-        }
-        return String(decoding: output, as: UTF8.self)
     }
 }

@@ -46,7 +46,8 @@ public struct NodeFit: Sendable {
         for port in footprint.ports where hasHostPorts && isTaken(port) {
             return Misfit(reason: "NodePorts", message: "The hostPort \(port.hostPort) is in use")
         }
-        if let node, !Self.selects(CoreV1.Pod(pod).spec, node) {
+        if let node, !NodeAffinity(podSpec: pod.spec).matches(name: node.name, labels: node.labels)
+        {
             return Misfit(
                 reason: "NodeAffinity",
                 message: "The node does not match the pod's nodeSelector or nodeAffinity")
@@ -99,30 +100,5 @@ public struct NodeFit: Sendable {
         let keys: [String] = ["", "node.kubernetes.io/memory-pressure"]
         return QOSClass.of(pod.json) != "BestEffort"
             || CoreV1.Pod(pod).spec.tolerations.contains { keys.contains($0.key) }
-    }
-
-    private static func selects(_ spec: CoreV1.PodSpec, _ node: Object) -> Bool {
-        guard spec.nodeSelector.allSatisfy({ node.label($0.key) == $0.value }) else { return false }
-        let required = spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution
-        guard required.exists else { return true }
-        return required.nodeSelectorTerms.contains { term in
-            if term.matchExpressions.isEmpty, term.matchFields.isEmpty { return false }
-            return term.matchExpressions.allSatisfy { holds($0, node.label($0.key)) }
-                && term.matchFields.allSatisfy { holds($0, node.name) }
-        }
-    }
-
-    private static func holds(_ rule: CoreV1.NodeSelectorRequirement, _ value: String?) -> Bool {
-        switch rule.operator {
-        case "In": return rule.values.contains { $0 == value }
-        case "NotIn": return !rule.values.contains { $0 == value }
-        case "Exists": return value != nil
-        case "DoesNotExist": return value == nil
-        default:
-            guard let number = Int64(value ?? ""), let bound = Int64(rule.values.first ?? "") else {
-                return false
-            }
-            return rule.operator == "Gt" ? number > bound : number < bound
-        }
     }
 }

@@ -55,7 +55,7 @@ public enum Eviction {
             else { continue }
             return "The container \(container.name) exceeds its \(storage) limit of \(limit)"
         }
-        let total: Int64 = spec.peak { $0.limits }[storage] ?? 0
+        let total: Int64 = PodResources(spec).ofContainers(.limits)[storage]?.value ?? 0
         guard total > 0, usage.ephemeralStorage.bytes > total else { return nil }
         return "The pod exceeds its total \(storage) limit of \(quantityText(total, of: storage))"
     }

@@ -1,6 +1,7 @@
 import Documents
 import Objects
 import PodRules
+import Views
 
 extension ValidatedField {
     static let containerLists: [String] = ["containers", "initContainers", "ephemeralContainers"]
@@ -94,7 +95,7 @@ extension ValidatedField {
         where !PodResources.isPodLevel(name) && NameRules.qualifiedName(name).isEmpty {
             amount.holding(text: name).unsupported(["cpu", "memory", "hugepages-"])
         }
-        let totals: [String: Quantity] = PodResources.containerTotals(json, "requests")
+        let totals: ResourceList = PodResources(CoreV1.PodSpec(json)).ofContainers(.requests)
         for (name, request) in resources["requests"].entries {
             if let total: Quantity = totals[name], let amount: Quantity = request.quantity,
                 amount < total
