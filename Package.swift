@@ -116,14 +116,17 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     ],
     "Kubernetes/PluginKit": [
         "ObjectCache": ["Kinds"],
+        "HostState": ["Host", "Kinds", crypto],
         "Reconciling": ["Admission", "CCrashGuard", "CustomResources", "Host"],
         "ViewRules": ["Reconciling"],
     ],
     "Plugins": [
-        "APIServer": ["Audit", "CustomResources", "DynamicAdmission", "Fairness", "History"],
-        "Controllers": ["RBAC", "ViewRules"],
+        "APIServer": [
+            "Audit", "CustomResources", "DynamicAdmission", "Fairness", "History", "HostState",
+        ],
+        "Controllers": ["HostState", "RBAC", "ViewRules"],
         "Scheduler": ["ViewRules"],
-        "ServiceProxy": ["ViewRules"],
+        "ServiceProxy": ["HostState", "ViewRules"],
         "ClusterDNS": ["CLDNS", "ViewRules"],
         "Ingress": ["CCrypt", "PKI", "Reconciling"],
         "Dashboard": ["Backup", "Pipeline"],
@@ -136,7 +139,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Volumes": ["PodRuntime", "Reconciling"],
         "CRI": ["PodRuntime"],
         "ProcessRuntime": ["Volumes"],
-        "NodeAgent": ["Volumes"],
+        "NodeAgent": ["HostState", "Volumes"],
     ],
     "Libraries": [
         "MartletStore": ["LocalStore"],
@@ -178,6 +181,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "FuzzTargets": ["FuzzTargets", "ObjectFuzzTargets"],
     "HTTP": ["PKI", "TestSupport"],
     "History": ["History"],
+    "HostState": ["HostState", "TestSupport"],
     "Host": ["Host"],
     "Hosts": ["Hosts"],
     "Ingress": ["Ingress", nioEmbedded],

@@ -121,6 +121,31 @@ struct EndpointsTests {
         #expect(cluster.ingress(of: "new") == ["10.244.1.1"])
     }
 
+    @Test func aLoadBalancerGetsNoPortOfAHost() {
+        var cluster = TestCluster([LoadBalancerController()])
+        var nodes = ["10.244.1.1", "10.244.2.1"].map { (address: String) in
+            var node = cluster.create(.node, ["metadata": ["name": .string(address)]], in: "")
+            node.status = [
+                "conditions": [["type": "Ready", "status": "True"]],
+                "addresses": [["type": "InternalIP", "address": .string(address)]],
+            ]
+            return node
+        }
+        nodes[0].setAnnotation("martlet.io/served-ports", "80/TCP,6443/TCP")
+        for node in nodes { cluster.put(node) }
+        cluster.addService("web", ["type": "LoadBalancer"])
+        #expect(cluster.ingress(of: "web") == [])
+        let event = "SyncLoadBalancerFailed 10.244.2.1:80/TCP is in use by the node's host"
+        #expect(cluster.events == [event])
+        for (listening, granted) in [("80/UDP", ["10.244.2.1"]), ("22/TCP,80/TCP", [])] {
+            nodes[1].setAnnotation("martlet.io/served-ports", "")
+            nodes[1].setAnnotation("martlet.io/listening-ports", listening)
+            cluster.put(nodes[1])
+            cluster.settle()
+            #expect(cluster.ingress(of: "web") == granted)
+        }
+    }
+
     @Test func podRangesAreUniqueAndReused() throws {
         let ranges = PodRanges(try #require(IPNetwork("10.8.0.0/22")))
         var cluster = TestCluster([PodRangeController(ranges)])

@@ -110,11 +110,11 @@ class Machine(Place):
         path = self.data / "servers.json"
         return [server["name"] for server in json.loads(path.read_text())] if path.exists() else []
 
-    def pod(self, name, node):
+    def pod(self, name, node, **spec):
         """Runs network.SERVER under the process runtime, and returns the pod's address."""
         container = {"name": "main", "image": "python",
                      "command": ["/usr/bin/python3", "-c", SERVER, name]}
-        self.create("Pod", name, {"nodeName": node, "containers": [container]})
+        self.create("Pod", name, {"nodeName": node, "containers": [container], **spec})
         return wait_for("an address", lambda: self.get("pod", name)["status"].get("podIP"))
 
 

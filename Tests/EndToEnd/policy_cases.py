@@ -19,8 +19,7 @@ class PolicyCases:
 
     def remove_policy(self):
         self.cluster.kubectl("delete", "networkpolicy", "test")
-        wait_for("no rules", lambda: "drop" not in run(
-            ["nft", "list", "table", "ip", "martlet-10.244.0.0-policy"]).out)
+        wait_for("no rules", lambda: "-policy" not in run(["nft", "list", "tables"]).out)
 
     def test_ingress_policy(self):
         service = self.cluster.service("guarded", {"pod": "a"})["clusterIP"]

@@ -156,6 +156,14 @@ class Containerd(SharedPodTests, unittest.TestCase):
         self.assertEqual(self.status("host")["podIP"], self.status("host")["hostIP"])
         self.cluster.kubectl("delete", "pod", "port")
 
+    def test_a_host_port_that_martlet_serves_is_refused(self):
+        ports = [{"containerPort": 80, "hostPort": self.cluster.api_port}]
+        self.create(pod("greedy", container(IDLE, ports=ports)))
+        wait_for("the event", lambda: "is served by Martlet" in self.cluster.kubectl(
+            "get", "events", "--field-selector", "involvedObject.name=greedy").out)
+        self.assertEqual(self.status("greedy")["phase"], "Pending")
+        self.cluster.kubectl("delete", "pod", "greedy")
+
     def test_import_list_and_remove(self):
         path = pathlib.Path(self.cluster.scratch) / "image.tar"
         image = Image({"/note": "imported"}, Cmd=["cat", "/note"])

@@ -69,7 +69,7 @@ class NetworkSetup(unittest.TestCase):
         self.assertEqual([service["spec"]["clusterIP"] for service in services], ["172.20.0.1"])
         rules = run(["nft", "list", "ruleset"]).out
         self.assertIn("masquerade", rules)
-        self.assertNotIn("dnat to", rules)
+        self.assertNotRegex(rules, r"dnat to \d")
         self.assertEqual(HOST.ask("172.21.0.1", 53) + HOST.ask("127.0.0.1", 8080), ["refused"] * 2)
 
     def test_bad_flags_are_named(self):

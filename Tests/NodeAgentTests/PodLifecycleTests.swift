@@ -171,6 +171,13 @@ import Testing
         #expect(driver.status()["podIP"] == "10.64.1.9")
     }
 
+    @Test func aPodWithoutASandboxReportsNoAddress() {
+        let stored: JSON = ["podIP": "10.64.1.9", "podIPs": [["ip": "10.64.1.9"]]]
+        let status = Driver(PodBuilder.pod("p")).lifecycle.status(
+            stored: stored, hostIP: "192.0.2.2", wall: .now())
+        #expect(status["podIP"] == nil && status["podIPs"] == nil)
+    }
+
     @Test func startsAgainAfterEverythingDied() {
         let sandbox = PodSandbox(
             id: "u1", namespace: "default", name: "p", ip: "10.64.1.9", isReady: false)

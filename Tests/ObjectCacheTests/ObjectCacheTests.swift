@@ -134,6 +134,26 @@ import Testing
         #expect(cache.count == 0)
     }
 
+    @Test func aFollowerStartsOverOnARestoredStore() async throws {
+        let (store, older) = (try UnreliableStore(), try UnreliableStore())
+        defer { store.inner.close() }
+        var (lost, restored) = (Workload(seed: 1), Workload(seed: 2))
+        for _ in 0..<60 { try await lost.write(to: store) }
+        for _ in 0..<10 { try await restored.write(to: older) }
+        let cache = ObjectCache(store: store, scope: .perKind)
+        let mirror = Locked<[Bytes: Object]>([:])
+        let follower = Task {
+            await ViewFollower(cache: cache, kinds: [.pod, .service]).run { _, changes in
+                for change in changes { mirror.withLock { $0[change.latest.key] = change.new } }
+            }
+        }
+        defer { follower.cancel() }
+        try await until { mirror.withLock { $0 } == lost.objects && store.feedCount == 2 }
+        store.restore(older)
+        for _ in 0..<10 { try await restored.write(to: store) }
+        try await until { mirror.withLock { $0 } == restored.objects }
+    }
+
     @Test func anUnusedKindIsDroppedAndLoadedAgain() async throws {
         let store = try UnreliableStore()
         defer { store.inner.close() }

@@ -24,17 +24,28 @@ final class UnreliableStore: Store {
         func cancel() { inner.cancel() }
     }
 
-    let inner: KeyspaceStore
+    var inner: KeyspaceStore { current.withLock { $0 } }
+    private let current: Locked<KeyspaceStore>
     private let isOldEtcd: Bool
     private let feeds = Locked<[any WatchStream]>([])
 
     init(isOldEtcd: Bool = false) throws {
-        inner = try KeyspaceStore()
+        current = Locked(try KeyspaceStore())
         self.isOldEtcd = isOldEtcd
     }
 
     /// Ends the watches that feed caches.
     func breakFeeds() { for feed in feeds.withLock({ $0 }) { feed.cancel() } }
+
+    var feedCount: Int { feeds.withLock { $0.count } }
+
+    /// Continues on another store, as after a restore.
+    func restore(_ other: UnreliableStore) {
+        let old = inner
+        current.withLock { $0 = other.inner }
+        breakFeeds()
+        old.close()
+    }
 
     var newestRevision: Int64? { isOldEtcd ? nil : inner.newestRevision }
 

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import HostState
 import Kinds
 import Objects
 import Reconciling
@@ -8,17 +9,34 @@ import Testing
 
 struct PolicyCompilerTests {
     private struct World {
-        var view: ClusterView = ClusterView(kinds: PolicyCompiler.kinds)
-        var compiler: PolicyCompiler = PolicyCompiler(nodes: ["node-1"])
+        var compiler = PolicyCompiler(nodes: ["node-1"])
         var objects: [Bytes: Object] = [:]
 
-        /// Returns whether the policies were compiled again.
-        mutating func put(_ object: Object, exists: Bool = true) -> Bool {
-            var object: Object = object
-            object.revision = view.revision + 1
+        /// Returns the namespaces that were compiled again.
+        @discardableResult
+        mutating func put(_ object: Object, exists: Bool = true) -> Set<String> {
+            let old = objects[object.key]
             objects[object.key] = exists ? object : nil
-            let changes: [Change] = view.reset(to: Array(objects.values), revision: object.revision)
-            return compiler.update(view, changes)
+            if exists || old != nil { compiler.apply([Change(old: old, new: objects[object.key])]) }
+            return compiler.compile()
+        }
+
+        mutating func record(_ pods: [(Object, last: UInt32)]) {
+            compiler.apply(records: ["node-1": pods.map(Self.record)])
+            compiler.compile()
+        }
+
+        static func record(_ pod: Object, last: UInt32) -> PodRecord {
+            PodRecord(PodIdentity(pod), address: local(last), token: "")
+        }
+
+        static func local(_ last: UInt32) -> IPAddress { IPAddress(v4: 0x0af4_0100 + last) }
+
+        var rules: [String] { compiler.objects.values.flatMap { $0.chains.values.joined() } }
+
+        var peers: [String] {
+            compiler.objects.values.flatMap(\.sets).filter { $0.key.hasPrefix("peers") }
+                .flatMap(\.value.members.keys).sorted().map(\.description)
         }
     }
 
@@ -27,6 +45,7 @@ struct PolicyCompilerTests {
     ) -> Object {
         let metadata: JSON = [
             "namespace": .string(namespace), "name": .string(name), "labels": ["app": .string(app)],
+            "uid": .string("\(namespace)/\(name)"),
         ]
         return Object(kind: kind, json: ["metadata": metadata, "spec": spec], revision: 1)
     }
@@ -53,36 +72,46 @@ struct PolicyCompilerTests {
 
     private let selector: JSON = ["matchLabels": ["app": "a"]]
 
-    @Test func `Only changes that can alter the rules compile them`() {
+    private func policy(_ name: String, rules: [JSON]) -> Object {
+        let spec: JSON = ["podSelector": [:], "policyTypes": ["Ingress"], "ingress": .array(rules)]
+        return object(.networkPolicy, "a", name, spec)
+    }
+
+    @Test func `A change compiles only the namespaces whose rules it alters`() {
         var world = World()
-        let steps: [(Object, Bool)] = [
-            (pod("a", "local", app: "a", node: 1, last: 2), true),
-            (policy("a", peer: ["podSelector": selector]), true),
-            (policy("b", peer: ["podSelector": selector]), false),
-            (object(.namespace, "", "b", [:]), false),
-            (pod("a", "other", app: "b", node: 2, last: 3), false),
-            (pod("b", "other", app: "a", node: 2, last: 4), false),
-            (pod("a", "peer", app: "a", node: 2, last: 5, phase: "Pending"), true),
-            (pod("a", "peer", app: "a", node: 2, last: 5), false),
-            (pod("a", "peer", app: "a", node: 2, last: 5, phase: "Failed"), true),
+        let steps: [(Object, Set<String>)] = [
+            (pod("a", "local", app: "a", node: 1, last: 2), []),
+            (policy("a", peer: ["podSelector": selector]), ["a"]),
+            (policy("a", peer: ["podSelector": selector]), []),
+            (policy("b", peer: ["podSelector": selector]), ["b"]),
+            (object(.namespace, "", "b", [:]), []),
+            (pod("b", "other", app: "a", node: 2, last: 4), []),
+            (pod("a", "peer", app: "a", node: 2, last: 5, phase: "Pending"), ["a"]),
+            (pod("a", "peer", app: "a", node: 2, last: 5), []),
+            (pod("a", "peer", app: "a", node: 2, last: 5, phase: "Failed"), ["a"]),
         ]
-        let compiled: [Bool] = steps.map { world.put($0.0) }
-        #expect(compiled == steps.map { $0.1 })
+        let compiled = steps.map { world.put($0.0) }
+        #expect(compiled == steps.map(\.1))
     }
 
     @Test func `Following changes gives the rules of a fresh compilation`() throws {
-        let script = PolicyScript(table: "t", host: try Samples().host)
         var seed: UInt64 = 1
         func pick(_ count: Int) -> Int {
             seed = seed &* 6_364_136_223_846_793_005 &+ 1
             return Int(seed >> 33) % count
         }
         func name() -> String { pick(3) == 0 ? "b" : "a" }
+        func anyPod() -> Object {
+            pod(
+                name(), "p\(pick(4))", app: name(), node: 1 + pick(2), last: pick(6),
+                phase: pick(6) == 0 ? "Failed" : "Running", port: Int64(80 + pick(2)))
+        }
         let peers: [JSON] = [
             ["podSelector": selector], ["namespaceSelector": selector],
             ["namespaceSelector": [:], "podSelector": selector],
         ]
         var world = World()
+        var records: [String: [PodRecord]] = [:]
         var seen: Set<[String]> = []
         for _ in 0..<600 {
             let next: Object =
@@ -90,18 +119,101 @@ struct PolicyCompilerTests {
                 case 0: object(.namespace, "", name(), app: name(), [:])
                 case 1:
                     policy(name(), peer: peers[pick(3)], type: pick(2) == 0 ? "Egress" : "Ingress")
-                default:
-                    pod(
-                        name(), "p\(pick(4))", app: name(), node: 1 + pick(2), last: pick(6),
-                        phase: pick(6) == 0 ? "Failed" : "Running", port: Int64(80 + pick(2)))
+                default: anyPod()
                 }
-            _ = world.put(next, exists: pick(6) > 0)
+            if pick(10) == 0 {
+                let held = (2..<UInt32(2 + pick(4))).map { World.record(anyPod(), last: $0) }
+                records = pick(4) == 0 ? [:] : ["node-1": held]
+                world.compiler.apply(records: records)
+            }
+            world.put(next, exists: pick(6) > 0)
             var fresh = PolicyCompiler(nodes: ["node-1"])
-            _ = fresh.update(world.view, [])
-            let expected: [String] = script.replacement(fresh)
-            try #require(script.replacement(world.compiler) == expected)
-            seen.insert(expected)
+            fresh.apply(world.objects.values.map { Change(old: nil, new: $0) })
+            fresh.apply(records: records)
+            fresh.compile()
+            try #require(PolicyScript.Content(world.compiler) == PolicyScript.Content(fresh))
+            seen.insert(world.peers + world.rules.sorted())
         }
-        #expect(seen.count > 50)
+        #expect(seen.count > 30)
+    }
+
+    @Test func `A pod is isolated from its record until its record goes`() {
+        var world = World()
+        world.put(policy("a", peer: ["podSelector": selector]))
+        let jailed = pod("a", "jailed", app: "a", node: 1, last: 0)
+        world.record([(jailed, 7)])
+        #expect(world.compiler.isolates(World.local(7)))
+        world.put(jailed)
+        world.put(jailed, exists: false)
+        #expect(world.compiler.isolates(World.local(7)))
+        world.record([])
+        #expect(!world.compiler.isolates(World.local(7)))
+    }
+
+    @Test func `An address gives no pod the access of its previous owner`() {
+        var world = World()
+        world.put(policy("a", peer: ["podSelector": selector]))
+        world.put(pod("a", "stale", app: "a", node: 1, last: 3))
+        let server = pod("a", "server", app: "a", node: 1, last: 2)
+        world.record([(server, 2), (pod("b", "stranger", app: "a", node: 1, last: 0), 3)])
+        #expect(world.peers == ["10.244.1.2"])
+        #expect(world.compiler.contested == [World.local(3)])
+        world.put(pod("a", "stale", app: "a", node: 1, last: 0))
+        #expect(world.compiler.contested.isEmpty)
+
+        world.put(pod("a", "far", app: "a", node: 2, last: 3))
+        #expect(world.peers == ["10.244.1.2", "10.244.2.3"])
+        world.put(pod("b", "successor", app: "a", node: 2, last: 3))
+        #expect(world.peers == ["10.244.1.2"])
+    }
+
+    @Test func `Rules grow with the sum of peers and ports`() throws {
+        var world = World()
+        world.put(pod("a", "local", app: "a", node: 1, last: 2))
+        let blocks: [JSON] = (0..<600).map {
+            ["ipBlock": ["cidr": .string("10.\($0 / 9).\($0 % 9).0/25")]]
+        }
+        let selectors: [JSON] = (0..<50).map {
+            ["podSelector": ["matchLabels": ["n": .string("\($0)")]]]
+        }
+        let ports: [JSON] = (0..<600).map { ["port": .integer(1_000 + 2 * $0)] }
+        world.put(
+            policy("wide", rules: [["from": .array(blocks + selectors), "ports": .array(ports)]]))
+        #expect(world.compiler.refusals.isEmpty)
+        #expect(world.rules.count == 54 && world.rules.joined().utf8.count < 40_000)
+
+        let script = PolicyScript(table: "t", host: try Samples().host)
+        let before = PolicyScript.Content(world.compiler)
+        var peer = pod("a", "peer", app: "a", node: 2, last: 9)
+        peer.setLabel("n", "7")
+        world.put(peer)
+        let lines = script.update(from: before, to: PolicyScript.Content(world.compiler))
+        #expect(lines.count == 1 && lines[0].hasSuffix("{ 10.244.2.9 }"))
+    }
+
+    @Test func `Blocks lose their exceptions and ports are merged`() {
+        var world = World()
+        world.put(pod("a", "local", app: "a", node: 1, last: 2))
+        let block: JSON = [
+            "cidr": "0.0.0.0/0", "except": ["0.0.0.0/1", "192.0.2.0/24", "224.0.0.0/3"],
+        ]
+        let ports: JSON = [["port": 81, "endPort": 90], ["port": 80], ["port": 85]]
+        world.put(policy("p", rules: [["from": [["ipBlock": block]], "ports": ports]]))
+        let addresses = "{ 128.0.0.0-192.0.1.255, 192.0.3.0-223.255.255.255 }"
+        #expect(world.rules.contains("ip saddr \(addresses) tcp dport 80-90 accept"))
+    }
+
+    @Test func `A policy over a limit isolates its pods and allows nothing`() {
+        var world = World()
+        world.put(pod("a", "local", app: "a", node: 1, last: 2))
+        world.put(policy("huge", rules: Array(repeating: [:], count: 250)))
+        #expect(world.rules == ["drop"] && world.compiler.isolates(World.local(2)))
+        for number in 0..<9 {
+            world.put(policy("p\(number)", rules: Array(repeating: [:], count: 249)))
+        }
+        #expect(world.compiler.refusals.map(\.regarding.name) == ["huge", "p8"])
+        #expect(world.rules.count { $0 == "accept" } == 8 * 249)
+        world.put(policy("p0", rules: []), exists: false)
+        #expect(world.compiler.refusals.map(\.regarding.name) == ["huge"])
     }
 }

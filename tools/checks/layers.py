@@ -14,7 +14,7 @@ FOLDERS = {
     "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
                          "CustomResources History",
     "Kubernetes/Access": "Identity Tokens RBAC Audit Encryption Fairness NodeGate",
-    "Kubernetes/PluginKit": "ObjectCache Reconciling ViewRules",
+    "Kubernetes/PluginKit": "ObjectCache HostState Reconciling ViewRules",
     "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Dashboard",
     "Plugins/NodeAgent": "Resources AgentCore CRIClient PodRuntime Volumes CRI ProcessRuntime "
                          "NodeAgent",
@@ -33,7 +33,7 @@ LAYERS = [
     "CEL PodRules Identity Journal FieldManagement",
     "CustomSchemas",
     "Kinds",
-    "ObjectCache Audit Encryption",
+    "ObjectCache HostState Audit Encryption",
     "Pipeline",
     "Admission CustomResources Tokens Fairness",
     "RBAC",

@@ -1,5 +1,7 @@
 import Basics
+import Documents
 import Host
+import HostState
 import Kinds
 public import Logging
 public import NIOCore
@@ -10,16 +12,24 @@ import Views
 
 /// Keeps the kernel's rules in step with Services and EndpointSlices.
 ///
-/// Changes that arrive while the backend is busy are merged by Service, so a burst costs one more
-/// transaction and the backlog never exceeds the number of Services.
+/// Changes that arrive while the backend is busy are merged by Service, so the backlog never
+/// exceeds the number of Services.
 public final class ProxyPlugin: Sendable {
     private struct Work {
         /// Nil until the first view has been seen. Rules from before a restart stay until then.
-        var services: [String: CompiledService]?
+        var services: [String: ServiceQueue.Entry]?
         /// When the oldest of these changes arrived.
         var changed: MonotonicTime?
         var isCheckDue: Bool = false
         var isPosted: Bool = false
+    }
+
+    /// What `warnings` is made of, by Service.
+    private struct Problems {
+        var refusals: [String: EventRecord] = [:]
+        /// An event without a message for each Service with node ports or external addresses.
+        var exposed: [String: EventRecord] = [:]
+        var conflicts: [String: String] = [:]
     }
 
     private static let checkInterval: Duration = .seconds(5)
@@ -27,16 +37,35 @@ public final class ProxyPlugin: Sendable {
     public let metrics: ProxyMetrics = ProxyMetrics()
     private let host: Locked<HostTopology>
     private let backend: any ProxyBackend
+    private let servers: @Sendable () -> [AddressPort]
     private let log: Logger
+    private let budget: Locked<ServiceBudget> = Locked(ServiceBudget())
+    /// What the other hosts report, by node.
+    private let remotePorts: Locked<[String: TakenPorts]> = Locked([:])
+    private let problems: Locked<Problems> = Locked(Problems())
     private let work: Locked<Work> = Locked(Work())
     private let wakeups: Mailbox<Void> = Mailbox()
 
+    /// `servers` gives the addresses of the API servers and the store, which no Service may take.
     public init(
-        host: HostTopology, backend: any ProxyBackend, log: Logger
+        host: HostTopology, backend: any ProxyBackend,
+        servers: @escaping @Sendable () -> [AddressPort], log: Logger
     ) {
         self.host = Locked(host)
         self.backend = backend
+        self.servers = servers
         self.log = log
+    }
+
+    /// An event for each Service that is over a limit or asks for a host's port.
+    public var warnings: [EventRecord] {
+        let now: Problems = problems.withLock { $0 }
+        return now.refusals.values
+            + now.conflicts.compactMap { key, message in
+                var event: EventRecord? = now.exposed[key]
+                event?.message = message
+                return event
+            }
     }
 
     /// Takes the changes of a view of Services, EndpointSlices and Nodes.
@@ -47,23 +76,67 @@ public final class ProxyPlugin: Sendable {
             topology.nodes[index].zone =
                 view.object(.node, "", node.name)?.label(ServiceLabels.zone)
         }
+        for change in changes
+        where change.kind == .node && !old.nodes.contains(where: { $0.name == change.latest.name })
+        {
+            remotePorts.withLock { $0[change.latest.name] = change.new.map(TakenPorts.init) }
+        }
         var keys: Set<ObjectReference> = Set(changes.flatMap(\.services))
         if topology != old {
             host.withLock { [topology] in $0 = topology }
             keys.formUnion(view.all(.service).map { ObjectReference($0) })
         }
-        var compiled: [String: CompiledService] = [:]
-        for key in keys {
-            compiled["\(key.namespace)/\(key.name)"] = RouteCompiler.compile(
-                view[key].map { CoreV1.Service($0) } ?? .absent,
-                slices: view.endpointSlices(of: key).map { DiscoveryV1.EndpointSlice($0) },
-                host: topology)
-        }
-        post { [compiled] work in
+        let compiled: [String: ServiceQueue.Entry] = compile(keys, view, topology)
+        post { work in
             if work.services == nil { work.services = [:] }
             if work.changed == nil, !compiled.isEmpty { work.changed = MonotonicTime.now() }
             work.services?.merge(compiled) { _, new in new }
         }
+    }
+
+    private func compile(
+        _ keys: Set<ObjectReference>, _ view: ClusterView, _ topology: HostTopology
+    ) -> [String: ServiceQueue.Entry] {
+        typealias Input = (
+            key: ObjectReference, object: Object?, slices: [DiscoveryV1.EndpointSlice], cost: Int,
+            created: String
+        )
+        func input(_ key: ObjectReference) -> Input {
+            guard let object = view[key] else { return (key, nil, [], 0, "") }
+            let slices: [DiscoveryV1.EndpointSlice] = view.endpointSlices(of: key).map {
+                DiscoveryV1.EndpointSlice($0)
+            }
+            let created: String? = object.json.path("metadata", "creationTimestamp")?.stringValue
+            let cost: Int = ServiceBudget.cost(CoreV1.Service(object), slices)
+            return (key, object, slices, cost, created ?? "")
+        }
+        let inputs: [Input] = keys.map(input).sorted { ($0.created, $0.key) < ($1.created, $1.key) }
+        let (refusals, readmitted) = budget.withLock { $0.update(inputs.map { ($0.key, $0.cost) }) }
+        var compiled: [String: ServiceQueue.Entry] = [:]
+        for (key, object, slices, cost, _) in inputs + readmitted.map(input) {
+            var entry = ServiceQueue.Entry(
+                namespace: key.namespace, cost: 0, service: CompiledService())
+            var refusal: EventRecord?
+            var exposure: EventRecord?
+            if let object, let cause = refusals[key] {
+                let message: String = "The Service gets no traffic: \(cause)"
+                refusal = EventRecord(.warning, "ServiceRefused", message, about: object)
+            } else if let object {
+                entry.cost = cost
+                entry.service = RouteCompiler.compile(
+                    CoreV1.Service(object), slices: slices, host: topology)
+                if entry.service.routes.contains(where: { $0.origin != .clusterIP }) {
+                    exposure = EventRecord(.warning, "PortInUse", "", about: object)
+                }
+            }
+            let name: String = "\(key.namespace)/\(key.name)"
+            compiled[name] = entry
+            problems.withLock { [refusal, exposure] in
+                $0.refusals[name] = refusal
+                $0.exposed[name] = exposure
+            }
+        }
+        return compiled
     }
 
     /// Runs until the task is cancelled, and leaves the rules in place.
@@ -71,17 +144,29 @@ public final class ProxyPlugin: Sendable {
     /// `report` is called after the first transaction, and whenever the outcome changes.
     public func run(group: any EventLoopGroup, report: (ProxyError?) -> Void) async {
         async let timer: Void = scheduleChecks()
+        var queue = ServiceQueue()
         var table = RouteTable()
-        var listeners = ListenerSet(group: group, log: log)
+        var listeners = ListenerSet(
+            group: group, reserved: host.withLock { $0.servedPorts }, log: log)
         var flows = StaleFlows()
         var succeeded: Bool?
         var changed: MonotonicTime?
         while !Task.isCancelled {
             let batch: Work = await nextWork()
-            guard !Task.isCancelled, let services = batch.services else { continue }
+            guard !Task.isCancelled, let arrived = batch.services else { continue }
             let started: MonotonicTime = .now()
             changed = changed ?? batch.changed
-            let (old, new) = table.update(services.mapValues(\.routes))
+            queue.add(arrived)
+            let routes: [String: [ServiceRoute]] = queue.take(all: succeeded != true)
+                .mapValues(\.routes)
+            if !queue.isEmpty { post { _ in } }
+            let needsPorts: Bool =
+                table.wouldExpose(routes)
+                || batch.isCheckDue && problems.withLock { !$0.exposed.isEmpty }
+            let (old, new) = table.update(routes, taken: needsPorts ? takenPorts() : nil)
+            if needsPorts {
+                problems.withLock { [found = table.conflicts] in $0.conflicts = found }
+            }
             flows.note(old: old, new: new)
             var isCurrent: Bool = succeeded == true
             if isCurrent { isCurrent = await update(old, new, verifying: batch.isCheckDue) }
@@ -95,7 +180,7 @@ public final class ProxyPlugin: Sendable {
                 metrics.synced(started: started, changed: changed)
                 changed = nil
             }
-            await listeners.update(services)
+            await listeners.update(arrived.mapValues(\.service))
             if batch.isCheckDue { await listeners.retry() }
             if succeeded != (failure == nil) { report(failure) }
             succeeded = failure == nil
@@ -108,6 +193,21 @@ public final class ProxyPlugin: Sendable {
         }
         await listeners.close()
         await timer
+    }
+
+    private func takenPorts() -> TakenPorts {
+        let topology: HostTopology = host.withLock { $0 }
+        let devices: [NIONetworkDevice] = (try? System.enumerateDevices()) ?? []
+        let addresses: [IPAddress] = devices.compactMap {
+            $0.address?.ipAddress.flatMap { IPAddress($0) }
+        }
+        var taken = TakenPorts()
+        taken.add(
+            served: topology.servedPorts + servers().map { HostPort($0.port, at: $0.address) },
+            listening: HostPort.listening(),
+            at: addresses.filter { !$0.isIPv6 } + topology.nodes.map(\.address))
+        for ports in remotePorts.withLock({ $0 }).values { taken.formUnion(ports) }
+        return taken
     }
 
     /// False if the kernel may now differ from the table.

@@ -53,6 +53,9 @@ package struct AgentProcess {
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
         configuration.clusterDNS = network.nameserver(kubernetes)
+        configuration.servedPorts = network.servedPorts(layout, joined, kubernetes)
+        configuration.awaitsPolicies =
+            NetworkSettings.isPrivileged && kubernetes.isEnabled(.networkPolicy)
         configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, channel: channel)
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)

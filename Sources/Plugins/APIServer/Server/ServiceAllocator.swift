@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import HostState
 import Kinds
 import ObjectCache
 import Objects
@@ -130,6 +131,9 @@ struct ServiceAllocator: Allocator {
                 field, .integer(port),
                 "provided port is not in the valid range. The range of valid ports is 30000-32767")
         }
+        if try await claims.isServed(port) {
+            throw claims.invalid(field, .integer(port), "provided port is served by Martlet")
+        }
         if try await claims.isTaken(String(port)) || used.contains(port) {
             throw claims.invalid(field, .integer(port), "provided port is already allocated")
         }
@@ -137,17 +141,26 @@ struct ServiceAllocator: Allocator {
 
     private func freePort(_ claims: ServiceClaims, used: Set<Int64>) async throws(APIError) -> Int64
     {
-        let port: Int64? = try await claims.free(in: Self.nodePorts, spared: 86, excluding: used) {
-            String($0)
+        var excluded: Set<Int64> = used
+        while let port = try await claims.free(
+            in: Self.nodePorts, spared: 86, excluding: excluded, name: { String($0) })
+        {
+            guard try await claims.isServed(port) else { return port }
+            excluded.insert(port)
         }
-        guard let port else { throw .internalError("failed to allocate a nodePort: range is full") }
-        return port
+        throw .internalError("failed to allocate a nodePort: range is full")
     }
 }
 
 /// The addresses and node ports that Services hold, as one write sees them.
 private final class ServiceClaims {
     private static let index: ObjectIndex = ObjectIndex { claims(of: $0.object) }
+    private static let servedIndex: ObjectIndex = ObjectIndex { node in
+        let ports: [HostPort]? = node.object.flatMap {
+            HostPort.listed(HostPort.servedAnnotation, of: $0)
+        }
+        return Set(ports?.map { String($0.number) } ?? []).sorted()
+    }
 
     /// What the Service held before this write. It keeps these even if the range has changed.
     let held: Set<String>
@@ -179,6 +192,17 @@ private final class ServiceClaims {
                 .service, index: Self.index, key: claim, revision == nil ? .current : .cached)
             revision = revision ?? found.revision
             return !found.objects.isEmpty || staged.contains(claim)
+        } catch {
+            throw APIError(error)
+        }
+    }
+
+    /// Whether a process of Martlet has this port on some host.
+    func isServed(_ port: Int64) async throws(APIError) -> Bool {
+        do {
+            let nodes: CachedList = try await cache.list(
+                .node, index: Self.servedIndex, key: String(port), .local)
+            return !nodes.objects.isEmpty
         } catch {
             throw APIError(error)
         }

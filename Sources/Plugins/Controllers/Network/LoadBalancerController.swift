@@ -1,5 +1,6 @@
 public import Basics
 import Documents
+import HostState
 import Kinds
 public import ObjectCache
 public import Objects
@@ -10,16 +11,20 @@ import Views
 /// Publishes the addresses of ready nodes in the status of LoadBalancer Services.
 ///
 /// The proxy serves the Service's ports on whatever the status lists. One port of one address
-/// belongs to one Service, so a second Service that needs it stays pending.
+/// belongs to one Service, so a second Service that needs it stays pending. So does one that
+/// needs a port which the node's host uses itself.
 public struct LoadBalancerController: Reconciler {
     public let component: String = "service-controller"
 
     /// One key for all Services, because they compete for the same ports.
     private static let key: ObjectReference = ObjectReference(.service, namespace: "", name: "")
+    private static let portsMax: Int = 1_000
 
     private var services: Set<ObjectReference> = []
     /// Of the nodes that may receive traffic.
     private var addresses: [String: IPAddress] = [:]
+    /// The ports that each node's host uses, as in `22/TCP`. An older agent reports none.
+    private var hostPorts: [String: Set<String>] = [:]
     /// The last warning for each pending Service, by uid, so that it is recorded once.
     private var warnings: [String: String] = [:]
 
@@ -45,6 +50,9 @@ public struct LoadBalancerController: Reconciler {
             let address: IPAddress? = change.new.flatMap(Self.address)
             if addresses[change.latest.name] != address { dirty.mark(Self.key) }
             addresses[change.latest.name] = address
+            let ports: Set<String>? = change.new.flatMap(Self.hostPorts)
+            if hostPorts[change.latest.name] != ports { dirty.mark(Self.key) }
+            hostPorts[change.latest.name] = ports
         }
     }
 
@@ -65,6 +73,7 @@ public struct LoadBalancerController: Reconciler {
                 }
             }
         }
+        let taken: [String: Set<String>] = takenPorts()
         var pending: [String: String] = [:]
         for object in objects {
             var service = CoreV1.Service(object)
@@ -75,7 +84,15 @@ public struct LoadBalancerController: Reconciler {
             if !wish.isEmpty {
                 problem = "loadBalancerIP \(wish) is not an eligible node's address"
             }
-            for address in candidates(object, view) where wish.isEmpty || wish == address {
+            let isTooLarge: Bool = service.spec.ports.count > Self.portsMax
+            if isTooLarge { problem = "a load balancer has at most \(Self.portsMax) ports" }
+            let ports: [String] = Self.ports(service)
+            for address in candidates(object, view)
+            where !isTooLarge && (wish.isEmpty || wish == address) {
+                if let port = ports.first(where: { taken[address]?.contains($0) == true }) {
+                    problem = "\(address):\(port) is in use by the node's host"
+                    continue
+                }
                 let slots: [String] = Self.slots(service, address)
                 if let slot = slots.first(where: { holders[$0, default: reference] != reference }),
                     let holder = holders[slot]
@@ -118,8 +135,28 @@ public struct LoadBalancerController: Reconciler {
         return Set(eligible).sorted().map(\.description)
     }
 
+    /// By address. A node that reports no ports is taken to use those of all others.
+    private func takenPorts() -> [String: Set<String>] {
+        let all: Set<String> = Set(hostPorts.values.joined())
+        var taken: [String: Set<String>] = [:]
+        for (node, address) in addresses {
+            taken[address.description, default: []].formUnion(hostPorts[node] ?? all)
+        }
+        return taken
+    }
+
+    private static func hostPorts(_ node: Object) -> Set<String>? {
+        guard let served = HostPort.listed(HostPort.servedAnnotation, of: node) else { return nil }
+        let listening: [HostPort] = HostPort.listed(HostPort.listeningAnnotation, of: node) ?? []
+        return Set((served + listening).map(\.name))
+    }
+
+    private static func ports(_ service: CoreV1.Service) -> [String] {
+        service.spec.ports.prefix(portsMax).map { "\($0.port)/\($0.protocol)" }
+    }
+
     private static func slots(_ service: CoreV1.Service, _ address: String) -> [String] {
-        service.spec.ports.map { "\(address):\($0.port)/\($0.protocol)" }
+        ports(service).map { "\(address):\($0)" }
     }
 
     /// Nil for a node that must not receive traffic.

@@ -1,12 +1,14 @@
 import Basics
 import Documents
 import HTTP
+import HostState
 import Logging
 import NIOCore
 
 /// Keeps the Services' listeners open.
 struct ListenerSet {
     private let group: any EventLoopGroup
+    private let reserved: [HostPort]
     private let log: Logger
     private var services: [String: [AddressPort: HostListener]] = [:]
     /// Health check handlers read their current answer from here.
@@ -14,8 +16,10 @@ struct ListenerSet {
     private var closers: [AddressPort: @Sendable () async -> Void] = [:]
     private var failed: Set<AddressPort> = []
 
-    init(group: any EventLoopGroup, log: Logger) {
+    /// `reserved` ports stay closed, also while the process that they belong to restarts.
+    init(group: any EventLoopGroup, reserved: [HostPort], log: Logger) {
         self.group = group
+        self.reserved = reserved
         self.log = log
     }
 
@@ -46,6 +50,10 @@ struct ListenerSet {
     }
 
     private mutating func open(_ address: AddressPort) async {
+        let isReserved: Bool = reserved.contains {
+            !$0.isUDP && $0.number == address.port && $0.isOpen(at: address.address)
+        }
+        guard !isReserved else { return }
         do {
             if case .relay(let targets) = wanted.withLock({ $0[address] }) {
                 let channel: any Channel = try await TCPRelay.listen(

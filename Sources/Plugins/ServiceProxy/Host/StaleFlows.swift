@@ -16,8 +16,10 @@ public struct StaleFlows: Sendable {
         for frontend in old.frontends.keys where frontend.transport == .udp {
             valid[frontend.destination] = []
         }
+        var backends: [String: Set<AddressPort>] = [:]
         for (frontend, route) in new.frontends where frontend.transport == .udp {
-            valid[frontend.destination] = route.backends
+            backends[route.name] = backends[route.name] ?? route.backends
+            valid[frontend.destination] = backends[route.name]
         }
     }
 

@@ -1,4 +1,5 @@
 import Basics
+import Glibc
 public import NIOCore
 import NIOPosix
 
@@ -26,7 +27,6 @@ public enum TCPRelay {
             .serverChannelOption(.backlog, value: 1024)
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .childChannelOption(.socketOption(.so_keepalive), value: 1)
             .childChannelOption(.autoRead, value: false)
             .childChannelInitializer { client in
                 var ordered: [AddressPort] = targets()
@@ -37,11 +37,22 @@ public enum TCPRelay {
                 // The client's channel is not read before this has finished.
                 return connect(ordered[...], on: client.eventLoop).flatMapThrowing { server in
                     preferred.withLock { $0 = server.remoteAddress }
+                    for side in [client, server] { probeWhenIdle(side) }
                     try server.pipeline.syncOperations.addHandler(RelayHandler(peer: client))
                     try client.pipeline.syncOperations.addHandler(RelayHandler(peer: server))
                 }
             }
             .bind(to: address.socketAddress()).get()
+    }
+
+    /// The relay answers each side's keep-alive probes itself, so it has to find a dead peer: in
+    /// 25 seconds. The error closes the other side.
+    private static func probeWhenIdle(_ channel: any Channel) {
+        let options: (any NIOSynchronousChannelOptions)? = channel.syncOptions
+        try? options?.setOption(.socketOption(.so_keepalive), value: 1)
+        for (name, value) in [(TCP_KEEPIDLE, 10), (TCP_KEEPINTVL, 5), (TCP_KEEPCNT, 3)] {
+            try? options?.setOption(.tcpOption(.init(rawValue: name)), value: value)
+        }
     }
 
     private static func connect(

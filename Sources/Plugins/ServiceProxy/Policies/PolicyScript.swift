@@ -1,7 +1,20 @@
 import Basics
 
-/// Writes the nftables table that enforces NetworkPolicies, as one atomic transaction.
+/// Writes the nftables table that enforces NetworkPolicies. Each script is one atomic transaction.
 package struct PolicyScript: Sendable {
+    /// What the table holds beside its base chains.
+    package struct Content: Equatable {
+        var namespaces: [String: PolicyObjects] = [:]
+        var contested: Set<IPAddress> = []
+
+        init() {}
+
+        package init(_ compiler: PolicyCompiler) {
+            namespaces = compiler.objects
+            contested = compiler.contested
+        }
+    }
+
     let table: String
     let host: HostTopology
 
@@ -12,60 +25,90 @@ package struct PolicyScript: Sendable {
 
     var removal: [String] { ["add table ip \(table)", "delete table ip \(table)"] }
 
-    package func replacement(_ policies: PolicyCompiler) -> [String] {
-        let known: Set<IPAddress> = policies.localAddresses.union(host.nodes.map(\.address))
+    package func replacement(_ content: Content) -> [String] {
         let established: String = "ct state established,related accept"
-        var lines: [String] = removal + ["table ip \(table) {", "chain to-pods {"]
-        lines += rules(policies.ingress, pod: "ip daddr", peer: "ip saddr", known: known)
-        lines += ["}", "chain from-pods {"]
-        lines += rules(policies.egress, pod: "ip saddr", peer: "ip daddr", known: known)
+        var lines: [String] =
+            removal + ["table ip \(table) {", "set contested { type ipv4_addr; }"]
+        lines += Direction.allCases.map { "map \($0.rawValue) { type ipv4_addr : verdict; }" }
         // At this hook every proxy mode has chosen the endpoint, and none has masqueraded yet.
-        lines += [
-            "}", "chain postrouting {", "type filter hook postrouting priority 0;", established,
-            "fib saddr type local accept", "jump from-pods", "jump to-pods", "}",
-        ]
+        // Each direction has a base chain, because `accept` ends only one of them.
+        for (priority, direction) in [Direction.egress, .ingress].enumerated() {
+            lines += [
+                "chain postrouting-\(direction.rawValue) {",
+                "type filter hook postrouting priority \(priority);", established,
+                "fib saddr type local accept",
+            ]
+            // A host with several nodes is the only one.
+            if host.nodes.count == 1 {
+                lines.append(
+                    "\(direction.pod) @contested \(direction.peer) \(host.clusterRange) "
+                        + "\(direction.peer) != \(host.nodes[0].podRange) drop")
+            }
+            lines += ["\(direction.pod) vmap @\(direction.rawValue)", "}"]
+        }
         // The priority puts this after IPVS, so it sees only packets that are for the host itself.
         lines += [
             "chain input {", "type filter hook input priority 200;", established,
             "iifname \"lo\" accept", "ip daddr \(host.hostAddress) th dport 53 accept",
-            "jump from-pods", "}", "}",
+            "ip saddr vmap @egress", "}", "}",
         ]
-        return lines
+        return lines + update(from: Content(), to: content)
     }
 
-    private func rules(
-        _ isolation: Isolation, pod: String, peer: String, known: Set<IPAddress>
-    ) -> [String] {
+    /// Mentions only what differs.
+    package func update(from before: Content, to after: Content) -> [String] {
+        var (old, new) = (PolicyObjects(), PolicyObjects())
+        for name in Set(before.namespaces.keys).union(after.namespaces.keys)
+        where before.namespaces[name] != after.namespaces[name] {
+            old.merge(before.namespaces[name] ?? PolicyObjects())
+            new.merge(after.namespaces[name] ?? PolicyObjects())
+        }
+        old.sets["contested"] = PolicyObjects.AddressSet(before.contested)
+        new.sets["contested"] = PolicyObjects.AddressSet(after.contested)
+        let place: String = "ip " + table
         var lines: [String] = []
-        for rule in isolation.rules where !rule.pods.isEmpty {
-            var line: String = "\(pod) \(Self.set(rule.pods))"
-            switch rule.peers {
-            case .all: break
-            case .pods([]): continue
-            case .pods(let addresses): line += " \(peer) \(Self.set(addresses))"
-            case .block(let range, let except):
-                line += " \(peer) \(range)"
-                if !except.isEmpty {
-                    line += " \(peer) != { \(except.map(\.description).joined(separator: ", ")) }"
-                }
+        for (name, set) in new.sets where old.sets[name] != set {
+            if old.sets[name] == nil {
+                let type: String = set.hasPorts ? "ipv4_addr . inet_service" : "ipv4_addr"
+                lines.append("add set \(place) \(name) { type \(type); }")
             }
-            if let (transport, range) = rule.ports {
-                line += " \(transport.rawValue) dport \(range.lowerBound)"
-                if range.count > 1 { line += "-\(range.upperBound)" }
-            }
-            lines.append(line + " return")
+            lines += elements("delete", name, of: old.sets[name], without: set)
+            lines += elements("add", name, of: set, without: old.sets[name])
         }
-        if !isolation.isolated.isEmpty {
-            lines.append("\(pod) \(Self.set(isolation.isolated)) drop")
+        for (name, rules) in old.chains where new.chains[name] != rules {
+            lines.append("flush chain \(place) \(name)")
         }
-        // A pod starts before its address is in the API, so any new address may be isolated.
-        for node in host.nodes where isolation.awaitsAddress {
-            lines.append("\(pod) \(node.podRange) \(pod) != \(Self.set(known)) drop")
+        for name in new.chains.keys where old.chains[name] == nil {
+            lines.append("add chain \(place) \(name)")
+        }
+        for (name, rules) in new.chains where old.chains[name] != rules {
+            lines += rules.map { "add rule \(place) \(name) \($0)" }
+        }
+        for (key, chain) in old.entrances where new.entrances[key] != chain {
+            lines.append("delete element \(place) \(key.direction) { \(key.address) }")
+        }
+        for (key, chain) in new.entrances where old.entrances[key] != chain {
+            lines.append("add element \(place) \(key.direction) { \(key.address) : goto \(chain) }")
+        }
+        for name in old.chains.keys where new.chains[name] == nil {
+            lines.append("delete chain \(place) \(name)")
+        }
+        for name in old.sets.keys where new.sets[name] == nil {
+            lines.append("delete set \(place) \(name)")
         }
         return lines
     }
 
-    private static func set(_ addresses: Set<IPAddress>) -> String {
-        "{ \(addresses.sorted().map(\.description).joined(separator: ", ")) }"
+    private func elements(
+        _ verb: String, _ name: String, of set: PolicyObjects.AddressSet?,
+        without other: PolicyObjects.AddressSet?
+    ) -> [String] {
+        guard let set else { return [] }
+        let items: [String] = set.members.compactMap { address, port in
+            guard other?.members[address] != port else { return nil }
+            return set.hasPorts ? "\(address) . \(port)" : address.description
+        }
+        let list: String = items.joined(separator: ", ")
+        return items.isEmpty ? [] : ["\(verb) element ip \(table) \(name) { \(list) }"]
     }
 }

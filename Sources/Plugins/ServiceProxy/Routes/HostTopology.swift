@@ -1,4 +1,5 @@
 public import Basics
+public import HostState
 
 /// The cluster's addresses on one host, which may run several nodes.
 public struct HostTopology: Sendable, Hashable {
@@ -33,6 +34,8 @@ public struct HostTopology: Sendable, Hashable {
     public var ownsServiceRange: Bool = true
     /// False when the kernel does not translate replies between pods on one bridge.
     public var filtersBridges: Bool = true
+    /// The ports of Martlet's own processes on this host.
+    public var servedPorts: [HostPort] = []
     var usesIPVS: Bool = false
 
     public init(

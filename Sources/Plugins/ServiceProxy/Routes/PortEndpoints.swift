@@ -12,13 +12,30 @@ struct PortEndpoints {
     /// Terminating but still serving; used only when nothing is ready.
     private var draining: [Entry] = []
 
-    init(_ port: CoreV1.ServicePort, _ slices: [DiscoveryV1.EndpointSlice]) {
-        let transport: TransportProtocol? = TransportProtocol(field: port.protocol)
+    /// The slices that have a port, by its protocol and name, each with its number there.
+    typealias Index = [String: [(number: UInt16, slice: DiscoveryV1.EndpointSlice)]]
+
+    static func index(_ slices: [DiscoveryV1.EndpointSlice]) -> Index {
+        var index: Index = [:]
         for slice in slices where slice.addressType == "IPv4" {
-            let match: DiscoveryV1.EndpointPort? = slice.ports.first {
-                ($0.name ?? "") == port.name && TransportProtocol(field: $0.protocol) == transport
+            var seen: Set<String> = []
+            for port in slice.ports {
+                let key: String = key(port.protocol, port.name ?? "")
+                guard seen.insert(key).inserted, let number = UInt16(port: port.port) else {
+                    continue
+                }
+                index[key, default: []].append((number, slice))
             }
-            guard let number = UInt16(port: match?.port) else { continue }
+        }
+        return index
+    }
+
+    private static func key(_ transport: String?, _ name: String) -> String {
+        "\(TransportProtocol(field: transport)?.rawValue ?? "")/\(name)"
+    }
+
+    init(_ port: CoreV1.ServicePort, _ index: Index) {
+        for (number, slice) in index[Self.key(port.protocol, port.name)] ?? [] {
             for endpoint in slice.endpoints {
                 guard let address = IPAddress(routable: endpoint.addresses.first ?? "") else {
                     continue

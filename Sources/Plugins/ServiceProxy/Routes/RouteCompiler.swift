@@ -32,6 +32,7 @@ public struct RouteCompiler {
             metadata.labels["service.kubernetes.io/service-proxy-name"] == nil
         else { return }
         var ports: [String: PortEndpoints] = [:]
+        let index: PortEndpoints.Index = PortEndpoints.index(slices)
         for port in spec.ports {
             guard let transport = TransportProtocol(field: port.protocol),
                 let number = UInt16(port: port.port)
@@ -39,7 +40,7 @@ public struct RouteCompiler {
             let name: String =
                 "\(metadata.namespace)/\(metadata.name)/\(transport.rawValue)/\(number)"
             guard ports[name] == nil else { continue }
-            let endpoints = PortEndpoints(port, slices)
+            let endpoints = PortEndpoints(port, index)
             ports[name] = endpoints
             let route = ServiceRoute(
                 portName: name, name: name, origin: .clusterIP, transport: transport,
@@ -79,11 +80,14 @@ public struct RouteCompiler {
     ) {
         let isLocal: Bool = spec.externalTrafficPolicy == "Local"
         var routes: [ServiceRoute] = []
+        var actions: [HostTopology.Node?: ServiceRoute.Action] = [:]
         for address in Set(addresses).sorted() where address != host.hostAddress {
             let node: HostTopology.Node? = host.nodes.first { $0.address == address }
             let nodes: [HostTopology.Node] = node.map { [$0] } ?? host.nodes
             let action: ServiceRoute.Action =
-                isLocal ? endpoints.local(to: nodes) : endpoints.cluster(from: node)
+                actions[node]
+                ?? (isLocal ? endpoints.local(to: nodes) : endpoints.cluster(from: node))
+            actions[node] = action
             if let index = routes.firstIndex(where: { $0.action == action }) {
                 routes[index].destinations.append(AddressPort(address, port))
                 continue
@@ -129,13 +133,18 @@ public struct RouteCompiler {
         }
     }
 
+    static func sourceRangeTexts(of service: CoreV1.Service) -> [String] {
+        let texts: [String] = service.spec.loadBalancerSourceRanges
+        let annotation: String = "service.beta.kubernetes.io/load-balancer-source-ranges"
+        guard texts.isEmpty, let list = service.metadata.annotations[annotation] else {
+            return texts
+        }
+        return list.split(separator: ",").map(String.init)
+    }
+
     /// The allowed IPv4 ranges, without those that lie inside another one.
     private var sourceRanges: [IPNetwork]? {
-        var texts: [String] = spec.loadBalancerSourceRanges
-        let annotation: String = "service.beta.kubernetes.io/load-balancer-source-ranges"
-        if texts.isEmpty, let list = service.metadata.annotations[annotation] {
-            texts = list.split(separator: ",").map(String.init)
-        }
+        let texts: [String] = Self.sourceRangeTexts(of: service)
         guard !texts.isEmpty else { return nil }
         let parsed: [IPNetwork] = texts.compactMap { IPNetwork($0.filter { !$0.isWhitespace }) }
         let sorted: [IPNetwork] = parsed.sorted {

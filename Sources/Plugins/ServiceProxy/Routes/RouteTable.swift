@@ -16,14 +16,39 @@ public struct RouteTable: Sendable {
     private var services: [String: [ServiceRoute]] = [:]
     private var claims: [Frontend: [ServiceRoute]] = [:]
     private var backendCounts: [IPAddress: Int] = [:]
+    private var taken: TakenPorts = TakenPorts()
 
     public init() {}
 
     public var all: RouteSet { part(services.keys, claims.keys, backendCounts.keys) }
 
-    /// Replaces the routes of some Services and returns the part of the table that this affects.
+    /// One port of a host that it asks for in vain, for each such Service.
+    package var conflicts: [String: String] {
+        var found: [String: String] = [:]
+        for frontend in taken.difference(from: TakenPorts()) {
+            for route in claims[frontend] ?? [] {
+                guard let cause = taken.conflict(frontend, route.origin) else { continue }
+                let service: String = route.name.split(separator: "/").prefix(2).joined(
+                    separator: "/")
+                let text: String =
+                    "\(frontend.destination)/\(frontend.transport.rawValue.uppercased()) \(cause)"
+                found[service] = min(found[service] ?? text, text)
+            }
+        }
+        return found
+    }
+
+    /// Whether these routes have a node port or an external address that no Service has yet.
+    func wouldExpose(_ updates: [String: [ServiceRoute]]) -> Bool {
+        updates.values.joined().contains { route in
+            route.origin != .clusterIP && route.frontends.contains { claims[$0] == nil }
+        }
+    }
+
+    /// Replaces the routes of some Services, and the hosts' ports unless they are nil. Returns
+    /// the part of the table that this affects.
     public mutating func update(
-        _ updates: [String: [ServiceRoute]]
+        _ updates: [String: [ServiceRoute]], taken newTaken: TakenPorts? = nil
     ) -> (old: RouteSet, new: RouteSet) {
         let changed: [String: [ServiceRoute]] = updates.filter {
             services[$0.key, default: []] != $0.value
@@ -31,9 +56,11 @@ public struct RouteTable: Sendable {
         let removed: [ServiceRoute] = changed.keys.flatMap { services[$0, default: []] }
         let added: [ServiceRoute] = changed.values.flatMap { $0 }
         let touched: [ServiceRoute] = removed + added
-        let frontends: [Frontend] = touched.flatMap(\.frontends)
+        let frontends: [Frontend] =
+            touched.flatMap(\.frontends) + (newTaken?.difference(from: taken) ?? [])
         let addresses: [IPAddress] = touched.flatMap(\.backends).map(\.address)
         let old: RouteSet = part(changed.keys, frontends, addresses)
+        taken = newTaken ?? taken
         for route in removed { remove(route) }
         for route in added { add(route) }
         for (key, routes) in changed { services[key] = routes.isEmpty ? nil : routes }
@@ -63,7 +90,10 @@ public struct RouteTable: Sendable {
         var set = RouteSet()
         set.routes = keys.sorted().flatMap { services[$0, default: []] }
         for frontend in frontends {
-            set.frontends[frontend] = claims[frontend]?.min {
+            let allowed: [ServiceRoute]? = claims[frontend]?.filter {
+                taken.conflict(frontend, $0.origin) == nil
+            }
+            set.frontends[frontend] = allowed?.min {
                 $0.origin == $1.origin ? $0.name < $1.name : $0.origin < $1.origin
             }
         }

@@ -12,6 +12,7 @@ struct HostNetwork: Sendable {
     private(set) var proxy: ProxyPlugin?
     private(set) var policies: PolicyEnforcer?
     private(set) var dns: DNSPlugin?
+    private(set) var hostGuard: HostGuard?
     private var interface: HostInterface?
     private var backend: (any ProxyBackend)?
     private var relay: (any Channel)?
@@ -24,6 +25,8 @@ struct HostNetwork: Sendable {
             return
         }
         var host: HostTopology = process.topology(settings)
+        // Agents wait for the enforcer's answers, so it runs whatever else fails.
+        defer { startPolicies(settings, host) }
         do {
             interface = try HostInterface(name: settings.interfaceName)
             try await interface?.create(for: &host)
@@ -41,18 +44,25 @@ struct HostNetwork: Sendable {
         try? await relay?.close()
         // The pods of a joined host outlive its processes.
         guard process.joined == nil else { return }
-        do { try await policies?.remove() } catch { process.log.warning("\(error)") }
+        if let policies, !policies.hasPods {
+            do { try await policies.remove() } catch { process.log.warning("\(error)") }
+        }
+        do { try await hostGuard?.remove() } catch { process.log.warning("\(error)") }
         do { try await backend?.remove() } catch { process.log.warning("\(error)") }
         do { try await interface?.remove() } catch { process.log.warning("\(error)") }
+    }
+
+    private mutating func startPolicies(_ settings: NetworkSettings, _ host: HostTopology) {
+        guard process.kubernetes.isEnabled(.networkPolicy) else { return }
+        var directories: [String: String] = [:]
+        for node in process.nodeNames { directories[node] = process.directory.nodePath(node) }
+        policies = PolicyEnforcer(
+            table: settings.tableName, host: host, directories: directories, warn: process.warn)
     }
 
     private mutating func startProxy(_ settings: NetworkSettings, _ host: HostTopology) async {
         let routesServices: Bool = process.kubernetes.isEnabled(.proxy)
         do {
-            if process.kubernetes.isEnabled(.networkPolicy) {
-                policies = try PolicyEnforcer(
-                    table: settings.tableName, host: host, warn: process.warn)
-            }
             if routesServices {
                 backend = try await settings.proxyMode.backend(
                     table: settings.tableName, interface: settings.interfaceName, host: host)
@@ -63,8 +73,13 @@ struct HostNetwork: Sendable {
         } catch {
             return process.warn("the Service proxy and outbound NAT are off: \(error)")
         }
-        let log: Logger = process.log
-        proxy = backend.map { ProxyPlugin(host: host, backend: $0, log: log) }
+        hostGuard = HostGuard(table: settings.tableName, host: host)
+        do { try await hostGuard?.install(servers: process.serverPorts) } catch {
+            process.log.warning("cannot guard the host's own ports: \(error)")
+        }
+        proxy = backend.map { [process] in
+            ProxyPlugin(host: host, backend: $0, servers: { process.serverPorts }, log: process.log)
+        }
         if routesServices, !host.ownsServiceRange {
             process.warn(
                 "cluster IPs work only from pods: this host already routes \(host.serviceRange)")

@@ -1,4 +1,6 @@
 import Basics
+import HTTP
+import HostState
 import Hosts
 import Ingress
 import Kinds
@@ -6,6 +8,7 @@ import ObjectCache
 import Objects
 import Reconciling
 import ServiceProxy
+import Store
 import Supervisor
 import Views
 
@@ -13,6 +16,7 @@ import Views
 extension NetworkProcess {
     func topology(_ settings: NetworkSettings) -> HostTopology {
         var topology: HostTopology = settings.topology(layout)
+        topology.servedPorts = settings.servedPorts(layout, joined, kubernetes)
         guard let joined, let range = joined.identity.podCIDR else { return topology }
         let address: IPAddress = joined.identity.address
         topology.nodes = [.init(name: joined.identity.name, address: address, podRange: range)]
@@ -21,6 +25,37 @@ extension NetworkProcess {
         topology.hasForeignPodInterfaces =
             joined.podNetwork == .cni || (try? RuntimeSettings.read(directory))?.kind == .cri
         return topology
+    }
+
+    var nodeNames: [String] { joined.map { [$0.identity.name] } ?? layout.nodes }
+
+    /// Where this host may have to reach the API and the store. The list of servers does not
+    /// give their store ports, so the default and this host's own stand in.
+    var serverPorts: [AddressPort] {
+        var found: [AddressPort] = []
+        for server in servers.all {
+            guard let address = IPAddress(server.host) else { continue }
+            found.append(AddressPort(address, server.port))
+            guard let identity = joined?.identity, identity.role == .server else { continue }
+            for port in Set([2379, UInt16(clamping: identity.storePort)]) {
+                found += [AddressPort(address, port), AddressPort(address, port &+ 1)]
+            }
+        }
+        for endpoint in (try? layout.externalStore?.addresses()) ?? [] {
+            guard let address = IPAddress(endpoint.host) else { continue }
+            found.append(AddressPort(address, UInt16(clamping: endpoint.port)))
+        }
+        return found.filter {
+            !$0.address.isIPv6 && !$0.address.isLoopback && $0.address.value != 0
+        }
+    }
+
+    /// Keeps what the host needs to go on without a server.
+    func lastKnown(_ remote: any Store) -> LastKnownStore? {
+        guard let name = joined?.identity.name else { return nil }
+        return LastKnownStore(
+            remote, folder: "\(directory.path)/\(Self.name)/last-known",
+            node: (name, directory.nodePath(name)), log: log)
     }
 
     func makeOverlay(_ settings: NetworkSettings) throws -> Overlay? {
@@ -36,11 +71,10 @@ extension NetworkProcess {
     /// Every host serves the ingress. Only servers are published, which keeps the status short.
     var joinedIngressOptions: IngressOptions? {
         guard let identity = joined?.identity else { return nil }
-        let asked: NetworkOptions = kubernetes.network
+        let ports: (plain: Int?, tls: Int?) = kubernetes.ingressPorts(isJoined: true)
         return IngressOptions(
             listenAddresses: ["0.0.0.0"],
-            port: asked.ingressPort ?? (asked.ingressTLSPort == 80 ? nil : 80),
-            tlsPort: asked.ingressTLSPort ?? (asked.ingressPort == 443 ? nil : 443),
+            port: ports.plain, tlsPort: ports.tls,
             statusAddresses: identity.role == .server ? ["\(identity.address)"] : [],
             hostName: identity.name)
     }

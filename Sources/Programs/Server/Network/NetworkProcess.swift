@@ -1,6 +1,7 @@
 import Basics
 import ClusterDNS
 import HTTP
+import HostState
 package import Hosts
 import Ingress
 import Kinds
@@ -48,7 +49,9 @@ package struct NetworkProcess: Sendable {
             numberOfThreads: System.coreCount)
         let channel: GRPCChannel = try servers.channel(try clientTLS(), group)
         let overlay: Overlay? = try makeOverlay(settings)
-        let store = RemoteStore(channel: channel)
+        let remote = RemoteStore(channel: channel)
+        let kept: LastKnownStore? = lastKnown(remote)
+        let store: any Store = kept ?? remote
         let cache = ObjectCache(
             store: store, scope: .perKind, log: log)
         let network = await HostNetwork(self, settings, group: group)
@@ -56,6 +59,14 @@ package struct NetworkProcess: Sendable {
         await stop.run(grace: .seconds(2)) {
             await withTaskGroup(of: Void.self) { tasks in
                 tasks.addTask { await network.policies?.run(cache: cache) }
+                tasks.addTask { await network.hostGuard?.keep { serverPorts } }
+                tasks.addTask { await kept?.run() }
+                tasks.addTask {
+                    let name: String = joined?.identity.name ?? hostName()
+                    await NetworkWarnings(store: store, hostName: name, log: log).run {
+                        (network.proxy?.warnings ?? []) + (network.policies?.warnings ?? [])
+                    }
+                }
                 tasks.addTask { await servers.follow(channel) }
                 tasks.addTask { await followNodes(cache, overlay, stop) }
                 tasks.addTask { await ingress?.run() }
@@ -86,15 +97,14 @@ package struct NetworkProcess: Sendable {
     }
 
     private func startIngress(
-        _ store: RemoteStore, _ cache: ObjectCache, _ group: any EventLoopGroup
+        _ store: any Store, _ cache: ObjectCache, _ group: any EventLoopGroup
     ) async -> IngressPlugin? {
         guard kubernetes.isEnabled(.ingress) else { return nil }
         let host: String = joined?.identity.address.description ?? ClusterLayout.Replica.loopback
-        let asked: NetworkOptions = kubernetes.network
+        let ports: (plain: Int?, tls: Int?) = kubernetes.ingressPorts(isJoined: false)
         let local = IngressOptions(
             listenAddresses: [host],
-            port: asked.ingressPort ?? (asked.ingressTLSPort == 8080 ? nil : 8080),
-            tlsPort: asked.ingressTLSPort ?? (asked.ingressPort == 8443 ? nil : 8443),
+            port: ports.plain, tlsPort: ports.tls,
             statusAddresses: [host], hostName: hostName())
         let ingress: IngressPlugin = await IngressPlugin.start(
             joinedIngressOptions ?? local, store: store, cache: cache, group: group,

@@ -37,7 +37,13 @@ extension PodLifecycle {
         status["startTime"] = .string(startTime)
         status["hostIP"] = .string(hostIP)
         status["hostIPs"] = [["ip": .string(hostIP)]]
-        if !podIP.isEmpty {
+        var hasLostAddress: Bool = podIP.isEmpty
+        if case .failed = sandbox { hasLostAddress = true }
+        if hasLostAddress, !Self.isFinal(phase) {
+            // Another pod may get the stored address, and with it this pod's access.
+            status["podIP"] = nil
+            status["podIPs"] = nil
+        } else if !podIP.isEmpty {
             status["podIP"] = .string(podIP)
             status["podIPs"] = [["ip": .string(podIP)]]
         }

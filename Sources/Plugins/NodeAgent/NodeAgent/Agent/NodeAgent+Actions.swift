@@ -177,6 +177,7 @@ extension NodeAgent {
 
     private func runSandbox(_ object: Object) async {
         do throws(RuntimeError) {
+            try checkHostPorts(of: object)
             var sandbox: SandboxConfiguration = try await guarded(object) {
                 Files.remove(self.runtime.host.pod(object.uid).resolver)
                 return self.sandbox(object)
@@ -240,6 +241,9 @@ extension NodeAgent {
         let (object, podIP) = (entry.sized, entry.lifecycle.podIP)
         let image: RuntimeImage? = try await ensureImage(
             container, of: object, isObsolete: entry.arePullsObsolete)
+        if self.configuration.awaitsPolicies {
+            try await addresses.waitForRules(of: object, isObsolete: entry.arePullsObsolete)
+        }
         let sources: ConfigSources = try await sources(object, for: container)
         // Outside the data directory, so that removing that never reaches into a volume.
         let pins: String = "/run/martlet/subpaths/\(object.uid)_\(container.name)"

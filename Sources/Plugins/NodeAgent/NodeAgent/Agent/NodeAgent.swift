@@ -1,6 +1,7 @@
 import AgentCore
 public import Basics
 import Host
+public import HostState
 public import Logging
 import NIOCore
 import Objects
@@ -25,6 +26,10 @@ public final class NodeAgent: Sendable {
         /// Nil gives pods the host's resolvers.
         public var clusterDNS: IPAddress?
         public var clusterDomain: String = "cluster.local"
+        /// The ports of Martlet's processes on this host, which no pod gets as a host port.
+        public var servedPorts: [HostPort] = []
+        /// Whether containers wait until the network process has their NetworkPolicy rules.
+        public var awaitsPolicies: Bool = false
         /// For ServiceAccount tokens.
         public var api: APIClient?
         public var settings: NodeSettings = NodeSettings()
@@ -51,6 +56,7 @@ public final class NodeAgent: Sendable {
     /// The pods that have ended and hold nothing that an eviction could free.
     let releasedPods: Watched<Set<String>> = Watched([])
     let mirrors: MirrorPods
+    let addresses: PodAddresses
     let nodeState: Watched<NodeReporter.State> = Watched(NodeReporter.State())
     let sampler: UsageSampler
     /// The loop's pods by uid, for monitoring and housekeeping.
@@ -70,6 +76,7 @@ public final class NodeAgent: Sendable {
         facts.hostIP = runtime.host.address
         facts.settings = configuration.settings
         self.facts = facts
+        addresses = PodAddresses(directory: configuration.directory, runtime: runtime)
         mirrors = MirrorPods(access: access, nodeName: configuration.nodeName)
         tokens = ServiceAccountTokens { path, body in
             guard let api = configuration.api else {
@@ -88,7 +95,7 @@ public final class NodeAgent: Sendable {
         let reporter = NodeReporter(
             access: access, nodeName: configuration.nodeName, facts: facts, state: nodeState,
             runtime: runtime, storageDirectory: storage.directory, labels: configuration.labels,
-            register: configuration.register)
+            register: configuration.register, annotations: portAnnotations)
         let watcher = PodWatcher(
             store: store, nodeName: configuration.nodeName, mailbox: mailbox)
         await withTaskCancellationHandler {
@@ -103,6 +110,7 @@ public final class NodeAgent: Sendable {
                 }
                 group.addTask { await watcher.run() }
                 group.addTask { await self.mirrors.run() }
+                group.addTask { await self.addresses.run { self.knownPods.withLock { $0 } } }
                 group.addTask { await self.relievePressure() }
                 group.addTask { await self.periodically { try await self.enforceStorageLimits() } }
                 group.addTask { await self.events.run() }

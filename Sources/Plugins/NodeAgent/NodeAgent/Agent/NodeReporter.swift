@@ -33,6 +33,7 @@ struct NodeReporter: Sendable {
     let storageDirectory: String
     let labels: [(String, String)]
     let register: (@Sendable () async -> Void)?
+    let annotations: @Sendable () -> [String: String]
 
     func run() async {
         var lastStatus: MonotonicTime?
@@ -64,6 +65,7 @@ struct NodeReporter: Sendable {
         }
         state.update { [found] in $0.object = found }
         let images: [CoreV1.ContainerImage]? = await images()
+        let annotations: [String: String] = annotations()
         for _ in 0..<5 {
             let wall = WallTime.now()
             var node: Object
@@ -73,6 +75,7 @@ struct NodeReporter: Sendable {
                 let stored = CoreV1.NodeStatus(node.status)
                 let isCurrent: Bool =
                     Self.agree(stored, wanted)
+                    && annotations.allSatisfy { present.annotation($0.key) == $0.value }
                     && (images ?? stored.images).map(\.names) == stored.images.map(\.names)
                 guard isStale || !isCurrent else { return true }
                 for (key, value) in allLabels where node.label(key) != value {
@@ -90,6 +93,7 @@ struct NodeReporter: Sendable {
             if let images { status.images = images }
             node.status = status.json
             node.setAnnotation(LocalStorage.pathAnnotation, storageDirectory)
+            for (key, value) in annotations { node.setAnnotation(key, value) }
             switch await access.put(node) {
             case .written: return true
             case .conflict(let other): found = other

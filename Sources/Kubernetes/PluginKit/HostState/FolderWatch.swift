@@ -1,0 +1,29 @@
+import Dispatch
+import Glibc
+
+/// Reports that a file was replaced in one of some folders, until it is released.
+public final class FolderWatch {
+    private let source: any DispatchSourceRead
+
+    /// Nil if the kernel gives no watch, for example at its limit. The caller must then poll.
+    public init?(_ folders: [String], onChange: @escaping @Sendable () -> Void) {
+        let descriptor: Int32 = inotify_init1(O_NONBLOCK | O_CLOEXEC)
+        guard descriptor >= 0 else { return nil }
+        for folder in folders {
+            guard unsafe inotify_add_watch(descriptor, folder, UInt32(IN_MOVED_TO)) >= 0 else {
+                close(descriptor)
+                return nil
+            }
+        }
+        source = DispatchSource.makeReadSource(fileDescriptor: descriptor, queue: .global())
+        source.setEventHandler {
+            var buffer = [UInt8](repeating: 0, count: 4_096)
+            while unsafe read(descriptor, &buffer, buffer.count) > 0 {}
+            onChange()
+        }
+        source.setCancelHandler { close(descriptor) }
+        source.resume()
+    }
+
+    deinit { source.cancel() }
+}

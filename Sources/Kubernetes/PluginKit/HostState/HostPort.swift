@@ -1,0 +1,92 @@
+public import Basics
+import Host
+public import Objects
+
+/// A port on which a program of the host listens.
+public struct HostPort: Sendable, Hashable {
+    /// Of a Node: the ports of Martlet's own processes, as in `6443/TCP,8472/UDP`.
+    public static let servedAnnotation: String = "martlet.io/served-ports"
+    /// Of a Node: the ports on which any program listens at the node's address.
+    public static let listeningAnnotation: String = "martlet.io/listening-ports"
+
+    private static let nodePorts: ClosedRange<UInt16> = 30_000...32_767
+    private static let annotatedMax: Int = 1_000
+
+    public let number: UInt16
+    public let isUDP: Bool
+    /// Nil stands for every address of the host.
+    public let address: IPAddress?
+
+    public init(_ number: UInt16, isUDP: Bool = false, at address: IPAddress? = nil) {
+        self.number = number
+        self.isUDP = isUDP
+        self.address = address?.value == 0 ? nil : address
+    }
+
+    /// As in `6443/TCP`.
+    public var name: String { "\(number)/\(isUDP ? "UDP" : "TCP")" }
+
+    /// Whether a packet for this address of the host reaches the port. Nil asks for any address.
+    public func isOpen(at other: IPAddress?) -> Bool {
+        address == nil || other == nil || address == other
+    }
+
+    /// The ports in one of a Node's annotations; nil if the Node does not have it.
+    public static func listed(_ annotation: String, of node: Object) -> [HostPort]? {
+        node.annotation(annotation)?.split(separator: ",").prefix(annotatedMax).compactMap { text in
+            let parts: [Substring] = text.split(separator: "/")
+            guard parts.count == 2, let number = UInt16(parts[0]) else { return nil }
+            return HostPort(number, isUDP: parts[1] == "UDP")
+        }
+    }
+
+    /// The annotations of the Node with this address.
+    public static func annotations(
+        served: [HostPort], listening: [HostPort], at address: IPAddress?
+    ) -> [String: String] {
+        func text(_ ports: [HostPort]) -> String {
+            let sorted: [HostPort] = Set(ports.map { HostPort($0.number, isUDP: $0.isUDP) })
+                .sorted { ($0.number, $0.name) < ($1.number, $1.name) }
+            return sorted.prefix(annotatedMax).map(\.name).joined(separator: ",")
+        }
+        // A node port is also opened on loopback. Clients' UDP sockets come and go.
+        let own: [HostPort] = served.filter {
+            $0.isOpen(at: address) || nodePorts.contains($0.number)
+        }
+        let others: [HostPort] = listening.filter {
+            $0.isOpen(at: address) && !($0.isUDP && $0.number > nodePorts.upperBound)
+        }
+        return [servedAnnotation: text(own), listeningAnnotation: text(others)]
+    }
+
+    /// The sockets of this network namespace that accept IPv4 clients.
+    public static func listening() -> [HostPort] {
+        ["tcp", "tcp6", "udp", "udp6"].flatMap { (table: String) -> [HostPort] in
+            // The kernel lists listening TCP sockets before the connections.
+            let bytes: Bytes = (try? Files.read("/proc/net/" + table, bytesMax: 1 << 20)) ?? []
+            return listening(in: bytes, isUDP: table.hasPrefix("udp"))
+        }
+    }
+
+    /// Parses a socket table of `/proc/net`.
+    package static func listening(in table: Bytes, isUDP: Bool) -> [HostPort] {
+        var ports: [HostPort] = []
+        for line in table.split(separator: UInt8(ascii: "\n")).dropFirst() {
+            let fields: [String] = line.split(separator: UInt8(ascii: " "), maxSplits: 4).prefix(4)
+                .map { String(decoding: $0, as: UTF8.self) }
+            guard fields.count == 4, fields[3] == (isUDP ? "07" : "0A") else {
+                guard isUDP else { break }
+                continue
+            }
+            let local: [Substring] = fields[1].split(separator: ":")
+            guard local.count == 2, let number = UInt16(local[1], radix: 16),
+                let last = UInt32(local[0].suffix(8), radix: 16)
+            else { continue }
+            let prefix: Substring = local[0].dropLast(8)
+            let isAny: Bool = local[0].allSatisfy { $0 == "0" }
+            guard isAny || prefix.isEmpty || prefix == "0000000000000000FFFF0000" else { continue }
+            ports.append(HostPort(number, isUDP: isUDP, at: IPAddress(v4: last.bigEndian)))
+        }
+        return ports
+    }
+}

@@ -1,0 +1,238 @@
+import Basics
+import Kinds
+public import Logging
+import Objects
+public import Store
+
+/// A store that keeps what it lists and watches on disk, and lists from there while no server
+/// answers. The watch that follows such a list ends when there is something newer to list.
+///
+/// It keeps whole kinds and single Secrets, and answers a list of them in one page.
+public final class LastKnownStore: Store {
+    private struct State {
+        var isAway: Bool = false
+        /// The revision of the list on disk, by file name.
+        var listed: [String: Int64] = [:]
+        var openWatches: [String: Int] = [:]
+        /// Sweeps since a file was last used.
+        var idleSweeps: [String: Int] = [:]
+        var waiting: [ObjectIdentifier: (name: String, watch: IdleWatch)] = [:]
+        /// What the last list of EndpointSlices was corrected by.
+        var records: [PodRecord]?
+    }
+
+    /// Of every list from disk. No store that holds a cluster is this young.
+    private static let diskRevision: Int64 = 1
+    private static let slices: String = ResourceKind.endpointSlice.plural
+    private static let away: StoreError = StoreError(.unavailable, "no server answers")
+
+    private let remote: any Store
+    private let copies: RangeCopies
+    private let node: (name: String, directory: String)
+    private let log: Logger
+    private let state: Locked<State> = Locked(State())
+
+    /// `node` names this host's node and the directory with its pod records.
+    public init(
+        _ remote: any Store, folder: String, node: (name: String, directory: String), log: Logger
+    ) {
+        self.remote = remote
+        self.node = node
+        self.log = log
+        copies = RangeCopies(folder: folder, log: log)
+    }
+
+    /// Looks for a server while none answers, and deletes unused copies while one does. Returns
+    /// after a cancellation, with everything on disk.
+    public func run(sweepingEvery interval: Duration = .seconds(10)) async {
+        await withDiscardingTaskGroup { tasks in
+            tasks.addTask {
+                while (try? await Task.sleep(for: interval)) != nil { await self.sweep() }
+            }
+            tasks.addTask {
+                while (try? await Task.sleep(for: .milliseconds(250))) != nil {
+                    if self.isAway { self.followRecords() }
+                }
+            }
+            while (try? await Task.sleep(for: .milliseconds(250))) != nil {
+                if isAway { await probe() }
+            }
+        }
+        await copies.keep { _ in true }
+    }
+
+    public func range(_ request: RangeRequest, _ done: @escaping Completion<RangeResponse>) {
+        Task {
+            do throws(StoreError) {
+                done(.success(try await read(request)))
+            } catch {
+                done(.failure(error))
+            }
+        }
+    }
+
+    public func watch(_ request: WatchRequest) -> any WatchStream {
+        guard let name = RangeCopies.name(of: request.range) else { return remote.watch(request) }
+        let listed: Int64 = request.startRevision &- 1
+        if listed == Self.diskRevision { return idleWatch(name) }
+        state.withLock { $0.openWatches[name, default: 0] += 1 }
+        let opened: MonotonicTime = .now()
+        return TappedWatch(remote.watch(request)) { [self] events in
+            guard state.withLock({ $0.listed[name] }) == listed else { return true }
+            copies.append(name, events)
+            return !copies.isLost(name) || MonotonicTime.now().milliseconds(since: opened) < 60_000
+        } onEnd: { [self] in
+            state.withLock { state in
+                let left: Int = state.openWatches[name, default: 0] - 1
+                state.openWatches[name] = left > 0 ? left : nil
+            }
+        }
+    }
+
+    private var isAway: Bool { state.withLock { $0.isAway } }
+
+    private func read(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
+        let isPlain: Bool = request == RangeRequest(request.range, limit: request.limit)
+        let name: String? = isPlain ? RangeCopies.name(of: request.range) : nil
+        var failure: StoreError = Self.away
+        if !isAway {
+            do throws(StoreError) {
+                guard let name else { return try await remote.range(request) }
+                return try await list(request, as: name)
+            } catch {
+                guard Self.meansAway(error) else { throw error }
+                failure = error
+                setAway(true)
+            }
+        }
+        guard let name, var content = await copies.read(name) else { throw failure }
+        if name == Self.slices {
+            let records: [PodRecord]? = PodRecord.read(in: node.directory)
+            state.withLock { $0.records = records }
+            if let records {
+                let services: [KeyValue] = await copies.read(ResourceKind.service.plural) ?? []
+                let local = LocalEndpoints(node: node.name, records: records, services: services)
+                content = content.map(local.corrected)
+            }
+        }
+        return RangeResponse(
+            revision: Self.diskRevision, keyValues: content, more: false,
+            count: Int64(content.count))
+    }
+
+    private func list(_ first: RangeRequest, as name: String) async throws(StoreError)
+        -> RangeResponse
+    {
+        var request: RangeRequest = first
+        var whole: RangeResponse = try await remote.range(request)
+        request.revision = whole.revision
+        while whole.more, let last = whole.keyValues.last {
+            request.range.start = last.key + [0]
+            let page: RangeResponse = try await remote.range(request)
+            whole.keyValues += page.keyValues
+            whole.more = page.more
+        }
+        state.withLock { [revision = whole.revision] state in
+            state.listed[name] = revision
+            state.idleSweeps[name] = 0
+        }
+        copies.replace(name, with: whole.keyValues)
+        return whole
+    }
+
+    private func idleWatch(_ name: String) -> IdleWatch {
+        let watch = IdleWatch { [weak self] id in self?.state.withLock { $0.waiting[id] = nil } }
+        state.withLock { $0.waiting[ObjectIdentifier(watch)] = (name, watch) }
+        if !isAway { watch.end(Self.outdated) }
+        return watch
+    }
+
+    private static let outdated: StoreError = StoreError(
+        .unavailable, "the copy on disk is outdated")
+
+    private static func meansAway(_ error: StoreError) -> Bool {
+        error.code == .unavailable || error.code == .timeout
+    }
+
+    private func setAway(_ isAway: Bool) {
+        let wasAway: Bool = state.withLock { state in
+            defer { state.isAway = isAway }
+            return state.isAway
+        }
+        guard wasAway != isAway else { return }
+        if isAway { return log.warning("no server answers; using the last known objects") }
+        log.info("a server answers again")
+        for entry in state.withLock({ $0.waiting }).values { entry.watch.end(Self.outdated) }
+    }
+
+    private func probe() async {
+        var request = RangeRequest(ResourceKind.ingressClass.prefix())
+        request.countOnly = true
+        do throws(StoreError) {
+            _ = try await remote.range(request)
+        } catch {
+            if Self.meansAway(error) { return }
+        }
+        setAway(false)
+    }
+
+    private func followRecords() {
+        guard PodRecord.read(in: node.directory) != state.withLock({ $0.records }) else { return }
+        for entry in state.withLock({ $0.waiting }).values where entry.name == Self.slices {
+            entry.watch.end(Self.outdated)
+        }
+    }
+
+    /// A file goes at the third sweep without use. So does one from before a restart, at the
+    /// third sweep with a server.
+    private func sweep() async {
+        guard !isAway else { return state.withLock { $0.idleSweeps = [:] } }
+        await copies.keep { [state] name in
+            state.withLock { state in
+                let idle: Int =
+                    state.openWatches[name] == nil ? state.idleSweeps[name, default: 0] + 1 : 0
+                state.idleSweeps[name] = idle < 3 ? idle : nil
+                if idle >= 3 { state.listed[name] = nil }
+                return idle < 3
+            }
+        }
+    }
+
+    // MARK: Passed on
+
+    public func transaction(
+        _ request: TransactionRequest, _ done: @escaping Completion<TransactionResponse>
+    ) {
+        remote.transaction(request, done)
+    }
+
+    public func commit(_ request: CommitRequest, _ done: @escaping Completion<CommitResponse>) {
+        remote.commit(request, done)
+    }
+
+    public func compact(to revision: Int64, _ done: @escaping Completion<Int64>) {
+        remote.compact(to: revision, done)
+    }
+
+    public func leaseGrant(
+        id: Int64, ttlSeconds: Int64, _ done: @escaping Completion<LeaseStatus>
+    ) {
+        remote.leaseGrant(id: id, ttlSeconds: ttlSeconds, done)
+    }
+
+    public func leaseRevoke(id: Int64, _ done: @escaping Completion<Int64>) {
+        remote.leaseRevoke(id: id, done)
+    }
+
+    public func leaseKeepAlive(id: Int64, _ done: @escaping Completion<LeaseStatus>) {
+        remote.leaseKeepAlive(id: id, done)
+    }
+
+    public func leaseTimeToLive(id: Int64, keys: Bool, _ done: @escaping Completion<LeaseStatus>) {
+        remote.leaseTimeToLive(id: id, keys: keys, done)
+    }
+
+    public func leases(_ done: @escaping Completion<[Int64]>) { remote.leases(done) }
+
+    public func status(_ done: @escaping Completion<StoreStatus>) { remote.status(done) }
+}

@@ -1,0 +1,56 @@
+import Basics
+import HostState
+
+/// An nftables table that keeps every other NAT rule away from Martlet's own ports and servers.
+///
+/// The kernel translates a connection once, by the first rule that wants to. This table comes
+/// first and translates to the same destination. That also overrides the rules of a host port,
+/// and those that an earlier run has left, before any server has been reached.
+public struct HostGuard: Sendable {
+    private let table: String
+    private let host: HostTopology
+
+    public init(table: String, host: HostTopology) {
+        self.table = "ip \(table)-guard"
+        self.host = host
+    }
+
+    /// Writes the table for the topology's served ports and these addresses of servers.
+    public func install(servers: [AddressPort]) async throws(ProxyError) {
+        var rules: [String] = host.servedPorts.map { port in
+            let local: String = "fib daddr type local ip daddr != \(host.serviceRange)"
+            let address: String = port.address.map { "ip daddr \($0)" } ?? local
+            let transport: String = port.isUDP ? "udp" : "tcp"
+            return "\(transport) dport \(port.number) \(address) dnat to :\(port.number)"
+        }
+        rules += servers.map { "ip daddr \($0.address) tcp dport \($0.port) dnat to \($0)" }
+        var lines: [String] = removal + ["table \(table) {"]
+        for hook in ["prerouting", "output"] {
+            lines += ["chain \(hook) {", "type nat hook \(hook) priority -150;"] + rules + ["}"]
+        }
+        try await run(lines + ["}"])
+    }
+
+    /// Writes the table again when the servers change or another program has removed it, until
+    /// the task is cancelled.
+    public func keep(servers: () -> [AddressPort]) async {
+        var installed: Set<AddressPort>?
+        while (try? await Task.sleep(for: .seconds(5))) != nil {
+            let wanted: [AddressPort] = servers()
+            let listing: String = (try? await run(["list chain \(table) output"])) ?? ""
+            let isIntact: Bool = listing.split(whereSeparator: \.isWhitespace).contains("dnat")
+            guard !isIntact || installed != Set(wanted) else { continue }
+            installed = (try? await install(servers: wanted)) == nil ? nil : Set(wanted)
+        }
+    }
+
+    /// Succeeds also if there is no table.
+    public func remove() async throws(ProxyError) { try await run(removal) }
+
+    private var removal: [String] { ["add table \(table)", "delete table \(table)"] }
+
+    @discardableResult
+    private func run(_ lines: [String]) async throws(ProxyError) -> String {
+        try await HostProgram("nft", package: "nftables").run(["-f", "-"], input: lines)
+    }
+}

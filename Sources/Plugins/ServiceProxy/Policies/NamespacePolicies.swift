@@ -1,0 +1,109 @@
+import Basics
+import HostState
+import Objects
+import Reconciling
+
+/// The NetworkPolicies of one namespace, and the groups of pods that they name.
+///
+/// Limits apply to the policies from the oldest on, so a new one never displaces an older one.
+struct NamespacePolicies {
+    private static let membersMax: Int = 100_000
+
+    private var policies: [String: CompiledPolicy] = [:]
+    /// Oldest first, each with the limit that it exceeds. Nil after a change.
+    private var ranked: [(policy: CompiledPolicy, excess: String?)]?
+    private var groups: [String: PodGroup] = [:]
+    private(set) var refusals: [EventRecord] = []
+
+    var isEmpty: Bool { policies.isEmpty }
+
+    mutating func apply(_ change: Change) {
+        policies[change.latest.name] = change.new.map(CompiledPolicy.init)
+        ranked = nil
+    }
+
+    /// Takes the present owner of an address. Returns whether a group has changed.
+    mutating func update(
+        _ address: IPAddress, _ owner: PodIdentity?, _ labels: PodGroup.NamespaceLabels
+    ) -> Bool {
+        var hasChanged: Bool = false
+        var index: Dictionary<String, PodGroup>.Index = groups.startIndex
+        while index != groups.endIndex {
+            if groups.values[index].update(address, owner, labels) { hasChanged = true }
+            index = groups.index(after: index)
+        }
+        return hasChanged
+    }
+
+    /// The rules for the namespace's pods on this host. A pod with unknown labels is isolated.
+    mutating func objects(
+        for namespace: String, _ book: AddressBook, _ labels: PodGroup.NamespaceLabels
+    ) -> PolicyObjects {
+        let pods: [IPAddress: PodIdentity] = book.local.filter { $0.value.namespace == namespace }
+        var objects = PolicyObjects()
+        var jumps: [Direction: [String]] = [:]
+        var isolated: [Direction: Set<IPAddress>] = [:]
+        var used: [String: PodGroup] = [:]
+        var members: Int = 0
+        refusals = []
+        for (policy, excess) in rank() {
+            if let excess { refusals.append(policy.refusal(excess)) }
+            let selected: [IPAddress] = pods.compactMap { address, pod in
+                pod.labels.map { labels in policy.subjects.selector.matches { labels[$0] } } == true
+                    ? address : nil
+            }
+            for direction in policy.entries.keys {
+                isolated[direction, default: []].formUnion(selected)
+                isolated[direction]?.formUnion(pods.filter { $0.value.labels == nil }.keys)
+            }
+            guard excess == nil, !selected.isEmpty else { continue }
+            for criterion in policy.criteria
+            where used[criterion.name] == nil && members <= Self.membersMax {
+                let group: PodGroup = groups[criterion.name] ?? PodGroup(criterion, book, labels)
+                used[criterion.name] = group
+                members += group.members.count
+            }
+            guard members <= Self.membersMax || policy.criteria.isEmpty else {
+                let limit: String = "\(Self.membersMax) pods"
+                refusals.append(policy.refusal("its namespace's selectors match over \(limit)"))
+                continue
+            }
+            objects.chains.merge(policy.chains) { _, new in new }
+            for criterion in policy.criteria {
+                objects.sets[criterion.name] = PolicyObjects.AddressSet(
+                    hasPorts: criterion.port != nil, members: used[criterion.name]?.members ?? [:])
+            }
+            objects.sets[policy.subjects.set] = PolicyObjects.AddressSet(selected)
+            for (direction, chain) in policy.entries {
+                jumps[direction, default: []].append(
+                    "\(direction.pod) @\(policy.subjects.set) jump \(chain)")
+            }
+        }
+        groups = used
+        for (direction, addresses) in isolated where !addresses.isEmpty {
+            let chain: String = CompiledPolicy.name("all-" + direction.rawValue, namespace)
+            objects.chains[chain] = jumps[direction, default: []] + ["drop"]
+            for address in addresses {
+                objects.entrances[PolicyObjects.Entrance(direction, address)] = chain
+            }
+        }
+        return objects
+    }
+
+    private mutating func rank() -> [(policy: CompiledPolicy, excess: String?)] {
+        if let ranked { return ranked }
+        var total = CompiledPolicy.Size(terms: 0, bytes: 0)
+        var result: [(policy: CompiledPolicy, excess: String?)] = []
+        for policy in policies.values.sorted(by: { $0.rank < $1.rank }) {
+            let sum = CompiledPolicy.Size(
+                terms: total.terms + policy.size.terms, bytes: total.bytes + policy.size.bytes)
+            let excess: String? =
+                policy.size.excess(over: .policyMax).map { "it has over " + $0 }
+                ?? sum.excess(over: .namespaceMax).map { "its namespace would have over " + $0 }
+            if excess == nil { total = sum }
+            result.append((policy, excess))
+        }
+        ranked = result
+        return result
+    }
+}

@@ -1,0 +1,50 @@
+import Basics
+package import HostState
+import Supervisor
+
+extension KubernetesOptions {
+    /// The ingress's ports on a joined host or under `martlet up`. Nil for one that is off.
+    package func ingressPorts(isJoined: Bool) -> (plain: Int?, tls: Int?) {
+        let (plain, tls): (Int, Int) = isJoined ? (80, 443) : (8080, 8443)
+        return (
+            network.ingressPort ?? (network.ingressTLSPort == plain ? nil : plain),
+            network.ingressTLSPort ?? (network.ingressPort == tls ? nil : tls)
+        )
+    }
+}
+
+extension NetworkSettings {
+    /// The ports of Martlet's processes on this host, whether or not they are running.
+    package func servedPorts(
+        _ layout: ClusterLayout, _ joined: HostSettings?, _ options: KubernetesOptions
+    ) -> [HostPort] {
+        var ports: [HostPort] = []
+        func add(_ numbers: [Int?], at address: IPAddress?) {
+            for case let number? in numbers {
+                guard let port = UInt16(exactly: number), port > 0 else { continue }
+                ports.append(HostPort(port, at: address))
+            }
+        }
+        let loopback = IPAddress(ClusterLayout.Replica.loopback)
+        for replica in layout.replicas where joined?.identity.role != .agent {
+            let address: IPAddress? = IPAddress(replica.host) ?? loopback
+            add([replica.apiPort], at: joined == nil ? address : nil)
+            if layout.externalStore == nil {
+                add([replica.storePort, replica.peerPort], at: address)
+            }
+        }
+        if options.isEnabled(.ingress) {
+            let (plain, tls) = options.ingressPorts(isJoined: joined != nil)
+            add([plain, tls], at: joined == nil ? loopback : nil)
+        }
+        add([options.schedulerMetricsPort, options.proxyMetricsPort], at: loopback)
+        let relay: Int? =
+            joined == nil ? layout.replicas.first?.apiPort : Int(HostSettings.relayPort)
+        add([relay], at: hostAddress)
+        if options.isEnabled(.dns) {
+            ports += [false, true].map { HostPort(53, isUDP: $0, at: hostAddress) }
+        }
+        if joined?.podNetwork == .vxlan { ports.append(HostPort(8472, isUDP: true)) }
+        return ports
+    }
+}
