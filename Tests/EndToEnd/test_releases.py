@@ -1,38 +1,58 @@
 """Data directories and snapshots of released versions open whole and cause no rollout."""
 
+import json
 import pathlib
-import tempfile
+import shutil
 import unittest
 
-from cluster import MARTLET, Cluster, run, wait_for
+from cluster import DUMP, MARTLET, Cluster, run, wait_for
+from network import require_isolated_root
 
-ARCHIVES = sorted((pathlib.Path(__file__).parent / "releases").glob("*.tar.xz"))
-KINDS = "deployments,replicasets,services,secrets,configmaps,serviceaccounts,namespaces"
+ARCHIVES = pathlib.Path(__file__).parent / "releases"
+# The volume of the 0.2 sample names a directory here.
+FOLDER = pathlib.Path("/srv/sample")
 
 
-class ReleaseTests(unittest.TestCase):
-    def unpacked(self):
-        self.assertTrue(ARCHIVES)
-        for archive in ARCHIVES:
-            folder = self.enterContext(tempfile.TemporaryDirectory(prefix="martlet-release-"))
-            run(["tar", "--no-same-owner", "-xf", str(archive), "-C", folder])
-            yield pathlib.Path(folder)
+class ReleaseChecks:
+    """Each archive has a data directory, a snapshot of it, and a list of its objects."""
+
+    def setUp(self):
+        require_isolated_root()
+        run(["mount", "-t", "tmpfs", "tmpfs", str(FOLDER.parent)])
+        self.addCleanup(run, ["umount", "-l", str(FOLDER.parent)])
+        FOLDER.mkdir()
+        run(["tar", "--no-same-owner", "-xf", f"{ARCHIVES}/{self.release}.tar.xz"], cwd=FOLDER)
 
     def test_data_directory(self):
-        for folder in self.unpacked():
-            self.check(Cluster(folder / "cluster"), folder)
+        self.check(Cluster(FOLDER / "cluster"))
 
     def test_snapshot(self):
-        for folder in self.unpacked():
-            run([MARTLET, "store", "snapshot", "restore", str(folder / "backup.snapshot"),
-                 "--data-dir", str(folder / "restored"), "--replicas", "1"])
-            self.check(Cluster(folder / "restored", replicas=1), folder)
+        run([MARTLET, "store", "snapshot", "restore", str(FOLDER / "backup.snapshot"),
+             "--data-dir", str(FOLDER / "restored"), "--replicas", "1"])
+        # A snapshot holds no volumes.
+        for volumes in (FOLDER / "cluster").glob("*/storage"):
+            shutil.copytree(volumes, FOLDER / "restored" / volumes.parent.name / "storage")
+        self.check(Cluster(FOLDER / "restored", replicas=1))
 
-    def check(self, cluster, folder):
+    def check_keys(self, cluster):
+        """The store has every key of the snapshot, byte for byte, at the snapshot's revision."""
+        snapshot = str(FOLDER / "backup.snapshot")
+        revision = json.loads(
+            run([MARTLET, "store", "snapshot", "status", snapshot, "-w", "json"]).out)["revision"]
+        saved = map(json.loads, run([DUMP, snapshot, "export", "--show-secrets"]).out.splitlines())
+        served = json.loads(
+            cluster.etcdctl("get", "--prefix", "", f"--rev={revision}", "-w", "json").out)["kvs"]
+        self.assertEqual(*({one["key"]: (one["mod_revision"], one.get("value")) for one in keys}
+                           for keys in (saved, served)))
+        self.assertEqual(cluster.etcdctl("get", "greeting").out, "greeting\nhello\n")
+
+    def check(self, cluster):
         self.addCleanup(cluster.close)
         cluster.up()
-        objects = {o["metadata"]["uid"]: o for o in cluster.get_json(KINDS, "-A")["items"]}
-        lines = [line.split() for line in (folder / "objects.txt").read_text().splitlines()]
+        self.check_keys(cluster)
+        lines = [line.split() for line in (FOLDER / "objects.txt").read_text().splitlines()]
+        kinds = ",".join(sorted({line[0] for line in lines}))
+        objects = {o["metadata"]["uid"]: o for o in cluster.get_json(kinds, "-A")["items"]}
         for kind, name, uid, *values in lines:
             found = objects[uid]
             self.assertEqual((found["kind"], found["metadata"]["name"]), (kind, name))
@@ -54,4 +74,32 @@ class ReleaseTests(unittest.TestCase):
         self.assertLess(set(pods), set(cluster.kubectl("get", "pods", "-o", "name").out.split()))
         # The retention period starts at the upgrade.
         cluster.etcdctl("get", "/registry/namespaces/default", "--rev=2", "--keys-only")
+        self.check_features(cluster)
         self.assertEqual(cluster.stop(), 0)
+
+
+class Release01Tests(ReleaseChecks, unittest.TestCase):
+    release = "0.1"
+
+    def check_features(self, cluster):
+        """Objects of this release have no managedFields until their first server-side apply."""
+        cluster.kubectl("apply", "--server-side", "-f", "-", input=json.dumps({
+            "apiVersion": "v1", "kind": "Namespace",
+            "metadata": {"name": "shop", "labels": {"new": "yes"}}}))
+        found = cluster.get_json("namespace", "shop", "--show-managed-fields")["metadata"]
+        self.assertIn("before-first-apply", [one["manager"] for one in found["managedFields"]])
+
+
+class Release02Tests(ReleaseChecks, unittest.TestCase):
+    release = "0.2"
+
+    def check_features(self, cluster):
+        row = (FOLDER / "volume.txt").read_text()
+        wait_for("the pod reads its volume", lambda: cluster.kubectl("logs", "db-0").out == row)
+        self.assertEqual(len(cluster.get_json("controllerrevisions")["items"]), 1)
+        self.assertEqual(cluster.get_json("hat", "fedora")["spec"], {"size": 7})
+        changes = json.loads(run([
+            MARTLET, "history", "configmap/c", "-o", "json", "--kubeconfig",
+            cluster.directory + "/kubeconfig"]).out)["items"]
+        self.assertEqual([(one["revision"], one["user"]) for one in changes],
+                         [(175, "kubernetes-admin"), (142, "kubernetes-admin")])
