@@ -15,7 +15,8 @@ GENERATED = {
     r"(?!2001)\d{4}-\d\d-\d\dT[\d:.]+Z": "TIME",  # The project's manifests use the year 2001.
     r"kube-api-access-\w{5}": "kube-api-access",
     r"\b10\.96\.\d+\.\d+": "CLUSTER-IP",
-    r"\b3[0-2]\d{3}\b": "30000",
+    # Neither server allocates a node port below 30086 while it has others.
+    r"\b(?!300[0-7]\d|3008[0-5])3[0-2]\d{3}\b": "32000",
     r'"resourceVersion": "\d+"': '"resourceVersion": null',
 }
 

@@ -82,6 +82,8 @@ class Player:
             self.compare("table", "GET", f"{path}?includeObject=None", media=TABLE)
             for edit in sample_edits(body, self.edits, chance):
                 self.change(path, body, edit, chance)
+            if body["kind"] == "Service":
+                self.claim_node_ports(collection, body)
             if status:
                 self.change_status(path, {"status": status}, chance)
             policy = chance.choice(["Orphan", "Background", "Foreground"])
@@ -91,6 +93,17 @@ class Player:
             self.compare("delete", "DELETE", path)
         self.prepare("DELETE", f"{path}?gracePeriodSeconds=0")
         self.prepare("PATCH", path, {"metadata": {"finalizers": None}}, "merge-patch+json")
+
+    def claim_node_ports(self, collection: str, body: dict[str, Any]) -> None:
+        """Asks for a stored Service's node port, and for ports just outside the range. These are
+        no dry runs, because upstream's dry run does not check node ports."""
+        port = next((one for one in body["spec"].get("ports", []) if one.get("nodePort")), None)
+        if port is None:
+            return
+        for name, number in (("taken", port["nodePort"]), ("low", 29999), ("high", 32768)):
+            spec = {"type": "NodePort", "ports": [{**port, "nodePort": number}]}
+            self.compare(f"claim {name} node port", "POST", collection,
+                         {"metadata": {"name": name}, "spec": spec})
 
     def await_status(self, path: str, servers: tuple[Server, ...]) -> None:
         """A status that the server writes by itself must not race with the next update."""
