@@ -1,4 +1,4 @@
-"""Runs the end-to-end tests and ends with one line: `N passed, N failed`.
+"""Runs the end-to-end tests and ends with one line: `N passed, N failed, N skipped`.
 
 Each module runs in its own network, mount and PID namespaces (tools/isolated). Modules run in
 parallel, except those that set `RUN_ALONE = True`. Numbered tests build on one another, so
@@ -140,7 +140,8 @@ def main():
     # Repeated here because a CI log may keep only its end.
     print("".join(outcome.details for outcome in outcomes), end="")
     failed = sum(outcome.failed for outcome in outcomes)
-    print(f"{sum(outcome.passed for outcome in outcomes)} passed, {failed} failed")
+    print(f"{sum(outcome.passed for outcome in outcomes)} passed, {failed} failed, "
+          f"{sum(outcome.skipped for outcome in outcomes)} skipped")
     return 1 if failed or not (outcomes or arguments.allow_empty) else 0
 
 

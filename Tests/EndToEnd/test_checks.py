@@ -56,6 +56,37 @@ class CheckTests(unittest.TestCase):
         self.assertEqual(self.lint(self.write("Tests/EndToEnd/wire.py", "import os\n")).code, 0)
         self.assertEqual(self.lint(moved).code, 1)
 
+    def test_every_page_is_within_two_links_of_the_index(self):
+        self.write("docs/README.md", "[a](guides/one.md) [b](guides)\n")
+        self.write("docs/guides/one.md", "[a](../two.md#two)\n")
+        self.write("docs/two.md", "# Two\n[a](three.md)\n")
+        self.write("docs/three.md", "")
+        self.write("docs/guides/orphan.md", "[a](../README.md)\n")
+        done = self.lint(self.root / "docs")
+        self.assertEqual((done.code, done.out.splitlines()), (1, [
+            f"lint: docs/{name}.md: not within two links of docs/README.md"
+            for name in ("guides/orphan", "three")]))
+
+    def stages(self, script):
+        return run(["bash", "-euo", "pipefail", "-c", f"source tools/stages; {script}; finish"],
+                   check=False, cwd=ROOT)
+
+    def test_a_stage_without_its_peer_counts_as_skipped(self):
+        done = self.stages(
+            "stage one true; stage two env MARTLET_TEST_KUBE_FOLDER=/none tools/kube-compare")
+        self.assertEqual((done.code, done.out.splitlines()[-1]),
+                         (0, "1 passed, 0 failed, 1 skipped"), done)
+        self.assertRegex(done.out, " s  skipped  two\n")
+
+    def test_stages_add_up_their_counts(self):
+        unit = self.write("unit", "✔ Test a() passed after 1 s.\n➜ Test b() skipped.\n"
+                                  '➜ Test c() skipped: "why"\n◇ Test "is skipped: no" started.\n'
+                                  "✔ Test run with 3 tests passed after 1 s.\n")
+        done = self.stages(f"stage unit count_unit_tests <{unit}; stage fails false; "
+                           "stage lies bash -c 'echo 5 passed, 0 failed, 4 skipped; exit 1'")
+        self.assertEqual((done.code, done.out.splitlines()[-1]),
+                         (1, "6 passed, 2 failed, 6 skipped"), done)
+
     def run_modules(self, *flags, **bodies):
         for name, body in bodies.items():
             self.write(f"Tests/EndToEnd/test_{name}.py",
@@ -67,7 +98,8 @@ class CheckTests(unittest.TestCase):
         done = self.run_modules(
             no_route="self.assertEqual(open('/proc/net/route').readlines()[1:], [])",
             fails="self.fail()", exits="os._exit(0)", broken="(", skips="self.skipTest('')")
-        self.assertEqual((done.code, done.out.splitlines()[-1]), (1, "1 passed, 3 failed"), done)
+        self.assertEqual((done.code, done.out.splitlines()[-1]),
+                         (1, "1 passed, 3 failed, 1 skipped"), done)
 
     def test_runner_stops_a_module_that_hangs(self):
         done = self.run_modules("--timeout", "1", hangs="signal.pause()")
