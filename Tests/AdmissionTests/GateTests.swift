@@ -58,6 +58,7 @@ struct GateTests {
         try await withGate { gate, _ in
             #expect(try await count(gate, "/registry/minions/n1") == 1)
             #expect(try await count(gate, "/registry/secrets/ns/s1") == 1)
+            #expect(try await count(gate, "/registry/namespaces/ns") == 1)
             #expect(try await count(gate, "/registry/pods/ns/p2") == 0)
             #expect(try await count(gate, "/registry/services/specs/ns/any") == 0)
             // The first list comes from the cache, the second from the store.
@@ -67,6 +68,7 @@ struct GateTests {
             for key in [
                 "minions/n2", "secrets/ns/s2", "secrets/kube-system/s1", "configmaps/ns/s1",
                 "leases/kube-node-lease/n2", "pods/ns/p1/more", "persistentvolumeclaims/ns/c", "a",
+                "namespaces/kube-node-lease",
             ] {
                 await #expect(throws: StoreError.permissionDenied) {
                     try await count(gate, "/registry/" + key)

@@ -178,6 +178,21 @@ class SharedPodTests(PodTools):
         self.cluster.kubectl("delete", "pod", "flood")
         wait_for("the pod's files are removed", lambda: not logs.exists())
 
+    def test_the_logs_of_the_nodes_processes_are_rotated(self):
+        logs = list(pathlib.Path(self.cluster.directory, "node-1").glob("*.log"))
+        self.assertIn("agent.log", [log.name for log in logs])
+        for log in logs:
+            for index in range(1, 5):
+                pathlib.Path(f"{log}.{index}").write_text(f"age {index}")
+            with log.open("a") as file:
+                file.write("x" * (25 << 20) + "last line\n")
+        for log in logs:
+            wait_for(f"{log} is rotated", lambda log=log: log.stat().st_size < 1 << 20)
+            older = [path.read_text() for path in sorted(log.parent.glob(log.name + ".*"))]
+            self.assertEqual(older[1:], ["age 1", "age 2", "age 3"])
+            self.assertTrue("xlast line\n" in older[0])
+            self.assertLessEqual(len(older[0]), 20 << 20)
+
     def test_a_log_that_ended_during_a_rotation_is_complete(self):
         self.create(pod("cut", container("echo line")))
         self.output("cut")

@@ -88,6 +88,91 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
         self.until("link", lambda: self.main("link")["state"]["waiting"]["reason"]
                    == "CreateContainerConfigError")
 
+    def outside(self, name):
+        folder = pathlib.Path(self.cluster.scratch) / name
+        folder.mkdir(mode=0o700)
+        return folder
+
+    def test_no_path_of_a_container_reaches_the_host(self):
+        folder = self.outside("private")
+        volumes = [{"name": "v", "emptyDir": {}}]
+        link = container(f"ln -s /.martlet-host{folder} /v/link", "link",
+                         volumeMounts=[mount("v", "/v")])
+        roots = {"direct": f"/.martlet-host{folder}", "linked": "/v/link",
+                 "through-proc": f"/proc/1/root/.martlet-host{folder}"}
+        for name, root in roots.items():
+            main = container("true", volumeMounts=[mount("v", "/v"), mount("v", root + "/mount")],
+                             workingDir=root + "/work", terminationMessagePath=root + "/message")
+            self.create(pod(name, main, initContainers=[link], volumes=volumes))
+        for name in roots:
+            self.finished(name)
+        self.assertEqual(list(folder.iterdir()), [])
+
+    def test_a_working_directory_is_entered_as_the_user(self):
+        inner = self.outside("closed") / "open"
+        inner.mkdir(mode=0o755)
+        self.create(pod("inside", container("true", workingDir=str(inner)),
+                        securityContext={"runAsUser": 4100}))
+        self.finished("inside")
+        self.assertIn("working directory: Permission denied",
+                      self.main("inside")["state"]["terminated"]["message"])
+
+    def test_the_hosts_files_in_a_container_are_read_only(self):
+        self.create(pod("devices", container("echo >/dev/null && touch -c /dev/null 2>&1; true")),
+                    pod("holder", container(IDLE)))
+        self.assertIn("Read-only file system", self.output("devices"))
+        self.ready("holder")
+        uid = self.cluster.get_json("pod", "holder")["metadata"]["uid"]
+        shim = int(pathlib.Path(self.cluster.directory, "node-1/pods", uid, "shim.pid").read_text())
+        self.assertTrue(os.statvfs(f"/proc/{shim}/exe").f_flag & os.ST_RDONLY)
+        self.cluster.kubectl("delete", "pod", "holder")
+
+    def test_a_host_path_never_leads_into_the_data_directory(self):
+        def volume(name, path, kind=""):
+            return {"name": name, "hostPath": {"path": str(path), "type": kind}}
+
+        data, shared = pathlib.Path(self.cluster.directory), self.outside("shared")
+        (shared / "inner").mkdir()
+        (shared / "dangling").symlink_to(data / "file")
+        swap = container(f"rmdir /s/inner && ln -s {data} /s/inner", "swap",
+                         volumeMounts=[mount("outer", "/s")])
+        self.create(
+            pod("folder", container("true"),
+                volumes=[volume("v", data / "new", "DirectoryOrCreate")]),
+            pod("file", container("true"),
+                volumes=[volume("v", shared / "dangling", "FileOrCreate")]),
+            pod("swapped", container("true", volumeMounts=[mount("inner", "/i")]),
+                initContainers=[swap],
+                volumes=[volume("outer", shared), volume("inner", shared / "inner")]))
+        self.event("folder", "would show the cluster's data directory")
+        self.event("file", "is not a file")
+        self.event("swapped", "would show the cluster's data directory")
+        self.assertFalse((data / "new").exists() or (data / "file").exists())
+        self.cluster.kubectl("delete", "pod", "folder", "file", "swapped")
+
+    def test_seccomp_and_capabilities_are_enforced(self):
+        script = "grep -E '^(Seccomp|CapBnd):' /proc/self/status; unshare -U true 2>&1; true"
+        self.create(pod("filtered", container(script, securityContext={"capabilities": {
+            "drop": ["ALL"], "add": ["NET_BIND_SERVICE"]}}),
+            securityContext={"seccompProfile": {"type": "RuntimeDefault"}}))
+        self.assertRegex(self.output("filtered"),
+                         r"CapBnd:\s0+400\nSeccomp:\s2\n.*Operation not permitted")
+        self.assertNotIn("UnsupportedField", self.events("filtered"))
+
+    def test_confinement_that_pod_security_relies_on_is_not_skipped(self):
+        self.create(pod("warned", container("echo ran"), hostUsers=False))
+        self.assertEqual(self.output("warned"), "ran\n")
+        label = "pod-security.kubernetes.io/enforce"
+        self.cluster.kubectl("label", "namespace", "default", label + "=baseline")
+        self.addCleanup(self.cluster.kubectl, "label", "namespace", "default", label + "-")
+        local = {"seccompProfile": {"type": "Localhost", "localhostProfile": "p.json"}}
+        self.create(pod("users", container("true"), hostUsers=False),
+                    pod("profile", container("true", securityContext=local)))
+        for name, field in [("users", "spec.hostUsers"), ("profile", "seccompProfile")]:
+            status = self.finished(name)
+            self.assertEqual((status["phase"], status["reason"]), ("Failed", "UnsupportedField"))
+            self.assertIn(field, status["message"])
+
     def test_a_later_init_container_waits_as_initializing(self):
         self.create(pod("steps", container("true"), initContainers=[
             container("exec sleep 600", "first"), container("true", "second")]))
@@ -135,3 +220,7 @@ class WithoutRoot(PodTools, unittest.TestCase):
         first, second = self.output("on-1"), self.output("on-2")
         self.assertRegex(first, r"^127\.")
         self.assertNotEqual(first, second)
+        self.cluster.kubectl("label", "namespace", "default",
+                             "pod-security.kubernetes.io/enforce=baseline")
+        self.create(pod("unconfined", container("true")))
+        self.assertIn("without root", self.finished("unconfined")["message"])

@@ -70,6 +70,7 @@ package struct AgentProcess {
                 }
             }
             tasks.addTask { await reportWhenReady(store) }
+            if runtime is CRIRuntime { tasks.addTask { await rotateContainerdLog(runtime.host) } }
             await stop.wait()
             if reason() == .signal, joined == nil { await agent.stopPods() }
             tasks.cancelAll()
@@ -101,6 +102,15 @@ package struct AgentProcess {
         configuration.podRange = podRange
         configuration.node = network
         return try await ProcessRuntime(configuration, group: group)
+    }
+
+    private func rotateContainerdLog(_ host: RuntimeHost) async {
+        let path: String = ContainerdFiles(
+            nodeDirectory: directory.nodePath(node), clusterID: hexadecimal(layout.clusterID)
+        ).log
+        repeat {
+            try? await host.blocking { LogRotation().rotateIfFull(path) }
+        } while (try? await Task.sleep(for: .milliseconds(LogRotation.intervalMilliseconds))) != nil
     }
 
     private func clientTLS() throws(CommandError) -> TLSClientOptions {

@@ -63,7 +63,7 @@ package struct Supervisor {
 
     /// Waits for one thing to happen and deals with it; true when it was a signal to stop.
     private mutating func step() throws(CommandError) -> Bool {
-        waitForInput(milliseconds: millisecondsToNextStart())
+        rotateLogs(until: .now().advanced(milliseconds: UInt64(millisecondsToNextStart())))
         upkeep()
         var shouldStop = false
         for signal in takeSignals() where signal != SIGCHLD { shouldStop = true }
@@ -77,6 +77,16 @@ package struct Supervisor {
             }
         }
         return shouldStop
+    }
+
+    /// Keeps the children's logs bounded until there is input, or the time is over.
+    private func rotateLogs(until end: MonotonicTime) {
+        while true {
+            for child in children { LogRotation().rotateIfFull(child.logPath) }
+            let left: UInt64 = end.milliseconds(since: .now())
+            let pause: UInt64 = min(left, LogRotation.intervalMilliseconds)
+            if waitForInput(milliseconds: Int32(pause)) || pause == left { return }
+        }
     }
 
     /// Starts a child again. What stands in the way, a full disk say, may pass: so it is tried on.
@@ -201,12 +211,14 @@ package struct Supervisor {
         return bytes.prefix(max(0, count)).map { Int32($0) }
     }
 
-    private func waitForInput(milliseconds: Int32) {
+    /// False if the time passed without any.
+    @discardableResult
+    private func waitForInput(milliseconds: Int32) -> Bool {
         var descriptors = [pollfd(fd: signals, events: Int16(POLLIN), revents: 0)]
         for child in children where child.link >= 0 {
             descriptors.append(pollfd(fd: child.link, events: Int16(POLLIN), revents: 0))
         }
-        _ = unsafe poll(&descriptors, nfds_t(descriptors.count), milliseconds)
+        return unsafe poll(&descriptors, nfds_t(descriptors.count), milliseconds) != 0
     }
 
     // MARK: Stopping

@@ -69,6 +69,7 @@ static bool parse_record(struct config *config, const char *key, char *value) {
     else if (!strcmp(key, "capabilities")) config->capabilities = strtoull(value, NULL, 16);
     else if (!strcmp(key, "isolated")) config->isolated = value[0] == '1';
     else if (!strcmp(key, "read-only-root")) config->read_only_root = value[0] == '1';
+    else if (!strcmp(key, "seccomp")) config->has_seccomp = value[0] == '1';
     else if (!strcmp(key, "group")) {
         if (config->groups_count == sizeof config->groups / sizeof config->groups[0])
             return false;

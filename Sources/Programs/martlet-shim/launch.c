@@ -100,13 +100,16 @@ static void run_command(const struct config *config, int failure, int out, int e
     if (null < 0 || dup2(null, 0) < 0 || dup2(out, 1) < 0 || dup2(err, 2) < 0)
         report(failure, "setting up standard input and output", errno);
     fcntl(failure, F_SETFD, FD_CLOEXEC);
-    const char *cwd = config->cwd ? config->cwd : "/";
-    if (chdir(cwd) != 0) report(failure, "entering the working directory", errno);
     // Opening /dev/stdout by name checks the owner of the pipe.
     for (int fd = 1; fd <= 2; fd++) (void)!fchown(fd, config->uid, (gid_t)-1);
     umask(022);
     int error = drop_privileges(config);
     if (error) report(failure, "dropping privileges", error);
+    // As the container's user: root could enter a directory behind one that is closed to that user.
+    const char *cwd = config->cwd ? config->cwd : "/";
+    if (chdir(cwd) != 0) report(failure, "entering the working directory", errno);
+    if (config->has_seccomp && (error = seccomp_install()))
+        report(failure, "installing the seccomp filter", error);
     if (config->has_stdin || config->has_terminal) open_input(config, failure);
     // A killed exec takes its command with it; a change of user would have cleared this before.
     prctl(PR_SET_PDEATHSIG, SIGKILL);

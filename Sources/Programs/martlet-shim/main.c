@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/mount.h>
 #include <net/if.h>
 #include <sched.h>
 #include <signal.h>
@@ -20,6 +21,8 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -510,6 +513,7 @@ static void command(struct client *client, char *line) {
         if (start_relay(client, no_ends, 0) == 0) relay_port((uint16_t)atoi(words[1]), words[2]);
     } else if (!strcmp(words[0], "list")) list_containers(client);
     else if (!strcmp(words[0], "quit")) quit();
+    else if (!strcmp(words[0], "features")) answer(client, "features seccomp");
     else if (!strcmp(words[0], "exec"))
         start_exec(client, words[1], words[2], strtol(words[3], NULL, 10));
     else if (!strcmp(words[0], "signal")) {
@@ -693,12 +697,27 @@ static void save_pid(void) {
     fclose(file);
 }
 
+// A container whose command is /proc/self/exe gets hold of this program's file on the host. So the
+// shim runs from a read-only mount of that file, where it is allowed to make one.
+static void run_read_only(char **arguments) {
+    struct statvfs status;
+    if (statvfs("/proc/self/exe", &status) != 0 || status.f_flag & ST_RDONLY) return;
+    int tree = (int)syscall(SYS_open_tree, AT_FDCWD, "/proc/self/exe", OPEN_TREE_CLONE | O_CLOEXEC);
+    if (tree < 0) return;
+    struct mount_attr attributes = {.attr_set = MOUNT_ATTR_RDONLY};
+    if (syscall(SYS_mount_setattr, tree, "", AT_EMPTY_PATH, &attributes, sizeof attributes) == 0)
+        fexecve(tree, arguments, environ);
+    close(tree);
+}
+
 int main(int count, char **arguments) {
     bool has_network = count > 2 && !strcmp(arguments[1], "--network");
     if (count != (has_network ? 3 : 2)) {
         fprintf(stderr, "usage: martlet-shim [--network] DIRECTORY\n");
         return 64;
     }
+    run_read_only(arguments);
+    prctl(PR_SET_NAME, "martlet-shim");
     if (chdir(arguments[count - 1]) != 0) return fail(arguments[count - 1]);
     // A container's user must be able to enter the root and the mount points made here.
     umask(022);

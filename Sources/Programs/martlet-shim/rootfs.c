@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,10 @@
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+
+#ifndef OPEN_TREE_CLONE  // glibc has it from 2.36
+#include <linux/mount.h>
+#endif
 
 static const char old_root[] = "/.martlet-host";
 
@@ -71,7 +76,8 @@ static void bind_other_disks(const struct config *config) {
         char target[4200];
         snprintf(target, sizeof target, "root%s", point);
         if (skipped || mount(point, target, NULL, MS_BIND, NULL) != 0) continue;
-        mount(NULL, target, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY | MS_NODEV, NULL);
+        if (mount(NULL, target, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY | MS_NODEV, NULL) != 0)
+            umount2(target, MNT_DETACH);
     }
     free(line);
     fclose(file);
@@ -110,17 +116,49 @@ static int make_mount_point(const char *target, bool is_directory) {
     return 0;
 }
 
-static int bind_from_host(const char *source, const char *target, bool read_only) {
-    char host[4200];
+// Makes a detached mount of a volume, with its final flags. The agent has resolved and checked the
+// source, so a symbolic link in it was put there since, and is refused.
+static int open_volume(struct bind *bind) {
+    struct open_how how = {.flags = O_PATH | O_CLOEXEC, .resolve = RESOLVE_NO_SYMLINKS};
+    int fd = (int)syscall(SYS_openat2, AT_FDCWD, bind->source, &how, sizeof how);
     struct stat status;
-    snprintf(host, sizeof host, "%s%s", old_root, source);
-    if (stat(host, &status) != 0) return errno;
-    int error = make_mount_point(target, S_ISDIR(status.st_mode));
+    if (fd < 0 || fstat(fd, &status) != 0) return errno;
+    bind->is_directory = S_ISDIR(status.st_mode);
+    const char *place = bind->is_directory ? "staged-directory" : "staged-file";
+    int error = make_mount_point(place, bind->is_directory);
     if (error) return error;
-    if (mount(host, target, NULL, MS_BIND | MS_REC, NULL) != 0) return errno;
+    char source[32];
+    snprintf(source, sizeof source, "/proc/self/fd/%d", fd);
+    if (mount(source, place, NULL, MS_BIND | MS_REC, NULL) != 0) return errno;
+    close(fd);
     unsigned long flags = MS_BIND | MS_REMOUNT | MS_NOSUID | MS_NODEV;
-    if (read_only) flags |= MS_RDONLY;
-    return mount(NULL, target, NULL, flags, NULL) == 0 ? 0 : errno;
+    if (bind->read_only) flags |= MS_RDONLY;
+    if (mount(NULL, place, NULL, flags, NULL) != 0) return errno;
+    bind->tree = (int)syscall(
+        SYS_open_tree, AT_FDCWD, place, OPEN_TREE_CLONE | O_CLOEXEC | AT_RECURSIVE);
+    return bind->tree >= 0 && umount2(place, MNT_DETACH) == 0 ? 0 : errno;
+}
+
+static int attach_volume(struct bind *bind) {
+    int error = make_mount_point(bind->target, bind->is_directory);
+    if (error) return error;
+    unsigned int flags = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_SYMLINKS;
+    if (syscall(SYS_move_mount, bind->tree, "", AT_FDCWD, bind->target, flags) != 0) return errno;
+    close(bind->tree);
+    return 0;
+}
+
+static int for_each_volume(
+    const struct config *config, int (*step)(struct bind *), const char **stage) {
+    for (size_t index = 0; index < config->binds_count; index++) {
+        int error = step(&config->binds[index]);
+        if (!error) continue;
+        static char text[120];
+        snprintf(text, sizeof text, "mounting a volume at %.90s", config->binds[index].target);
+        *stage = text;
+        return error;
+    }
+    return 0;
 }
 
 // A small /dev of its own: the host's disks are not in it.
@@ -135,6 +173,9 @@ static int make_devices(void) {
         if (fd < 0) return errno;
         close(fd);
         if (mount(host, path, NULL, MS_BIND, NULL) != 0) return errno;
+        // A device on a read-only mount can be written, but its owner and mode cannot be changed.
+        unsigned long flags = MS_BIND | MS_REMOUNT | MS_RDONLY | MS_NOSUID | MS_NOEXEC;
+        if (mount(NULL, path, NULL, flags, NULL) != 0) return errno;
     }
     mkdir("/dev/pts", 0755);
     mount(
@@ -194,6 +235,8 @@ int rootfs_enter(const struct config *config, const char *directory, const char 
     for (size_t index = 0; index < sizeof parts / sizeof parts[0]; index++)
         TRY("making the container's directories",
             mkdir(parts[index], 0755) == 0 || errno == EEXIST ? 0 : errno);
+    int error = for_each_volume(config, open_volume, stage);
+    if (error) return error;
     TRY("mounting the overlay", overlay());
     bind_other_disks(config);
     TRY("entering the overlay", CALL(chdir("root")));
@@ -205,20 +248,13 @@ int rootfs_enter(const struct config *config, const char *directory, const char 
     TRY("mounting /proc", make_kernel_views());
     for (size_t index = 0; index < config->hidden_count; index++)
         TRY("hiding the data directory", hide(config->hidden[index]));
-    for (size_t index = 0; index < config->binds_count; index++) {
-        const struct bind *bind = &config->binds[index];
-        int error = bind_from_host(bind->source, bind->target, bind->read_only);
-        if (error) {
-            static char text[120];
-            snprintf(text, sizeof text, "mounting a volume at %.90s", bind->target);
-            *stage = text;
-            return error;
-        }
-    }
-    // As in container engines, a missing working directory is made.
-    if (config->cwd) TRY("making the working directory", make_mount_point(config->cwd, true));
     TRY("leaving the old root", CALL(umount2(old_root, MNT_DETACH)));
     rmdir(old_root);
+    // Paths from the pod's spec are used only from here on, where none of them can reach the host.
+    error = for_each_volume(config, attach_volume, stage);
+    if (error) return error;
+    // As in container engines, a missing working directory is made.
+    if (config->cwd) TRY("making the working directory", make_mount_point(config->cwd, true));
     if (config->read_only_root)
         TRY("making the root read-only",
             CALL(mount(NULL, "/", NULL, MS_BIND | MS_REMOUNT | MS_RDONLY | MS_NODEV, NULL)));

@@ -28,6 +28,8 @@ struct bind {
     char *source;
     char *target;
     bool read_only;
+    bool is_directory;  // this and `tree` are set while the container's root is made
+    int tree;           // a detached mount of the source
 };
 
 struct config {
@@ -47,6 +49,7 @@ struct config {
     uint64_t capabilities;  // bit n keeps capability n
     bool isolated;          // own PID, mount, UTS and IPC namespaces; needs root
     bool read_only_root;
+    bool has_seccomp;
     bool has_stdin, has_terminal, is_stdin_once;  // from the request line
 };
 
@@ -87,6 +90,11 @@ void stream_finish(struct stream *stream, struct log *log);
 // Runs in the container's first process inside its new mount namespace; 0 or an errno, with
 // `*stage` naming what failed.
 int rootfs_enter(const struct config *config, const char *directory, const char **stage);
+
+// ---- seccomp.c: the RuntimeDefault profile ----
+
+// Filters the system calls of this process and its descendants; 0 or an errno. Needs no_new_privs.
+int seccomp_install(void);
 
 // ---- launch.c: processes ----
 

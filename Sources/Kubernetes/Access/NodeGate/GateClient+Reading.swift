@@ -35,6 +35,9 @@ extension GateClient {
         if isOwnNodeOrLease(range.start) { return .everything }
         switch (self, place.kind) {
         case (_, .event): return .ownEvent
+        case (.agent, .namespace):
+            return .ifReferenced(
+                Reference(kind: .namespace, namespace: place.name, name: place.name))
         case (_, .secret), (.agent, .configMap), (.agent, .persistentVolumeClaim),
             (.agent, .serviceAccount):
             return .ifReferenced(
@@ -84,6 +87,7 @@ extension GateClient {
             return ingress.spec.tls.map(\.secretName) + names.suffix(1).map(String.init)
         }
         let spec: CoreV1.PodSpec = CoreV1.Pod(user).spec
+        if kind == .namespace { return [user.namespace] }
         if kind == .serviceAccount { return [spec.serviceAccountName] }
         if kind == .persistentVolumeClaim {
             return spec.volumes.map {

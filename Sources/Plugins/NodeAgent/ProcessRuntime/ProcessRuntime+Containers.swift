@@ -1,6 +1,7 @@
 public import AgentCore
 import Basics
 import CMartlet
+import Documents
 import Glibc
 import Host
 public import PodRuntime
@@ -28,6 +29,7 @@ extension ProcessRuntime {
             id: "\(id)_\(directory)", sandbox: id, name: container.name,
             attempt: container.attempt, image: container.image, state: .created, startedAt: "")
         let records = try records(container, sandbox)
+        if Self.wantsSeccomp(container) { try await requireSeccomp(sandbox) }
         try await blocking {
             let path = sandbox.directory.containerPath(directory)
             do {
@@ -49,6 +51,23 @@ extension ProcessRuntime {
         return created.id
     }
 
+    private static func wantsSeccomp(_ container: ContainerConfiguration) -> Bool {
+        let own = CoreV1.Container(container.spec).securityContext.seccompProfile
+        let shared = CoreV1.Pod(container.sandbox?.pod ?? .null).spec.securityContext.seccompProfile
+        return (own.ifPresent ?? shared).type == "RuntimeDefault"
+    }
+
+    /// Ends a shim of an earlier release, which has no filter. The agent then makes a new sandbox.
+    private func requireSeccomp(_ sandbox: Sandbox) async throws(RuntimeError) {
+        guard let connection = sandbox.connection,
+            await connection.ask("features", about: "features")?.words.contains("seccomp") == false
+        else { return }
+        connection.send("quit")
+        await connection.waitForClose()
+        throw RuntimeError(
+            "CreateContainerError", "the pod's sandbox has no seccomp filter and is replaced")
+    }
+
     private func records(
         _ container: ContainerConfiguration, _ sandbox: Sandbox
     ) throws(RuntimeError) -> ShimRecords {
@@ -67,12 +86,15 @@ extension ProcessRuntime {
         if !container.workingDirectory.isEmpty { records.add("cwd", container.workingDirectory) }
         records.add("log", "logs/\(container.name)/\(container.attempt).log")
         try addIdentity(container, to: &records)
+        if Self.wantsSeccomp(container) { records.add("seccomp", "1") }
         if isIsolated {
             records.add("isolated", "1")
             records.add("hostname", String(container.hostname.prefix(63)))
             for path in configuration.hiddenPaths { records.add("hide", path) }
             if container.isRootReadOnly { records.add("read-only-root", "1") }
-            for mount in sandbox.directory.mounts(of: container) {
+            // The shim follows no symbolic link in a source.
+            let path: String = sandbox.directory.path
+            for mount in PodDirectory(path: Files.resolved(path) ?? path).mounts(of: container) {
                 records.add("bind", mount.isReadOnly ? "ro" : "rw")
                 records.add("source", mount.hostPath)
                 records.add("target", mount.containerPath)

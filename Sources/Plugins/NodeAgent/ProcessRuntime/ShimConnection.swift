@@ -89,6 +89,7 @@ final class ShimConnection: Sendable {
         case "started", "failed": resume("start " + (words.count > 1 ? words[1] : ""), answer)
         case "executed", "unexecuted":
             resume("exec " + (words.count > 1 ? words[1] : ""), answer)
+        case "features", "unknown": resume("features", answer)
         case "end": resume("list", answer)
         default: break
         }

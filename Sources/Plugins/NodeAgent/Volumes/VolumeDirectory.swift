@@ -29,13 +29,24 @@ package struct VolumeDirectory: Sendable {
         RuntimeError("FailedMount", "MountVolume.SetUp failed for volume \"\(volume)\" : \(text)")
     }
 
-    /// Where the volume's content stands on the host.
-    package func path(_ volume: JSON) -> String {
-        if let host = volume.path("hostPath", "path")?.stringValue {
-            return Files.resolved(host) ?? host
+    /// Where the volume's content is on the host now, as a path without symbolic links. Another
+    /// pod may have changed the path since `prepare`, so it is checked again.
+    package func source(_ volume: JSON) throws(RuntimeError) -> String {
+        let name: String = volume["name"]?.stringValue ?? ""
+        let own: String = root + "/" + name
+        do throws(RuntimeError) {
+            if let host = volume.path("hostPath", "path")?.stringValue {
+                return try HostPath(host, hiding: hiddenPaths).resolved
+            }
+            guard let target = Files.linkTarget(own) else { return Files.resolved(own) ?? own }
+            // A claim's link was made with a resolved path.
+            guard Files.resolved(target) == target else {
+                throw RuntimeError("FailedMount", "\(target) is gone or became a symbolic link")
+            }
+            return target
+        } catch {
+            throw RuntimeError("CreateContainerConfigError", "volume \"\(name)\": \(error.message)")
         }
-        let path: String = root + "/" + (volume["name"]?.stringValue ?? "")
-        return Files.linkTarget(path) ?? path
     }
 
     /// Makes or updates the pod's volumes. Without `claims`, only those made of API data.
@@ -83,18 +94,20 @@ package struct VolumeDirectory: Sendable {
         throws
     {
         var group: UInt32? = group
+        let target: String
         switch volume.origin {
         case .provisioned:
-            if Files.isDirectory(volume.path) { break }
-            try Files.makeDirectories(volume.path)
-            Files.setMode(volume.path, 0o777)
-        case .local: try check(volume.path, type: "Directory")
+            if !Files.isDirectory(volume.path) {
+                try Files.makeDirectories(volume.path)
+                Files.setMode(volume.path, 0o777)
+            }
+            target = Files.resolved(volume.path) ?? volume.path
+        case .local: target = try check(volume.path, type: "Directory")
         case .hostPath(let type):
             let isNew: Bool = type.isEmpty && !Files.exists(volume.path)
-            try check(volume.path, type: isNew ? "DirectoryOrCreate" : type)
+            target = try check(volume.path, type: isNew ? "DirectoryOrCreate" : type)
             group = nil
         }
-        let target: String = Files.resolved(volume.path) ?? volume.path
         guard Files.linkTarget(root + "/" + name) != target else { return }
         if let group, policy != "OnRootMismatch" || VolumeTree.Entry(target)?.status.st_gid != group
         {
@@ -132,40 +145,11 @@ package struct VolumeDirectory: Sendable {
         }
     }
 
-    private func check(_ path: String, type: String) throws {
-        guard path.startsAtRoot, !path.pathParts.contains("..") else {
-            throw RuntimeError("FailedMount", "hostPath \(path) must be absolute, without '..'")
-        }
-        let exists = Files.exists(path)
-        let isDirectory = Files.isDirectory(path)
-        switch type {
-        case "DirectoryOrCreate" where !exists: try Self.makeReadableDirectories(path)
-        case "" where !exists && isolation == .containers: try Self.makeReadableDirectories(path)
-        case "FileOrCreate" where !exists: try Files.write([], to: path, mode: 0o644)
-        case "Directory" where !isDirectory, "DirectoryOrCreate" where !isDirectory:
-            throw RuntimeError(
-                "FailedMount", "hostPath type check failed: \(path) is not a directory")
-        case "File" where !exists || isDirectory, "FileOrCreate" where isDirectory:
-            throw RuntimeError("FailedMount", "hostPath type check failed: \(path) is not a file")
-        default:
-            if !exists { throw RuntimeError("FailedMount", "hostPath \(path) does not exist") }
-        }
-        let real = Files.resolved(path) ?? path
-        let special: [String: mode_t] = [
-            "Socket": S_IFSOCK, "CharDevice": S_IFCHR, "BlockDevice": S_IFBLK,
-        ]
-        if let format = special[type],
-            (VolumeTree.Entry(real)?.status.st_mode ?? 0) & S_IFMT != format
-        {
-            throw RuntimeError(
-                "FailedMount", "hostPath type check failed: \(path) is not a \(type)")
-        }
-        for hidden in hiddenPaths {
-            guard !Self.isBelow(real, hidden), !Self.isBelow(hidden, real) else {
-                throw RuntimeError(
-                    "FailedMount", "hostPath \(path) would show the cluster's data directory")
-            }
-        }
+    @discardableResult
+    private func check(_ path: String, type: String) throws -> String {
+        let place = try HostPath(path, hiding: hiddenPaths)
+        try place.prepare(type: type, createsByDefault: isolation == .containers)
+        return place.resolved
     }
 
     /// Makes directories that a container's user can enter, whatever the agent's umask.
@@ -181,7 +165,7 @@ package struct VolumeDirectory: Sendable {
     }
 
     package static func isBelow(_ path: String, _ parent: String) -> Bool {
-        path == parent || parent == "/" || path.hasPrefix(parent + "/")
+        path.pathParts.starts(with: parent.pathParts)
     }
 
     /// Replaces the volume's files at once: they stand in a directory to which `..data` points.

@@ -28,6 +28,17 @@ package enum VolumeTree {
             self.status = status
         }
 
+        /// Nil if any component of the absolute path is a symbolic link.
+        convenience init?(resolved path: String) {
+            let names: [String] = ["/"] + path.pathParts.map(String.init)
+            var parent: Entry?
+            for name in names.dropLast() {
+                guard let next = Entry(name, in: parent) else { return nil }
+                parent = next
+            }
+            self.init(names[names.count - 1], in: parent)
+        }
+
         deinit { close(descriptor) }
 
         var isDirectory: Bool { status.st_mode & S_IFMT == S_IFDIR }
@@ -72,22 +83,23 @@ package enum VolumeTree {
 
     /// Nil unless the path leads to a regular file inside the volume.
     package static func read(_ part: String, in volume: String, bytesMax: Int) -> String? {
-        guard let entry = try? open(part, in: volume, creates: false),
+        guard let entry = try? open(part, in: Files.resolved(volume) ?? volume, creates: false),
             entry.status.st_mode & S_IFMT == S_IFREG,
             let bytes = entry.withPath({ try? Files.read($0, bytesMax: bytesMax) })
         else { return nil }
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    /// Opens a subPath. Missing directories are created with the volume's mode.
-    package static func open(_ part: String, in volume: String, creates: Bool = true)
+    /// Opens a subPath of a volume whose path has no symbolic links. Missing directories are
+    /// created with the volume's mode.
+    package static func open(_ part: String, in root: String, creates: Bool = true)
         throws(RuntimeError)
         -> Entry
     {
         let failure = RuntimeError(
             "CreateContainerConfigError",
             "subPath \"\(part)\" leaves its volume or cannot be created")
-        guard let root = Files.resolved(volume), var entry = Entry(root) else { throw failure }
+        guard var entry = Entry(resolved: root) else { throw failure }
         var path: String = root
         for name in try VolumeFiles.checked(part).pathParts {
             path = Files.resolved("\(path)/\(name)") ?? "\(path)/\(name)"

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Kinds
 public import Objects
 public import Views
 
@@ -36,6 +37,25 @@ public enum PodAdmission {
             message += "; its container runtime lacks the feature (containerd has it from 2.0)"
         }
         return RuntimeError("UnsupportedField", message)
+    }
+
+    /// The fields of the pod and of one ephemeral container, if `container` names one, whose
+    /// confinement Pod Security relies on and this runtime does not provide.
+    public static func missingConfinement(
+        _ pod: Object, container: String, isolation: RuntimeIsolation
+    ) -> [String] {
+        guard isolation != .containers else { return [] }
+        var part = CoreV1.Pod(pod)
+        part.spec.ephemeralContainers = part.spec.ephemeralContainers.filter {
+            $0.name == container
+        }
+        return UnsupportedFields.unenforcedConfinement(of: Object(kind: .pod, json: part.json))
+    }
+
+    /// The Pod Security level that a Namespace enforces; nil if it allows everything.
+    public static func enforcedLevel(of namespace: Object) -> String? {
+        let level: String? = namespace.label("pod-security.kubernetes.io/enforce")
+        return level == "privileged" ? nil : level
     }
 }
 

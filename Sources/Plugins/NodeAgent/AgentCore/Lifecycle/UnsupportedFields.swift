@@ -21,11 +21,12 @@ public enum UnsupportedFields {
         "resources.limits.cpu", "resources.limits.memory",
         "containers.resources.limits.ephemeral-storage", "containers.targetContainerName",
         "hostPID", "hostIPC", "shareProcessNamespace", "runtimeClassName",
-        "securityContext.sysctls", "securityContext.seccompProfile",
+        "securityContext.sysctls", "securityContext.seccompProfile.type=Localhost",
         "securityContext.appArmorProfile", "securityContext.seLinuxOptions",
         "volumes.emptyDir.sizeLimit", "containers.resources.limits.cpu",
         "containers.resources.limits.memory",
-        "containers.securityContext.seccompProfile", "containers.securityContext.appArmorProfile",
+        "containers.securityContext.seccompProfile.type=Localhost",
+        "containers.securityContext.appArmorProfile",
         "containers.securityContext.seLinuxOptions",
         "containers.securityContext.procMount=Unmasked",
         "containers.securityContext.allowPrivilegeEscalation",
@@ -37,6 +38,15 @@ public enum UnsupportedFields {
         "containers.securityContext.readOnlyRootFilesystem",
         "containers.securityContext.capabilities.add", "containers.volumeMounts.subPath*",
     ]
+    /// Confinement that Pod Security takes for granted, and that only containers provide.
+    private static let confinement: [String] =
+        ["hostUsers=false"]
+        + ["securityContext", "containers.securityContext"].flatMap { context in
+            [
+                "seccompProfile.type=Localhost", "appArmorProfile.type=Localhost",
+                "appArmorProfile.type=RuntimeDefault",
+            ].map { "\(context).\($0)" }
+        }
 
     /// Paths such as `spec.containers[0].tty`.
     public static func of(
@@ -56,6 +66,16 @@ public enum UnsupportedFields {
                 found.append("spec.volumes[\(index)].emptyDir.medium")
             }
         }
+        return found + matches(rules, in: spec)
+    }
+
+    /// The fields that Pod Security relies on and the process runtime does not enforce.
+    static func unenforcedConfinement(of pod: Object) -> [String] {
+        matches(confinement, in: CoreV1.Pod(pod).spec)
+    }
+
+    private static func matches(_ rules: [String], in spec: CoreV1.PodSpec) -> [String] {
+        var found: [String] = []
         for rule in rules {
             let halves: [Substring] = rule.split(separator: "=")
             let value: Substring? = halves.dropFirst().first

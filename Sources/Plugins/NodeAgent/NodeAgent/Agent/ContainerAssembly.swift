@@ -1,6 +1,7 @@
 import AgentCore
 import Basics
 import Documents
+import Glibc
 import Host
 import Objects
 import PodRuntime
@@ -95,7 +96,7 @@ struct ContainerAssembly {
             guard let volume = all.first(where: { $0["name"]?.stringValue == name }) else {
                 throw RuntimeError("CreateContainerConfigError", "volume \"\(name)\" not found")
             }
-            var source = volumes.path(volume)
+            var source = try volumes.source(volume)
             var target = Expansion.expand(mount["mountPath"]?.stringValue ?? "") {
                 environment[$0]
             }
@@ -176,7 +177,7 @@ struct ContainerAssembly {
         do {
             try Files.makeDirectories(pins)
             try VolumeTree.pin(entry, at: pin)
-            return pin
+            return Files.resolved(pin) ?? pin
         } catch {
             throw RuntimeError("CreateContainerConfigError", error.description)
         }
@@ -211,7 +212,7 @@ struct ContainerAssembly {
                 "CreateContainerConfigError",
                 "container has runAsNonRoot, and the image's user \"\(name)\" is not numeric")
         }
-        let isRoot = user.map { $0 == 0 } ?? isIsolated
+        let isRoot = user.map { $0 == 0 } ?? (isIsolated || getuid() == 0)
         if setting("runAsNonRoot")?.boolValue == true, isRoot {
             throw RuntimeError(
                 "CreateContainerConfigError",

@@ -239,6 +239,7 @@ extension NodeAgent {
         _ container: CoreV1.Container, attempt: Int, _ entry: PodEntry
     ) async throws(RuntimeError) -> RuntimeContainer {
         let (object, podIP) = (entry.sized, entry.lifecycle.podIP)
+        try await requireConfinement(of: container.name, in: object)
         let image: RuntimeImage? = try await ensureImage(
             container, of: object, isObsolete: entry.arePullsObsolete)
         if self.configuration.awaitsPolicies {

@@ -1,0 +1,76 @@
+import AgentCore
+import Glibc
+import Host
+
+/// A path on the host that a hostPath or local volume names. Pods may be able to change its
+/// directories, so it is resolved once, and no symbolic link is followed afterwards. Blocking.
+struct HostPath {
+    private let given: String
+    /// Without symbolic links. Its last components may not exist yet.
+    let resolved: String
+
+    /// Throws if the path leads into one of the hidden directories, or contains one.
+    init(_ path: String, hiding hidden: [String]) throws(RuntimeError) {
+        guard path.startsAtRoot, !path.pathParts.contains("..") else {
+            throw RuntimeError("FailedMount", "hostPath \(path) must be absolute, without '..'")
+        }
+        var real = "/"
+        for name in path.pathParts where name != "." {
+            let next: String = (real == "/" ? "/" : real + "/") + name
+            real = Files.resolved(next) ?? next
+        }
+        for folder in hidden
+        where VolumeDirectory.isBelow(real, folder) || VolumeDirectory.isBelow(folder, real) {
+            throw RuntimeError(
+                "FailedMount", "hostPath \(path) would show the cluster's data directory")
+        }
+        given = path
+        resolved = real
+    }
+
+    /// Creates what the volume's `type` asks for, and checks that the path is of that type.
+    func prepare(type: String, createsByDefault: Bool) throws {
+        if type == "DirectoryOrCreate" || (type.isEmpty && createsByDefault) {
+            try create(isFile: false)
+        } else if type == "FileOrCreate" {
+            try create(isFile: true)
+        }
+        let format: mode_t? = VolumeTree.Entry(resolved: resolved).map {
+            $0.status.st_mode & S_IFMT
+        }
+        let special: [String: mode_t] = [
+            "Socket": S_IFSOCK, "CharDevice": S_IFCHR, "BlockDevice": S_IFBLK,
+        ]
+        if type.hasPrefix("Directory"), format != S_IFDIR { throw mismatch("directory") }
+        if type.hasPrefix("File"), format == nil || format == S_IFDIR { throw mismatch("file") }
+        if format == nil { throw RuntimeError("FailedMount", "hostPath \(given) does not exist") }
+        if let wanted = special[type], format != wanted { throw mismatch(type) }
+    }
+
+    private func mismatch(_ kind: String) -> RuntimeError {
+        RuntimeError("FailedMount", "hostPath type check failed: \(given) is not a \(kind)")
+    }
+
+    /// A file's directory must exist. The modes do not depend on the agent's umask.
+    private func create(isFile: Bool) throws(FileError) {
+        let names: [String] = resolved.pathParts.map(String.init)
+        var parent = VolumeTree.Entry("/")
+        for (index, name) in names.enumerated() {
+            guard let directory = parent else { return }
+            parent = VolumeTree.Entry(name, in: directory)
+            guard parent == nil else { continue }
+            let mode: mode_t = isFile ? 0o644 : 0o755
+            let code: Int32 = directory.withPath { folder in
+                if isFile, index < names.count - 1 { return ENOENT }
+                let path: String = folder + "/" + name
+                let result = unsafe isFile ? mknod(path, S_IFREG | mode, 0) : mkdir(path, mode)
+                return result == 0 ? 0 : errno
+            }
+            guard code == 0 || code == EEXIST else {
+                throw FileError(operation: "create", path: given, code: code)
+            }
+            parent = VolumeTree.Entry(name, in: directory)
+            if code == 0 { parent?.withPath { Files.setMode($0, mode) } }
+        }
+    }
+}
