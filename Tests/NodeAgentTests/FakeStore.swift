@@ -3,17 +3,30 @@ import Store
 
 /// A store in memory, with as much as the agent uses: ranges, guarded commits, watches, leases.
 final class FakeStore: Store {
+    /// What reads do instead of answering.
+    enum Outage {
+        case failing(StoreError)
+        case silent
+    }
+
     struct State {
+        var outage: Outage?
         var revision: Int64 = 1
         var keys: [Bytes: KeyValue] = [:]
         var history: [Event] = []
         var waiters: [@Sendable () -> Void] = []
         var commits = 0
+        var restores = 0
     }
 
     let state = Locked(State())
 
     func range(_ request: RangeRequest, _ done: @escaping Completion<RangeResponse>) {
+        switch state.withLock({ $0.outage }) {
+        case .failing(let error): return done(.failure(error))
+        case .silent: return
+        case nil: break
+        }
         let response = state.withLock { state in
             let found = state.keys.values.filter { request.range.contains($0.key) }
                 .sorted { isOrderedBefore($0.key, $1.key) }
@@ -21,6 +34,17 @@ final class FakeStore: Store {
                 revision: state.revision, keyValues: found, more: false, count: Int64(found.count))
         }
         done(.success(response))
+    }
+
+    /// Ends every watch, as the restart of a server does.
+    func restore(revision: Int64, keys: [Bytes: KeyValue], history: [Event]) {
+        let waiters = state.withLock { state in
+            (state.revision, state.keys, state.history) = (revision, keys, history)
+            state.restores += 1
+            defer { state.waiters = [] }
+            return state.waiters
+        }
+        for waiter in waiters { waiter() }
     }
 
     func transaction(
@@ -106,11 +130,13 @@ final class FakeStore: Store {
     private final class Watch: WatchStream {
         private let store: FakeStore
         private let range: KeyRange
+        private let restores: Int
         private let position: Locked<(next: Int64, isCancelled: Bool)>
 
         init(store: FakeStore, range: KeyRange, next: Int64) {
             self.store = store
             self.range = range
+            restores = store.state.withLock { $0.restores }
             position = Locked((next, false))
         }
 
@@ -119,7 +145,11 @@ final class FakeStore: Store {
         ) {
             let (next, isCancelled) = position.withLock { $0 }
             if isCancelled { return done(.failure(StoreError(.cancelled, "cancelled"))) }
-            let batch = store.state.withLock { state in
+            if store.state.withLock({ $0.restores }) != restores {
+                return done(.failure(StoreError(.unavailable, "the store was restored")))
+            }
+            let batch = store.state.withLock { state -> WatchBatch? in
+                if state.restores != restores { return WatchBatch(events: [], revision: next) }
                 let events = state.history.filter {
                     range.contains($0.keyValue.key) && $0.keyValue.modRevision >= next
                 }

@@ -148,6 +148,34 @@ import Testing
         remove(directory)
     }
 
+    /// The store goes back to a copy in which one pod is starting and another not yet deleted.
+    @Test(.timeLimit(.minutes(10))) func aRestoredStoreIsBroughtUpToDate() async throws {
+        guard let shim = shim() else { return }
+        let stubborn: JSON = shell("trap '' TERM; sleep 1000")
+        try await put(PodBuilder.pod("runs", uid: "runs", containers: shell("sleep 1000")))
+        try await put(PodBuilder.pod("back", uid: "back", containers: stubborn))
+        let copy = store.state.withLock { ($0.revision, $0.keys, $0.history) }
+        let node = try await start(shim, isIsolated: true)
+        let first = try await wait("runs") { $0?.status["phase"] == "Running" }
+        var doomed = try #require(try await wait("back") { $0?.status["phase"] == "Running" })
+        doomed.json.set("2026-01-02T03:04:05Z", at: "metadata", "deletionTimestamp")
+        doomed.json.set(900, at: "metadata", "deletionGracePeriodSeconds")
+        try await put(doomed)
+        while !store.state.withLock({ $0.keys.values.map(\.value) })
+            .contains(where: { $0.contains(Bytes("Killing".utf8)) })
+        {
+            try await Task.sleep(for: .milliseconds(20))
+        }
+        store.restore(revision: copy.0, keys: copy.1, history: copy.2)
+        let again = try await wait("runs") { $0?.status["phase"] == "Running" }
+        #expect(again?.status["containerStatuses"] == first?.status["containerStatuses"])
+        let revived = try await wait("back") { $0?.status["phase"] == "Running" }
+        #expect(revived?.isBeingDeleted == false)
+        await node.agent.stopPods()
+        await node.stop()
+        remove(directory)
+    }
+
     private func text(_ path: String) -> String {
         guard let file = unsafe fopen(path, "r") else { return "" }
         defer { unsafe fclose(file) }

@@ -17,6 +17,7 @@ package struct ObjectAccess: Sendable {
 
     package let store: any Store
     package var log: Logger = .silent
+    private var memory: (known: LastKnown, uid: String)?
 
     package init(store: any Store, log: Logger = .silent) {
         self.store = store
@@ -35,9 +36,20 @@ package struct ObjectAccess: Sendable {
         return WriteResult.failed(error)
     }
 
+    /// An access whose reads are kept for the pod, and are repeated while no server answers.
+    package func remembering(in known: LastKnown, for uid: String) -> ObjectAccess {
+        var access: ObjectAccess = self
+        access.memory = (known, uid)
+        return access
+    }
+
+    private func read(_ range: KeyRange) async throws(StoreError) -> [KeyValue] {
+        guard let memory else { return try await store.range(RangeRequest(range)).keyValues }
+        return try await memory.known.read(range, from: store, for: memory.uid)
+    }
+
     package func get(_ key: Bytes) async throws(StoreError) -> Object? {
-        let response = try await store.range(RangeRequest(.key(key)))
-        guard let found = response.keyValues.first else { return nil }
+        guard let found = try await read(.key(key)).first else { return nil }
         do {
             return try Object.decode(found)
         } catch {
@@ -71,9 +83,9 @@ package struct ObjectAccess: Sendable {
             services.append(api)
         }
         guard hasLinks else { return services }
-        let request = RangeRequest(ResourceKind.service.prefix(namespace: pod.namespace))
-        return services
-            + (try await store.range(request)).keyValues.compactMap { try? Object.decode($0) }
+        let stored: [KeyValue] = try await read(
+            ResourceKind.service.prefix(namespace: pod.namespace))
+        return services + stored.compactMap { try? Object.decode($0) }
     }
 
     /// Writes the object if it still is the one that was read; `revision` 0 creates it.

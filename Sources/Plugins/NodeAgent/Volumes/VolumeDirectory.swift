@@ -122,9 +122,12 @@ package struct VolumeDirectory: Sendable {
         throws
     {
         let path = root + "/" + name
-        guard !Files.isDirectory(path) else { return }
+        let isInMemory: Bool = source["medium"]?.stringValue == "Memory" && canMount
+        // A reboot leaves only the mount point, on the same device as its parent.
+        let isUnmounted: Bool = Files.identity(path)?.first == Files.identity(root)?.first
+        guard !Files.isDirectory(path) || (isInMemory && isUnmounted) else { return }
         try Files.makeDirectories(path, mode: 0o755)
-        if source["medium"]?.stringValue == "Memory", canMount {
+        if isInMemory {
             var bytes = UInt64(max(4096, isolation == .containers ? memoryBytes : 1 << 30))
             if let limit = source["sizeLimit"]?.stringValue,
                 let quantity = Quantity(limit), !quantity.isZero

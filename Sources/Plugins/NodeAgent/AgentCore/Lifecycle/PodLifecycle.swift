@@ -31,7 +31,7 @@ public struct PodLifecycle: Sendable {
     /// The object is gone from the store.
     var isRemoved = false
     /// A pod that was over before this agent saw it; its status stays as it stands.
-    var wasOver = false
+    public internal(set) var wasOver = false
     /// Why the whole pod failed, for example `DeadlineExceeded`.
     public var failure: (reason: String, message: String)?
     var hasFinished = false

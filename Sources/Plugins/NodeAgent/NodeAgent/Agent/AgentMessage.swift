@@ -10,6 +10,10 @@ enum AgentMessage: Sendable {
     /// A pod of this node as the store has it.
     case pod(Object)
     case podGone(key: Bytes)
+    /// A list is about to be requested. Nothing that was read before can be newer than it.
+    case listing
+    /// The time to wait for the first list is over.
+    case firstListDue
     /// The first complete list of pods, by uid; also sent after the watch had to start anew.
     case listed(uids: Set<String>)
     /// All static pods. Sent before the first list and in each housekeeping interval.

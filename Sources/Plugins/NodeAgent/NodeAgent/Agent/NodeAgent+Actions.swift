@@ -42,6 +42,7 @@ extension NodeAgent {
         case .stopSandbox:
             group.addTask {
                 await self.runtime.stopPodSandbox(uid)
+                self.lastKnown.release(uid)
                 await self.release(uid, isEvicted: lifecycle.failure?.reason == "Evicted")
                 self.report(uid) { lifecycle, now, _ in lifecycle.sandboxStopped(now: now) }
             }
@@ -99,6 +100,7 @@ extension NodeAgent {
         } else {
             part.spec.volumes = CoreV1.Pod(object).spec.volumes
         }
+        let access: ObjectAccess = access(for: object)
         do {
             var sources: ConfigSources = try await access.sources(
                 ConfigSources.references(of: Object(kind: .pod, json: part.json)),
@@ -131,7 +133,14 @@ extension NodeAgent {
             let directory = volumeDirectory(object.uid)
             if !isRefresh { try await mountImages(of: object, isObsolete: entry.arePullsObsolete) }
             var sources: ConfigSources = try await sources(object)
-            sources.tokens = try await tokens.current(for: object, now: .now())
+            if let saved = lastKnown.tokens(of: object.uid) {
+                sources.tokens = saved
+            } else {
+                sources.tokens = try await tokens.current(for: object, now: .now())
+                lastKnown.save(tokens: sources.tokens, of: object.uid)
+            }
+            let storage = LocalStorage(
+                access: access(for: object), host: runtime.host, nodeName: configuration.nodeName)
             let claims: [String: ClaimedVolume]? =
                 isRefresh ? nil : try await storage.claims(of: object)
             try await guarded(object) { [sources] in
@@ -142,6 +151,14 @@ extension NodeAgent {
         }
         report(object.uid) { [failure] lifecycle, now, _ in
             lifecycle.volumesPrepared(failure: failure, now: now)
+        }
+        // The server may be away when an adopted container restarts, or a later one starts.
+        let spec: CoreV1.PodSpec = CoreV1.Pod(object).spec
+        guard !isRefresh, failure == nil, !podIP.isEmpty || !spec.initContainers.isEmpty else {
+            return
+        }
+        for container in spec.initContainers + spec.containers {
+            _ = try? await sources(object, for: container)
         }
     }
 
@@ -185,7 +202,7 @@ extension NodeAgent {
             if runtime.images != nil, let name = CoreV1.Pod(object).spec.runtimeClassName,
                 !name.isEmpty
             {
-                let found: Object = try await access.require(
+                let found: Object = try await access(for: object).require(
                     .runtimeClass, namespace: "", name: name)
                 sandbox.handler = NodeV1.RuntimeClass(found).handler
             }

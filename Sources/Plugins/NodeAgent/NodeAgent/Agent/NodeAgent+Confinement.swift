@@ -23,7 +23,7 @@ extension NodeAgent {
             : "\(fields.joined(separator: ", ")): not enforced by the process runtime"
         let namespace: Object?
         do {
-            namespace = try await access.get(
+            namespace = try await access(for: pod).get(
                 ResourceKind.namespace.key(namespace: "", name: pod.namespace))
         } catch {
             // Older servers let no node read a Namespace.

@@ -15,6 +15,10 @@ struct AgentState {
     var pods: [String: PodEntry] = [:]
     var uidOfKey: [String: String] = [:]
     var hasListed = false
+    /// The pods that the list under way has not shown yet.
+    var unconfirmed: Set<String> = []
+    /// Pods that a restore has brought back while they are being removed, by uid.
+    var revived: [String: Object] = [:]
     /// Pods rejected in a row, by their controller's uid.
     var rejections: [String: UInt64] = [:]
     /// Pods are being stopped for the end of the whole cluster: nothing is started or written.
@@ -44,9 +48,12 @@ extension NodeAgent {
         case .housekeeping(let staticPods):
             await takeStatic(staticPods, &state, &group)
             retryResizes(&state, &group)
-        case .pod(let object): await take(object, &state, &group)
+        case .pod(let object): await takeWatched(object, &state, &group)
+        case .listing: state.unconfirmed = Set(state.pods.keys)
+        case .firstListDue: await takeLastKnown(&state, &group)
         case .podGone(let key):
             mirrors.storeChanged(key, isMirror: false)
+            state.revived = state.revived.filter { $0.value.key != key }
             guard let uid = state.uidOfKey[key.readable] else { return }
             if state.pods[uid] == nil {
                 state.uidOfKey[key.readable] = nil
@@ -59,7 +66,9 @@ extension NodeAgent {
             for uid in state.pods.keys.sorted() where !uids.contains(uid) {
                 remove(uid, &state, &group)
             }
-            if !state.hasListed { await removeOrphans(uids, &group) }
+            state.unconfirmed = []
+            state.revived = state.revived.filter { stored.contains($0.key) }
+            if !state.hasListed { await removeOrphans(uids.union(state.pods.keys), &group) }
             state.hasListed = true
             retryResizes(&state, &group)
         case .runtime(let event): handle(event, &state, &group)
@@ -71,6 +80,7 @@ extension NodeAgent {
         case .written(let uid, let object):
             state.pods[uid]?.isWriting = false
             if let known = state.pods[uid]?.object, known.revision < object.revision {
+                state.unconfirmed.remove(uid)
                 await take(object, &state, &group)
             } else if state.pods[uid]?.object.revision == object.revision {
                 // The stored form of this status may differ; that is no reason to write it again.
@@ -85,6 +95,7 @@ extension NodeAgent {
             remove(uid, &state, &group)
         case .forgotten(let uid):
             forget(uid, &state)
+            if let pod = state.revived.removeValue(forKey: uid) { await take(pod, &state, &group) }
             retryResizes(&state, &group)
         case .stopPods(let done): stopAll(done, &state, &group)
         case .cancelled: break
@@ -109,7 +120,7 @@ extension NodeAgent {
 
     // MARK: Pods that come, change and go
 
-    private func take(
+    func take(
         _ object: Object, _ state: inout AgentState, _ group: inout DiscardingTaskGroup
     ) async {
         let uid = object.uid
@@ -120,6 +131,7 @@ extension NodeAgent {
                 state.pods[uid]?.object.status = known.object.status
             }
             guard object.revision > known.object.revision else { return }
+            if await startOver(known, as: object, &state, &group) { return }
             let before = known.lifecycle.pod
             guard let description = crashGuard.run(object, { PodDescription(object) }) else {
                 return
@@ -181,6 +193,7 @@ extension NodeAgent {
             )
         }
         state.pods[uid] = entry
+        if rejection == nil, !entry.isStatic { lastKnown.track(uid) }
         sandboxOfPod.withLock { $0["\(object.namespace)/\(object.name)"] = uid }
         apply(uid, &state, &group) { lifecycle, now, _ in lifecycle.advance(now: now) }
     }
@@ -237,18 +250,20 @@ extension NodeAgent {
     }
 
     private func discard(_ uid: String) async {
+        lastKnown.forget(uid)
         await runtime.stopPodSandbox(uid)
         await runtime.removePodSandbox(uid)
     }
 
-    private func remove(
+    func remove(
         _ uid: String, _ state: inout AgentState, _ group: inout DiscardingTaskGroup
     ) {
+        lastKnown.forget(uid)
         apply(uid, &state, &group) { lifecycle, now, _ in lifecycle.objectRemoved(now: now) }
         leave(uid, &state, &group)
     }
 
-    private func forget(_ uid: String, _ state: inout AgentState) {
+    func forget(_ uid: String, _ state: inout AgentState) {
         guard let entry = state.pods.removeValue(forKey: uid) else { return }
         entry.timer?.task.cancel()
         tokens.forget(pod: uid)
@@ -266,6 +281,7 @@ extension NodeAgent {
     ) async {
         var found: Set<String> = Set(await runtime.listPodSandboxes().map(\.id))
         found.formUnion(Files.list(runtime.host.directory + "/pods"))
+        found.formUnion(lastKnown.pods.map(\.uid))
         for uid in found.subtracting(uids) { group.addTask { await self.discard(uid) } }
     }
 
@@ -312,15 +328,17 @@ extension NodeAgent {
     private func write(
         _ uid: String, _ state: inout AgentState, _ group: inout DiscardingTaskGroup
     ) {
-        guard let entry = state.pods[uid], !entry.isWriting, !state.isStopping,
-            !entry.lifecycle.isObjectGone
-        else { return }
+        guard let entry = state.pods[uid], !state.isStopping, !entry.lifecycle.isObjectGone else {
+            return
+        }
         var object = entry.object
         crashGuard.run(entry.object) {
             object.status = entry.lifecycle.status(
                 stored: entry.object.status, hostIP: facts.hostIP, wall: .now())
         }
         knownPods.withLock { [object] in $0[uid] = object }
+        lastKnown.save(object)
+        guard !entry.isWriting else { return }
         let isChanged = object.status != entry.object.status
         guard isChanged || (entry.isLeaving && object.finalizers.isEmpty) else { return }
         if entry.isStatic {

@@ -59,6 +59,7 @@ public final class NodeAgent: Sendable {
     let addresses: PodAddresses
     let nodeState: Watched<NodeReporter.State> = Watched(NodeReporter.State())
     let sampler: UsageSampler
+    let lastKnown: LastKnown
     /// The loop's pods by uid, for monitoring and housekeeping.
     let knownPods: Locked<[String: Object]> = Locked([:])
     let sandboxOfPod = Locked<[String: String]>([:])
@@ -72,6 +73,7 @@ public final class NodeAgent: Sendable {
         sampler = UsageSampler(runtime: runtime, nodeName: configuration.nodeName)
         probes = ProbeRunner(runtime: runtime, group: runtime.host.group)
         try? Files.makeDirectories(configuration.directory)
+        lastKnown = LastKnown(directory: configuration.directory + "/last-known")
         var facts = HostFacts.read(directory: configuration.directory)
         facts.hostIP = runtime.host.address
         facts.settings = configuration.settings
@@ -97,7 +99,8 @@ public final class NodeAgent: Sendable {
             runtime: runtime, storageDirectory: storage.directory, labels: configuration.labels,
             register: configuration.register, annotations: portAnnotations)
         let watcher = PodWatcher(
-            store: store, nodeName: configuration.nodeName, mailbox: mailbox)
+            store: store, nodeName: configuration.nodeName, mailbox: mailbox,
+            isServerAway: lastKnown.isServerAway)
         await withTaskCancellationHandler {
             await withDiscardingTaskGroup { group in
                 group.addTask { await reporter.run() }
@@ -109,6 +112,7 @@ public final class NodeAgent: Sendable {
                     await self.periodically { self.readStaticPods(&manifests) }
                 }
                 group.addTask { await watcher.run() }
+                group.addTask { await self.keepLastKnown() }
                 group.addTask { await self.mirrors.run() }
                 group.addTask { await self.addresses.run { self.knownPods.withLock { $0 } } }
                 group.addTask { await self.relievePressure() }

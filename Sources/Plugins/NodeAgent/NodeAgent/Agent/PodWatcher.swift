@@ -11,6 +11,7 @@ struct PodWatcher: Sendable {
     let store: any Store
     let nodeName: String
     let mailbox: Mailbox<AgentMessage>
+    let isServerAway: Locked<Bool>
 
     func run() async {
         while !Task.isCancelled {
@@ -23,7 +24,15 @@ struct PodWatcher: Sendable {
     }
 
     private func list() async throws(StoreError) -> Int64 {
-        let response = try await store.range(RangeRequest(ResourceKind.pod.prefix(namespace: nil)))
+        mailbox.post(.listing)
+        let response: RangeResponse
+        do {
+            response = try await store.range(RangeRequest(ResourceKind.pod.prefix(namespace: nil)))
+        } catch {
+            isServerAway.withLock { $0 = true }
+            throw error
+        }
+        isServerAway.withLock { $0 = false }
         var uids: Set<String> = []
         let pods: [Object] = response.keyValues.compactMap(own)
         func isAdmitted(_ pod: Object) -> Bool { pod.status["startTime"] != nil }

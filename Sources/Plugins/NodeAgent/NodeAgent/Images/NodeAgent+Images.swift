@@ -71,7 +71,7 @@ extension NodeAgent {
         for reference in CoreV1.Pod(pod).spec.imagePullSecrets where !reference.name.isEmpty {
             let problem: String
             do throws(RuntimeError) {
-                let secret: Object = try await access.require(
+                let secret: Object = try await access(for: pod).require(
                     .secret, namespace: pod.namespace, name: reference.name)
                 if let entries = RegistryLogin.entries(of: secret) {
                     logins += entries

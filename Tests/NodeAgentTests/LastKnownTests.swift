@@ -1,0 +1,83 @@
+import Basics
+import Documents
+import Glibc
+import Host
+import Kinds
+import Objects
+import PodRuntime
+import Store
+import Testing
+
+@Suite(.timeLimit(.minutes(2))) final class LastKnownTests {
+    private let directory = "/tmp/martlet-known-\(UInt64.random(in: .min ... .max))"
+    private let store = FakeStore()
+    private let secret = Object(
+        kind: .secret,
+        json: [
+            "apiVersion": "v1", "kind": "Secret",
+            "metadata": ["name": "s", "namespace": "default"], "data": ["k": "dg=="],
+        ])
+
+    deinit { Files.remove(directory) }
+
+    private func read(_ known: LastKnown, for uid: String) async throws(StoreError) -> JSON? {
+        try await ObjectAccess(store: store).remembering(in: known, for: uid).get(secret.key)?.json
+    }
+
+    /// Two pods that have read the Secret.
+    private func filled() async throws -> LastKnown {
+        _ = await ObjectAccess(store: store).put(secret)
+        let known = LastKnown(directory: directory)
+        for uid in ["a", "b"] {
+            known.track(uid)
+            known.save(PodBuilder.pod(uid, uid: uid))
+            #expect(try await read(known, for: uid) == secret.json)
+        }
+        try known.flush()
+        return known
+    }
+
+    @Test(arguments: [FakeStore.Outage.failing(StoreError(.unavailable, "down")), .silent])
+    func theNextAgentRepeatsTheLastAnswer(outage: FakeStore.Outage) async throws {
+        _ = try await filled()
+        store.state.withLock { $0.outage = outage }
+        let known = LastKnown(directory: directory)
+        #expect(known.pods.map(\.json) == ["a", "b"].map { PodBuilder.pod($0, uid: $0).json })
+        #expect(try await read(known, for: "a") == secret.json)
+    }
+
+    @Test func theStoreWinsWhileItAnswers() async throws {
+        let known = try await filled()
+        store.state.withLock { $0.outage = .failing(.permissionDenied) }
+        await #expect(throws: StoreError.permissionDenied) { try await read(known, for: "a") }
+        store.state.withLock { $0.outage = nil }
+        _ = try await store.commit(CommitRequest(mutations: [.delete(key: secret.key)]))
+        #expect(try await read(known, for: "a") == nil)
+        store.state.withLock { $0.outage = .failing(StoreError(.unavailable, "down")) }
+        #expect(try await read(known, for: "b") == nil)
+    }
+
+    @Test func aSecretIsPrivateAndGoesWithItsLastPod() async throws {
+        let known = try await filled()
+        for name in Files.list(directory) + ["."] {
+            var status = stat()
+            #expect(unsafe stat(directory + "/" + name, &status) == 0)
+            #expect(status.st_mode & 0o077 == 0)
+        }
+        known.forget("a")
+        _ = try await read(known, for: "a")
+        try known.flush()
+        #expect(Files.list(directory).map { $0.prefix(5) } == ["pod-b", "read-"])
+        known.release("b")
+        try known.flush()
+        #expect(Files.list(directory) == ["pod-b"])
+    }
+
+    @Test func damagedFilesAreDroppedWithWhatTheyNeeded() async throws {
+        _ = try await filled()
+        for name in ["pod-a", "pod-b", ".new"] { try Files.write([], to: directory + "/" + name) }
+        let known = LastKnown(directory: directory)
+        try known.flush()
+        #expect(known.pods.isEmpty && Files.list(directory).isEmpty)
+    }
+}
