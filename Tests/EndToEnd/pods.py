@@ -122,7 +122,7 @@ class SharedPodTests(PodTools):
                                    volumeMounts=[mount("p", "/p")]),
                 securityContext={"runAsUser": 4100},
                 volumes=[{"name": "p", "projected": {"defaultMode": 0o400, "sources": sources}}]))
-        self.assertEqual(self.output("paths"), "v\nv\n400 4100\n")
+        self.assertEqual(self.output("paths"), "v\nv\n600 4100\n")
 
     def test_a_followed_log_ends_at_its_byte_limit(self):
         self.create(pod("talker", container("echo hello; " + IDLE)))

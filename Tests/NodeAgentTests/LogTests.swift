@@ -22,6 +22,12 @@ import Testing
         #expect(text(LogOptions()) == "one\ntwo-other\nend\n")
     }
 
+    @Test func aTailDoesNotGrowWithTheLog() throws {
+        let now = WallTime(seconds: 0)
+        #expect(text(try LogOptions(query: "tailLines=1", now: now)) == "one\n")
+        #expect(text(try LogOptions(query: "tailLines=1&follow=true", now: now)).hasSuffix("end\n"))
+    }
+
     @Test func stampsLinesOnce() throws {
         let options = try LogOptions(query: "timestamps=true", now: WallTime(seconds: 0))
         let lines = text(options).split(separator: "\n")

@@ -85,6 +85,37 @@ import Views
         #expect(value == (text.hasPrefix("-") ? "0" : "1"))
     }
 
+    @Test func theRuntimeLearnsAPodsMetadataAndPriority() {
+        var pod: Object = PodBuilder.pod("p", more: ["priorityClassName": "system-node-critical"])
+        pod.setLabel("io.kubernetes.pod.uid", "forged")
+        var sandbox = SandboxConfiguration(
+            uid: "u", namespace: "n", name: "p", usesHostNetwork: false)
+        sandbox.pod = pod.json
+        let mapping = CRIMapping(
+            owner: "o", nodeDirectory: "/n", cgroups: PodCgroups(name: "n", isPrivate: false),
+            memoryBytes: 0)
+        let config = mapping.sandbox(sandbox, attempt: 0)
+        #expect(config.annotations["b"] == "2" && config.labels["app"] == "web")
+        #expect(config.labels["io.kubernetes.pod.uid"] == "u")
+        let container = ContainerConfiguration(
+            name: "c", attempt: 0, image: "i", command: [], arguments: [])
+        #expect(mapping.container(container, in: sandbox).linux.resources.oomScoreAdj == -997)
+    }
+
+    @Test func deferredResizesGoByPriorityThenClassThenAge() {
+        let ranks: [(Int64, JSON, JSON)] = [
+            (9, "Burstable", "2026-01-04T00:00:00Z"), (0, "Guaranteed", "2026-01-03T00:00:00Z"),
+            (0, "Burstable", "2026-01-01T00:00:00Z"), (0, "Burstable", "2026-01-02T00:00:00Z"),
+        ]
+        let pods: [Object] = ranks.enumerated().map { index, rank in
+            var pod = PodBuilder.pod("p", uid: "\(9 - index)", more: ["priority": .integer(rank.0)])
+            let condition: JSON = ["type": "PodResizePending", "lastTransitionTime": rank.2]
+            pod.status = ["qosClass": rank.1, "conditions": [condition]]
+            return pod
+        }
+        #expect(PodAdmission.resizeOrder(pods.reversed()).map(\.uid) == pods.map(\.uid))
+    }
+
     @Test func badModesAndRunawayVariablesAreErrors() {
         let facts: PodFacts = PodBuilder.facts(PodBuilder.pod("p"))
         let volume: JSON = ["downwardAPI": ["defaultMode": -1]]

@@ -28,6 +28,32 @@ import Testing
         #expect(Probe(["periodSeconds": 1]) == nil)
     }
 
+    @Test func aProbeThatCannotRunRestartsNothing() {
+        var driver = Driver(pod(["livenessProbe": ["exec": ["command": ["missing"]]]]))
+        _ = driver.begin()
+        #expect(driver.started("c").probes == [.liveness])
+        for _ in 0..<5 {
+            let actions = driver.lifecycle.probeErrored(
+                "c", id: "c0", kind: .liveness, message: "x", now: driver.now)
+            #expect(actions.events == ["Unhealthy"] && actions.stops.isEmpty)
+            #expect(driver.pass(10_000).probes == [.liveness])
+        }
+    }
+
+    @Test func aRestartShowsThePreviousStateUntilItHasSucceeded() {
+        var driver = Driver(pod([:]))
+        func state() -> JSON? { driver.status()["containerStatuses"]?[0]?["state"] }
+        _ = driver.begin()
+        _ = driver.started("c")
+        #expect(driver.exited("c", code: 1).starts == ["c1"])
+        #expect(state()?["terminated"]?["exitCode"] == 1 && driver.status()["phase"] == "Running")
+        _ = driver.started("c", attempt: 1)
+        #expect(state()?["running"] != nil)
+        _ = driver.exited("c", attempt: 1, code: 1)
+        #expect(driver.pass(10_000).starts == ["c2"])
+        #expect(state()?["waiting"]?["reason"] == "CrashLoopBackOff")
+    }
+
     @Test func readinessDecidesReady() {
         var driver = Driver(
             pod(["readinessProbe": ["tcpSocket": ["port": 80], "initialDelaySeconds": 2]]))

@@ -51,7 +51,8 @@ public struct CRIMapping: Sendable {
         config.metadata.namespace = sandbox.namespace
         config.metadata.uid = sandbox.uid
         config.metadata.attempt = attempt
-        config.labels = labels(sandbox)
+        config.labels = pod.metadata.labels.merging(labels(sandbox)) { _, own in own }
+        config.annotations = pod.metadata.annotations
         config.logDirectory = directory(sandbox).path + "/logs"
         config.dnsConfig.servers = sandbox.resolver.nameservers
         config.dnsConfig.searches = sandbox.resolver.searches
@@ -136,7 +137,8 @@ public struct CRIMapping: Sendable {
         result.cpuQuota = limits.cpuQuota
         result.memoryLimitInBytes = limits.memoryBytes
         switch pod.status.qosClass {
-        case "Guaranteed": result.oomScoreAdj = -997
+        case _ where pod.spec.priorityClassName == "system-node-critical", "Guaranteed":
+            result.oomScoreAdj = -997
         case "BestEffort": result.oomScoreAdj = 1_000
         default:
             let permille: Int64 = request("memory").value / max(1, memoryBytes / 1_000)

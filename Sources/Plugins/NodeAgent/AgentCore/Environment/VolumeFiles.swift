@@ -54,7 +54,10 @@ public enum VolumeFiles {
                 var file = VolumeFile(
                     path: try checked(part["path"]?.stringValue ?? ""), content: Bytes(token.utf8),
                     mode: try checkedMode(projected["defaultMode"], or: defaultMode))
-                file.owner = commonUser(of: CoreV1.Pod(facts.pod).spec)
+                let spec: CoreV1.PodSpec = CoreV1.Pod(facts.pod).spec
+                file.owner = commonUser(of: spec)
+                // A token is private once it is known who reads it. The fsGroup gets access later.
+                if file.owner != nil || spec.securityContext.fsGroup != nil { file.mode = 0o600 }
                 files.append(file)
             } else {
                 let kind = source.objectValue?.keys.first ?? "?"

@@ -52,6 +52,20 @@ public enum PodAdmission {
         return UnsupportedFields.unenforcedConfinement(of: Object(kind: .pod, json: part.json))
     }
 
+    /// The order in which deferred resizes get room: by priority, then Guaranteed pods, then the
+    /// one that has waited longest.
+    public static func resizeOrder(_ pods: [Object]) -> [Object] {
+        func rank(_ object: Object) -> (Int64, Int, Int64, String) {
+            let pod = CoreV1.Pod(object)
+            let pending = pod.status.conditions.first { $0.type == "PodResizePending" }
+            return (
+                ~(pod.spec.priority ?? 0), pod.status.qosClass == "Guaranteed" ? 0 : 1,
+                pending?.lastTransitionTime?.seconds ?? .max, object.uid
+            )
+        }
+        return pods.sorted { rank($0) < rank($1) }
+    }
+
     /// The Pod Security level that a Namespace enforces; nil if it allows everything.
     public static func enforcedLevel(of namespace: Object) -> String? {
         let level: String? = namespace.label("pod-security.kubernetes.io/enforce")

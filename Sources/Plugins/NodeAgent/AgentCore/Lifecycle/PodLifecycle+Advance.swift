@@ -223,6 +223,9 @@ extension PodLifecycle {
         } else if let retryAt = record.retryAt, retryAt > now {
             return showPullBackOff(index, now)
         }
+        if record.hasRun, record.retryAt != nil, records[index].lastTermination != nil {
+            replaced[index] = record
+        }
         if record.hasRun, record.restartCount < Int32.max { records[index].restartCount += 1 }
         records[index].image = record.description.image
         records[index].isOutdated = false

@@ -237,6 +237,18 @@ extension PodLifecycle {
         return actions + advance(now: now)
     }
 
+    /// A probe that could not be run counts neither as a success nor as a failure.
+    public mutating func probeErrored(
+        _ name: String, id: String, kind: Probe.Kind, message: String, now: MonotonicTime
+    ) -> [PodAction] {
+        guard let index = index(name), records[index].runningID == id else { return [] }
+        records[index].probes[kind]?.discard(now: now)
+        let event = PodEvent(
+            "Unhealthy", "\(kind.rawValue) probe errored: \(message)", container: name,
+            isWarning: true)
+        return (records[index].isStopping ? [] : [.event(event)]) + advance(now: now)
+    }
+
     private mutating func decide(
         _ index: Int, _ kind: Probe.Kind, _ succeeded: Bool, _ now: MonotonicTime
     ) -> [PodAction] {

@@ -42,7 +42,7 @@ public struct PodLifecycle: Sendable {
     var isEvictedForPressure: Bool = false
     /// A `RestartAllContainers` rule has matched, and containers are being stopped.
     var isRestartingAll: Bool = false
-    /// Containers that ended for a new image, by index. As with a kubelet, the status shows
+    /// Containers that are being restarted, by index. As with a kubelet, the status shows
     /// them until their successors have started or failed to.
     var replaced: [Int: ContainerRecord] = [:]
     public var allocated: PodSize

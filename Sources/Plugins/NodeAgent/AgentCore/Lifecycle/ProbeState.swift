@@ -45,6 +45,14 @@ public struct ProbeState: Sendable, Hashable {
         return isNew
     }
 
+    /// Ends a run that has no result.
+    mutating func discard(now: MonotonicTime) {
+        isInFlight = false
+        if due <= now {
+            due = now.advanced(milliseconds: probe.periodSeconds.secondsAsMilliseconds)
+        }
+    }
+
     /// Takes up a readiness that an earlier agent found.
     public mutating func assume() {
         verdict = true

@@ -56,7 +56,11 @@ extension NodeAgent {
                     timeoutSeconds: probe.timeoutSeconds, container: container,
                     id: id, podIP: podIP)
                 self.report(uid) { lifecycle, now, _ in
-                    lifecycle.probeFinished(
+                    if outcome.isError {
+                        return lifecycle.probeErrored(
+                            name, id: id, kind: kind, message: outcome.output, now: now)
+                    }
+                    return lifecycle.probeFinished(
                         name, id: id, kind: kind, succeeded: outcome.succeeded,
                         output: outcome.output, now: now)
                 }

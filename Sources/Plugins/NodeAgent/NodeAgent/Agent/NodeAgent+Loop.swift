@@ -214,8 +214,9 @@ extension NodeAgent {
     }
 
     private func retryResizes(_ state: inout AgentState, _ group: inout DiscardingTaskGroup) {
-        for (uid, entry) in state.pods where entry.lifecycle.wantsResize {
-            apply(uid, &state, &group) { _, _, _ in [] }
+        let waiting: [Object] = state.pods.values.filter(\.lifecycle.wantsResize).map(\.object)
+        for pod in PodAdmission.resizeOrder(waiting) {
+            apply(pod.uid, &state, &group) { _, _, _ in [] }
         }
     }
 

@@ -14,6 +14,8 @@ struct ProbeRunner: Sendable {
     struct Outcome: Sendable {
         var succeeded: Bool
         var output: String
+        /// The runtime could not run the command, which says nothing about the container.
+        var isError: Bool = false
     }
 
     let runtime: any ContainerRuntime
@@ -91,7 +93,7 @@ struct ProbeRunner: Sendable {
             let output = String(result.output.prefix(10_240))
             return Outcome(succeeded: result.code == 0, output: output)
         } catch {
-            return Outcome(succeeded: false, output: error.message)
+            return Outcome(succeeded: false, output: error.message, isError: true)
         }
     }
 

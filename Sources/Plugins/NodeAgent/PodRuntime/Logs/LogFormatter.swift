@@ -5,23 +5,27 @@ public struct LogFormatter: Sendable {
     private let options: LogOptions
     private var pending = Bytes()
     private var left: Int64?
+    /// The log may grow after its tail was found.
+    private var recordsLeft: Int64
     /// Streams in the middle of a line, so that its parts get one timestamp.
     private var isInsideLine: [String: Bool] = [:]
 
     public init(_ options: LogOptions) {
         self.options = options
         left = options.limitBytes
+        recordsLeft = options.isFollowing ? .max : options.tailLines ?? .max
     }
 
     /// Whether the client has all the bytes it wanted.
-    public var isFull: Bool { left == 0 }
+    public var isFull: Bool { left == 0 || recordsLeft == 0 }
 
     /// Takes more of a log file; answers what the client gets for it.
     public mutating func take(_ bytes: some Sequence<UInt8>) -> Bytes {
         pending.append(contentsOf: bytes)
         var output = Bytes()
         var start = pending.startIndex
-        while let end = pending[start...].firstIndex(of: UInt8(ascii: "\n")) {
+        while recordsLeft != 0, let end = pending[start...].firstIndex(of: UInt8(ascii: "\n")) {
+            recordsLeft -= 1
             if let record = CRILogRecord(pending[start..<end]) { append(record, to: &output) }
             start = end + 1
         }
