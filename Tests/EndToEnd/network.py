@@ -145,6 +145,7 @@ class Upstream:
         soa = record(6, b"\xc0\x0c" * 2 + b"\0\0\1\0" * 5)
         return {
             "silent": [],
+            "lossy": [reply([7])] if self.asked.count("lossy") > 1 else [],
             "missing": [reply(flags=0x8183, authority=soa)],
             "large": [reply(range(200)) if is_tcp else reply(flags=0x8380)],
             "noisy": [b"junk", reply([66], ident=bytes([query[0] ^ 1, 0])), reply([7])],

@@ -83,6 +83,7 @@ class ClusterDNS(unittest.TestCase):
         self.assertEqual(counts, [1, 1, 0])
         self.assertEqual(len(records("large.test")), 200)
         self.assertEqual(records("noisy.test"), ["192.0.2.7"])
+        self.assertEqual(records("lossy.test"), ["192.0.2.7"])
         self.assertIn("SERVFAIL", dig("silent.test"))
 
     def test_malformed_requests_are_rejected(self):

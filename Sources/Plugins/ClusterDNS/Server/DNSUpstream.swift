@@ -29,6 +29,17 @@ public struct DNSUpstream: Sendable, Hashable, CustomStringConvertible {
         }
     }
 
+    /// The servers that a host's resolver files name, given a way to read them.
+    ///
+    /// The stub of systemd-resolved is passed over: it answers from the host's own `/etc/hosts`,
+    /// and does not forward names under `.local`.
+    public static func ofHost(read: (String) -> String?) -> [DNSUpstream] {
+        let named: [DNSUpstream] = all(inResolverFile: read("/etc/resolv.conf") ?? "")
+        guard named == [DNSUpstream("127.0.0.53")] else { return named }
+        let behind = all(inResolverFile: read("/run/systemd/resolve/resolv.conf") ?? "")
+        return behind.isEmpty ? named : behind
+    }
+
     public var description: String {
         address.isIPv6 ? "[\(address)]:\(port)" : "\(address):\(port)"
     }

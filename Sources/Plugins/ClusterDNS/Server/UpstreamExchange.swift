@@ -7,6 +7,8 @@ final class UpstreamExchange: ChannelInboundHandler, Sendable {
     typealias InboundIn = Bytes
 
     private static let timeout: TimeAmount = .seconds(2)
+    /// A datagram is sent again at these times. An answer to any copy counts.
+    private static let repeats: [TimeAmount] = [.milliseconds(500), .milliseconds(1200)]
 
     private let query: DNSMessage
     private let promise: EventLoopPromise<DNSMessage>
@@ -56,6 +58,12 @@ final class UpstreamExchange: ChannelInboundHandler, Sendable {
                 decoder, UpstreamExchange(query: query, promise: promise))
             channel.writeAndFlush(isTCP ? DNSFraming.frame(bytes) : ByteBuffer(bytes: bytes))
                 .cascadeFailure(to: promise)
+            for delay in isTCP ? [] : repeats {
+                let again: Scheduled<Void> = loop.scheduleTask(in: delay) {
+                    channel.writeAndFlush(ByteBuffer(bytes: bytes), promise: nil)
+                }
+                promise.futureResult.whenComplete { _ in again.cancel() }
+            }
         }.cascadeFailure(to: promise)
         return promise.futureResult.always { _ in deadline.cancel() }
     }

@@ -110,6 +110,6 @@ package struct RangeSelection {
 
 extension DNSUpstream {
     package static func ofHost() -> [DNSUpstream] {
-        all(inResolverFile: (try? Files.loadText("/etc/resolv.conf")) ?? "")
+        ofHost { try? Files.loadText($0) }
     }
 }
