@@ -4,6 +4,7 @@ import base64
 import json
 import pathlib
 import re
+import socket
 import time
 
 from cluster import wait_for
@@ -142,6 +143,22 @@ class SharedPodTests(PodTools):
         self.cluster.kubectl("delete", "pod", "probed", "--grace-period=500", "--wait=false")
         self.event("probed", "Killing")
         self.cluster.kubectl("delete", "pod", "probed", "--grace-period=1")
+
+    def test_probes_do_not_reach_the_loopback_of_the_host(self):
+        private = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        port = private.getsockname()[1]
+
+        def probed(name, check, **fields):
+            main = container(IDLE, readinessProbe={**check, "periodSeconds": 1})
+            self.addCleanup(self.cluster.kubectl, "delete", "pod", name, "--wait=false")
+            return pod(name, main, **fields)
+        self.create(probed("by-name", {"httpGet": {"host": "localhost", "port": port}}),
+                    probed("by-zeros", {"tcpSocket": {"host": "0.0.0.0", "port": port}}),
+                    probed("on-host", {"tcpSocket": {"host": "127.0.0.1", "port": port}},
+                           hostNetwork=True))
+        for name in "by-name", "by-zeros":
+            self.event(name, "addresses are not allowed")
+        self.ready("on-host")
 
     def test_usage_statistics(self):
         def get(path):

@@ -12,6 +12,8 @@ import extension_server
 from api_client import Client
 from cluster import Cluster, run, wait_for
 from extension_server import Server, add, patched
+from ingress_objects import BACKEND_ADDRESS
+from network import require_isolated_root
 from pods import IDLE, PodTools, container, mount, pod, resource
 
 REGISTRY = "/apis/admissionregistration.k8s.io/v1/"
@@ -289,6 +291,12 @@ class Extensions(PodTools, unittest.TestCase):
         return self.kubectl("create", "token", name).out.strip()
 
     def test_an_aggregated_api(self):
+        require_isolated_root()
+        run(["ip", "address", "replace", BACKEND_ADDRESS + "/32", "dev", "lo"])
+        self.server = Server(self.pair, ("0.0.0.0", 0))
+        self.server.start()
+        self.addCleanup(self.server.server_close)
+        self.addCleanup(self.server.shutdown)
         trust = "/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication"
         self.api.until(trust, 200)
         self.server.tls.load_verify_locations(
@@ -304,6 +312,9 @@ class Extensions(PodTools, unittest.TestCase):
         self.assertIn("deployments", self.kubectl("api-resources", check=False).out)
         self.create(resource("Service", "api", spec={
             "type": "ExternalName", "externalName": "localhost"}))
+        wait_for("its status", lambda: "are not allowed" in str(self.read(f"{SERVICES}/{name}")))
+        self.kubectl("-n", "default", "patch", "service", "api", "-p",
+                     json.dumps({"spec": {"externalName": BACKEND_ADDRESS}}))
         self.kubectl("wait", "--for=condition=Available", "apiservice/" + name)
         self.assertEqual(self.kubectl("api-resources", "--api-group=metrics.k8s.io", "-oname").out,
                          "echoes.metrics.k8s.io\n")

@@ -7,7 +7,7 @@ import signal
 import unittest
 from unittest import mock
 
-from cluster import BINARIES, MARTLET, Cluster, run
+from cluster import BINARIES, MARTLET, Cluster, run, wait_for
 from pods import IDLE, PodTools, SharedPodTests, container, mount, pod
 
 HEALTH_SERVER = """
@@ -220,6 +220,20 @@ class WithoutRoot(PodTools, unittest.TestCase):
         first, second = self.output("on-1"), self.output("on-2")
         self.assertRegex(first, r"^127\.")
         self.assertNotEqual(first, second)
+
+        pathlib.Path(self.cluster.scratch, "page").write_text("served")
+        server = container(f"exec busybox httpd -f -p $POD_IP:8000 -h {self.cluster.scratch}",
+                           readinessProbe={"tcpSocket": {"port": 8000}, "periodSeconds": 1})
+        self.create(pod("web", server))
+        self.cluster.kubectl("label", "pod", "web", "app=web")
+        self.cluster.kubectl("expose", "pod", "web", "--port=8000")
+        self.cluster.kubectl("create", "ingress", "web", "--rule=/*=web:8000")
+        self.ready("web")
+        self.assertIn("served", self.cluster.kubectl(
+            "get", "--raw", "/api/v1/namespaces/default/pods/web:8000/proxy/page").out)
+        wait_for("the ingress", lambda: "served" in run(
+            ["curl", "-s", "--noproxy", "*", "http://127.0.0.1:8080/page"]).out)
+
         self.cluster.kubectl("label", "namespace", "default",
                              "pod-security.kubernetes.io/enforce=baseline")
         self.create(pod("unconfined", container("true")))

@@ -30,7 +30,7 @@ struct BackendClientTests {
                 throw StreamRefusal(404, "absent")
             }
             let stream = try await ByteStream.connect(
-                host: "127.0.0.1", port: pod.port, group: group)
+                host: "127.0.0.1", port: pod.port, rule: .unrestricted, group: group)
             dialled.withLock { $0.append(stream) }
             await request.accept().splice(to: stream)
         }

@@ -18,7 +18,7 @@ struct BackendResolver: Sendable {
     func dial(_ backend: Backend) async throws -> ByteStream {
         switch backend {
         case .address(let host, let port):
-            return try await .connect(host: host, port: port, group: Self.group)
+            return try await .connect(host: host, port: port, rule: .forObjects, group: Self.group)
         case .pod(let namespace, let name, _):
             let pod = CoreV1.Pod(try await read(.pod, namespace, name))
             return try await tunnels.require(for: pod).openStream(backend.streamTarget).stream
@@ -52,7 +52,8 @@ struct BackendResolver: Sendable {
         var result: [Backend] = []
         for object in slices.objects.compactMap(\.object) {
             let slice = DiscoveryV1.EndpointSlice(object)
-            guard let number = slice.ports.first(where: { ($0.name ?? "") == chosen.name })?.port
+            guard slice.addressType != "FQDN",
+                let number = slice.ports.first(where: { ($0.name ?? "") == chosen.name })?.port
             else { continue }
             for endpoint in slice.endpoints where endpoint.conditions.ready != false {
                 let target: CoreV1.ObjectReference = endpoint.targetRef

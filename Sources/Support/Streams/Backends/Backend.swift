@@ -6,7 +6,7 @@ public enum Backend: Sendable, Hashable {
     /// A ready endpoint of this Service port, reached through its node's agent.
     case service(namespace: String, name: String, port: Int)
     case pod(namespace: String, name: String, port: Int)
-    /// Dialled directly.
+    /// Dialled directly. `BackendClient` dials any address, so an administrator must choose it.
     case address(host: String, port: Int)
 
     /// Reads the route of a request for `streamTarget`.

@@ -95,7 +95,8 @@ public final class BackendClient: Sendable {
 
     private func channel(to backend: Backend) async throws -> any Channel {
         if case .address(let host, let port) = backend {
-            return try await Sockets.connect(host: host, port: port, group: group())
+            return try await Sockets.connect(
+                host: host, port: port, rule: .unrestricted, group: group())
         }
         guard let dial else { throw HTTPError(.connect, "no route to \(backend.authority)") }
         let remote: ByteStream = try await dial(backend)

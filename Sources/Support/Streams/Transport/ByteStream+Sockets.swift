@@ -4,10 +4,11 @@ public import NIOCore
 import NIOPosix
 
 extension ByteStream {
-    public static func connect(host: String, port: Int, group: any EventLoopGroup) async throws
-        -> ByteStream
+    /// Connects to an address of `host` that the rule allows.
+    public static func connect(host: String, port: Int, rule: DialRule, group: any EventLoopGroup)
+        async throws -> ByteStream
     {
-        try await adopt(try await Sockets.connect(host: host, port: port, group: group))
+        try await adopt(try await Sockets.connect(host: host, port: port, rule: rule, group: group))
     }
 
     /// Takes ownership of a connected socket.
@@ -60,12 +61,13 @@ extension ByteStream {
 
 /// Makes channels that read nothing until a `ByteStream` is installed.
 enum Sockets {
-    static func connect(host: String, port: Int, group: any EventLoopGroup) async throws
-        -> any Channel
+    static func connect(host: String, port: Int, rule: DialRule, group: any EventLoopGroup)
+        async throws -> any Channel
     {
         guard (1...65535).contains(port) else { throw HTTPError(.connect, "invalid port \(port)") }
         let opened: EventLoopFuture<any Channel> = ClientBootstrap(group: group)
-            .channelOption(.autoRead, value: false).connect(host: host, port: port)
+            .channelOption(.autoRead, value: false).channelInitializer(rule.enforce)
+            .connect(host: host, port: port)
         let result: EventLoopPromise<any Channel> = opened.eventLoop.makePromise()
         opened.cascade(to: result)
         do {

@@ -7,6 +7,7 @@ import NIOPosix
 import NIOSSL
 import Objects
 import PodRuntime
+import Streams
 import Views
 
 /// Runs the checks of probes and of lifecycle hooks.
@@ -25,6 +26,8 @@ struct ProbeRunner: Sendable {
         _ check: Probe.Check, timeoutSeconds: Int64, container: ContainerDescription, id: String,
         podIP: String
     ) async -> Outcome {
+        // Only a pod on the host's network may have its probes sent to the host's loopback.
+        let rule: DialRule = podIP == runtime.host.address ? .unrestricted : .forObjects
         switch check {
         case .exec(let command):
             return await exec(command, id, timeoutSeconds)
@@ -35,12 +38,12 @@ struct ProbeRunner: Sendable {
             let target = host.isEmpty ? podIP : host
             let isTLS = scheme.uppercased() == "HTTPS"
             return await http(
-                target, number, Self.target(path), headers, timeoutSeconds, isTLS: isTLS)
+                target, number, Self.target(path), headers, timeoutSeconds, rule, isTLS: isTLS)
         case .tcp(let host, let port):
             guard let number = Self.number(port, container) else {
                 return Outcome(succeeded: false, output: "invalid port")
             }
-            return await tcp(host.isEmpty ? podIP : host, number, timeoutSeconds)
+            return await tcp(host.isEmpty ? podIP : host, number, timeoutSeconds, rule)
         case .grpc(let port, let service):
             guard let number = Self.number(port, container) else {
                 return Outcome(succeeded: false, output: "invalid port")
@@ -97,10 +100,13 @@ struct ProbeRunner: Sendable {
         }
     }
 
-    private func tcp(_ host: String, _ port: Int, _ timeout: Int64) async -> Outcome {
+    private func tcp(_ host: String, _ port: Int, _ timeout: Int64, _ rule: DialRule) async
+        -> Outcome
+    {
         do {
             let channel = try await ClientBootstrap(group: group)
-                .connectTimeout(.seconds(timeout)).connect(host: host, port: port).get()
+                .connectTimeout(.seconds(timeout)).channelInitializer(rule.enforce)
+                .connect(host: host, port: port).get()
             try? await channel.close().get()
             return Outcome(succeeded: true, output: "")
         } catch {
@@ -116,7 +122,7 @@ struct ProbeRunner: Sendable {
     /// certificate: the pod is known by its address.
     private func http(
         _ host: String, _ port: Int, _ path: String, _ headers: [Probe.Header], _ timeout: Int64,
-        isTLS: Bool, redirects: Int = 0
+        _ rule: DialRule, isTLS: Bool, redirects: Int = 0
     ) async -> Outcome {
         let url = "Get \"\(isTLS ? "https" : "http")://\(host):\(port)\(path)\": "
         var request = "GET \(path.isEmpty ? "/" : path) HTTP/1.1\r\n"
@@ -142,7 +148,7 @@ struct ProbeRunner: Sendable {
                                 NIOSSLClientHandler(context: tls, serverHostname: nil))
                         }
                         try pipeline.addHandler(StatusLineHandler(line, channel.eventLoop))
-                    }
+                    }.flatMap { rule.enforce(on: channel) }
                 }
                 .connect(host: host, port: port).get()
             channel.writeAndFlush(ByteBuffer(string: request), promise: nil)
@@ -164,7 +170,8 @@ struct ProbeRunner: Sendable {
                     return Outcome(succeeded: false, output: url + "too many redirects")
                 }
                 return await http(
-                    host, next.port, Self.target(next.path), headers, timeout, isTLS: next.isTLS,
+                    host, next.port, Self.target(next.path), headers, timeout, rule,
+                    isTLS: next.isTLS,
                     redirects: redirects + 1)
             }
             switch code {

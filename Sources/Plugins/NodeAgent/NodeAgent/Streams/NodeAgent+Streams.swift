@@ -56,7 +56,7 @@ extension NodeAgent {
 
     private func dial(_ host: String, port: String, for request: StreamRequest) async throws {
         let backend: ByteStream = try await .connect(
-            host: host, port: Int(port) ?? 0, group: runtime.host.group)
+            host: host, port: Int(port) ?? 0, rule: .forObjects, group: runtime.host.group)
         await request.accept().splice(to: backend)
     }
 
