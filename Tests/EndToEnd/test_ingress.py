@@ -204,6 +204,33 @@ class IngressTests(unittest.TestCase):
             self.assertEqual(self.ask("web")[0], 200)
             self.assertEqual(len(receiver.read(sent)), sent)
 
+    def test_a_client_that_reads_slowly_does_not_time_the_backend_out(self):
+        slow = ingress("slow", "web")
+        slow["metadata"]["annotations"] = {"nginx.ingress.kubernetes.io/proxy-read-timeout": "2"}
+        self.cluster.apply(slow)
+        self.wait_for_status("slow", 200)
+        _, reader, handler = self.manual(host="slow.test")
+        handler.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % FLOOD_BYTES)
+        self.assertEqual(self.head(reader)[0], 200)
+        sent = send_until_blocked(handler.connection)
+        # The clock of the test: a silent backend does time out meanwhile.
+        self.assertEqual(self.head(self.manual(host="slow.test")[1])[0], 504)
+        handler.connection.shutdown(socket.SHUT_WR)
+        self.assertEqual(len(reader.read()), sent)
+
+    def test_http2_clients_are_told_to_continue(self):
+        done = self.curl("http://web.test", "--http2-prior-knowledge", "-i", "-d", "sent",
+                         "-H", "Expect: 100-continue")
+        self.assertRegex(done.out, r"(?s)^HTTP/2 100.*HTTP/2 200.*sent$")
+
+    def test_a_loopback_endpoint_is_not_used(self):
+        private = self.enterContext(socket.create_server(("127.64.0.1", 0)))
+        items = service("local", [private.getsockname()[1]])
+        items[1]["endpoints"] = [{"addresses": ["127.64.0.1"]}]
+        self.cluster.apply(*items, ingress("local", "local"))
+        self.wait_for_event("has the endpoint 127.64.0.1")
+        self.assertEqual(self.ask("local")[0], 503)
+
     def test_a_websocket_outlives_its_route(self):
         self.cluster.apply(ingress("chat", "web"))
         self.wait_for_status("chat", 200)

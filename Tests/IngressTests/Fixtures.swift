@@ -4,6 +4,7 @@ import Ingress
 import Kinds
 import Objects
 import Reconciling
+import Streams
 import Views
 
 func object(_ kind: ResourceKind, _ name: String, _ json: JSON) -> Object {
@@ -26,7 +27,17 @@ func rule(_ host: String, _ path: String, _ service: String, type: String = "Pre
     return ["host": .string(host), "http": ["paths": [entry]]]
 }
 
-func ingress(_ name: String, _ spec: JSON) -> Object { object(.ingress, name, ["spec": spec]) }
+/// The annotations are those of ingress-nginx, without their prefix.
+func ingress(
+    _ name: String, _ spec: JSON, _ annotations: [String: String] = [:], in namespace: String = "n"
+) -> Object {
+    var ingress = object(.ingress, name, ["spec": spec])
+    ingress.metadata["namespace"] = .string(namespace)
+    for (key, value) in annotations.sorted(by: <) {
+        ingress.setAnnotation("nginx.ingress.kubernetes.io/" + key, value)
+    }
+    return ingress
+}
 
 func service(_ name: String, appProtocol: String = "http") -> Object {
     let port: JSON = ["name": "web", "port": 80, "appProtocol": .string(appProtocol)]
@@ -44,17 +55,45 @@ func slice(of service: String, port: Int, conditions: JSON = [:]) -> Object {
     return slice
 }
 
-func makePlan(_ objects: [Object]) -> RoutePlan {
-    var view = ClusterView(kinds: RoutePlan.kinds)
-    _ = view.reset(to: objects, revision: 1)
-    return RoutePlan(view)
+/// Follows objects as the plugin does.
+struct Cluster {
+    var rule = DialRule.unrestricted
+    var plan = RoutePlan()
+    var namespaces: [String: NamespaceRoutes] = [:]
+    var view = ClusterView(kinds: NamespaceObjects.kinds)
+
+    /// Returns the namespaces that had to be compiled.
+    @discardableResult mutating func move(to objects: [Object]) -> [NamespaceRoutes] {
+        let changes = view.reset(to: objects, revision: 1).filter {
+            namespaces[$0.latest.namespace]?.isAffected(by: $0) ?? ($0.kind == .ingress)
+        }
+        return Set(changes.map(\.latest.namespace)).sorted().map { name in
+            let routes = NamespaceRoutes(
+                NamespaceObjects(view, namespace: name), after: namespaces[name], rule: rule)
+            namespaces[name] = routes
+            plan.update(routes)
+            return routes
+        }
+    }
+}
+
+func makePlan(_ objects: [Object], rule: DialRule = .unrestricted) -> RoutePlan {
+    var cluster = Cluster(rule: rule)
+    cluster.move(to: objects)
+    return cluster.plan
 }
 
 extension RoutePlan {
+    func backend(_ host: String, _ path: String) -> Ingress.Backend? {
+        try? router.route(host: host, path: Bytes(path.utf8))
+    }
+
     /// The name of the Service that gets the request.
     func target(_ host: String, _ path: String) -> String? {
-        router.route(host: host, path: Bytes(path.utf8)).map {
-            String(router.backends[$0].name.dropFirst(2).prefix { $0 != ":" })
+        backend(host, path).map {
+            $0.isClosed ? "closed" : String($0.name.dropFirst(2).prefix { $0 != ":" })
         }
     }
+
+    func warnings(_ reason: String) -> [EventRecord] { warnings.filter { $0.reason == reason } }
 }

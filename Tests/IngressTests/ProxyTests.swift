@@ -109,6 +109,19 @@ struct ProxyTests {
         }
     }
 
+    @Test func `A response has a date and a server, the backend's if it sends them`() async throws {
+        #expect(httpDate(seconds: 784_111_777) == "Sun, 06 Nov 1994 08:49:37 GMT")
+        try await withProxy("http") { request, writer in
+            let own: HTTPHeaders = ["date": "then", "server": "own"]
+            writer.respond(status: 200, headers: request.head.path == "/own" ? own : [:])
+        } _: { setup in
+            let plain = try await setup.client.request(HTTPClientRequest(target: "/")).headers
+            #expect(plain["server"] == "martlet" && plain["date"]?.hasSuffix(" GMT") == true)
+            let own = try await setup.client.request(HTTPClientRequest(target: "/own")).headers
+            #expect(own.all("server") == ["own"] && own.all("date") == ["then"])
+        }
+    }
+
     @Test(arguments: ["", "GET / HTTP/1.1\r\nHo", "PUT / HTTP/1.0\r\nContent-Length: 9\r\n\r\n"])
     func `A client that stops sending is disconnected`(start: String) async throws {
         try await withProxy("http") { _, _ in

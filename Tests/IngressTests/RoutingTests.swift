@@ -4,6 +4,7 @@ import Ingress
 import Kinds
 import Objects
 import Reconciling
+import Streams
 import Testing
 
 struct RoutingTests {
@@ -55,7 +56,8 @@ struct RoutingTests {
         for name in ["alias", "foreign", "martlet", "unknown"] {
             objects.append(ingress(name, ["ingressClassName": .string(name)]))
         }
-        #expect(makePlan(objects).ingresses.map(\.name) == ["alias", "martlet", "none"])
+        var cluster = Cluster()
+        #expect(cluster.move(to: objects).map(\.servedNames) == [["alias", "martlet", "none"]])
     }
 
     @Test func `Terminating endpoints serve only when none is ready`() {
@@ -65,9 +67,19 @@ struct RoutingTests {
             slice(of: "s", port: 2, conditions: ["ready": false]), slice(of: "s", port: 70_000),
             slice(of: "s", port: 3, conditions: ending), slice(of: "t", port: 5),
         ]
-        #expect(makePlan(objects).router.backends[0].endpoints.map(\.port) == [3])
+        #expect(makePlan(objects).backend("h", "/")?.endpoints.map(\.port) == [3])
         objects.append(slice(of: "s", port: 4))
-        #expect(makePlan(objects).router.backends[0].endpoints.map(\.port) == [4])
+        #expect(makePlan(objects).backend("h", "/")?.endpoints.map(\.port) == [4])
+    }
+
+    @Test func `Loopback endpoints and slices of names are not used`() {
+        let objects = [ingress("i", ["defaultBackend": backend("s")]), service("s")]
+        var local = slice(of: "s", port: 2)
+        let plan = makePlan(objects + [local], rule: DialRule(exempt: []))
+        #expect(plan.backend("h", "/")?.endpoints == [])
+        #expect(plan.warnings.map(\.reason) == ["ForbiddenEndpoint"])
+        local.json["addressType"] = "FQDN"
+        #expect(makePlan(objects + [local]).backend("h", "/")?.endpoints == [])
     }
 
     @Test func `Each problem is named`() {
@@ -97,8 +109,7 @@ struct RoutingTests {
         var guarded = ingress("a", ["rules": [rule("h", pattern, "guarded")]])
         guarded.setAnnotation("nginx.ingress.kubernetes.io/use-regex", "true")
         let plan = makePlan([guarded, ingress("b", ["rules": [rule("h", "/", "open")]])])
-        let index = try #require(plan.router.route(host: "h", path: Bytes(path.utf8)))
-        #expect(plan.router.backends[index].isClosed == isClosed)
+        #expect(try #require(plan.backend("h", path)).isClosed == isClosed)
     }
 
     @Test(arguments: ["use-regex", "rewrite-target"])
@@ -109,7 +120,8 @@ struct RoutingTests {
     }
 
     @Test func `Only changes to backends need a new plan`() {
-        let plan = makePlan([ingress("i", ["defaultBackend": backend("s")])])
+        var cluster = Cluster()
+        let plan = cluster.move(to: [ingress("i", ["defaultBackend": backend("s")])])[0]
         let (used, unused) = (slice(of: "s", port: 2), slice(of: "t", port: 2))
         #expect(plan.isAffected(by: Change(old: nil, new: service("s"))))
         #expect(plan.isAffected(by: Change(old: used, new: unused)))

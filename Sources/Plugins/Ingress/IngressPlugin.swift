@@ -1,8 +1,10 @@
 import Basics
 import HTTP
+import Kinds
 public import Logging
 public import NIOCore
 public import ObjectCache
+import Objects
 import Reconciling
 public import Store
 
@@ -83,6 +85,7 @@ public struct IngressPlugin: Sendable {
         let status = StatusWriter(
             store: store, hosts: listeners.isEmpty ? [] : options.statusAddresses,
             ports: [port, tlsPort].compactMap { $0 }, log: log)
+        let compiler = RouteCompiler()
         let routeWarnings = Locked<[EventRecord]>([])
         let (wakeUps, wake) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         await withDiscardingTaskGroup { tasks in
@@ -95,27 +98,35 @@ public struct IngressPlugin: Sendable {
             tasks.addTask {
                 var writer = WarningWriter(store: store, hostName: options.hostName, log: log)
                 for await _ in wakeUps {
-                    await status.write()
+                    if await status.write() { wake.yield() }
                     let warnings = await secrets.warnings + routeWarnings.withLock { $0 }
                     await writer.report(warnings, now: .now())
                 }
             }
-            var current: RoutePlan?
-            await ViewFollower(cache: cache, kinds: RoutePlan.kinds).run { view, changes in
-                if let current, !changes.contains(where: current.isAffected) { return }
-                let plan = RoutePlan(view, tlsPort: tlsPort)
-                await proxy.update(plan.router)
-                await secrets.follow(plan)
-                await status.plan(view, served: plan.ingresses)
-                routeWarnings.withLock { $0 = plan.warnings }
-                wake.yield()
-                if current == nil { await accept(after: secrets) }
-                current = plan
+            tasks.addTask {
+                var plan = RoutePlan(tlsPort: tlsPort)
+                var isAccepting = false
+                for await _ in compiler.results {
+                    let (results, isComplete) = compiler.takeResults()
+                    for routes in results { plan.update(routes) }
+                    await proxy.update(plan.router)
+                    await secrets.follow(results)
+                    await status.plan(results)
+                    routeWarnings.withLock { [warnings = plan.warnings] in $0 = warnings }
+                    wake.yield()
+                    if isComplete, !isAccepting { await accept(after: secrets) }
+                    isAccepting = isComplete
+                }
+            }
+            await ViewFollower(cache: cache, kinds: NamespaceObjects.kinds).run { view, changes in
+                compiler.observe(view, changes)
+                await status.planClass(among: view.all(.ingressClass))
             }
         }
         for listener in listeners { try? await listener.close().get() }
         await proxy.drain()
-        await secrets.follow(nil)
+        await secrets.stop()
+        await compiler.stop()
     }
 
     /// After a restart, clients wait for routes and certificates instead of getting wrong ones.

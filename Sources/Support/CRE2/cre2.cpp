@@ -4,9 +4,17 @@
 
 #include <vector>
 
-void *martlet_re2_new(const char *pattern, size_t length) {
-    return new RE2(re2::StringPiece(pattern, length), RE2::Quiet);
+void *martlet_re2_new(const char *pattern, size_t length, long memory) {
+    RE2::Options options(RE2::Quiet);
+    options.set_max_mem(memory);
+    return new RE2(re2::StringPiece(pattern, length), options);
 }
+
+bool martlet_re2_is_too_large(void *expression) {
+    return static_cast<RE2 *>(expression)->error_code() == RE2::ErrorPatternTooLarge;
+}
+
+int martlet_re2_size(void *expression) { return static_cast<RE2 *>(expression)->ProgramSize(); }
 
 void martlet_re2_free(void *expression) { delete static_cast<RE2 *>(expression); }
 

@@ -13,6 +13,8 @@ extension HTTP2Connection {
         switch command {
         case .open:
             break
+        case .proceed:
+            if !stream.loopHasHead { session?.submitContinue(stream: stream.loopID) }
         case .head(let status, let headers):
             sendHead(stream, status, headers, endsStream: false)
         case .data(let bytes):

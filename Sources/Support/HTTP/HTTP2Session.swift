@@ -168,6 +168,14 @@ protocol HTTP2SessionDelegate: AnyObject {
         }
     }
 
+    func submitContinue(stream: Int32) {
+        guard !isDestroyed else { return }
+        answerFields.hold(status: 100, [:])
+        unsafe answerFields.withFields { start, count in
+            _ = unsafe nghttp2_submit_headers(session, 0, stream, nil, start, count, nil)
+        }
+    }
+
     /// False after GOAWAY, and once the stream ids have run out.
     var allowsRequests: Bool {
         guard !isDestroyed else { return false }

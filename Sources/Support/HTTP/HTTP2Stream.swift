@@ -48,6 +48,7 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
 
     enum Command {
         case open(HTTPClientRequest, endsRequest: Bool, any HTTPResponseReceiver)
+        case proceed
         case head(status: Int, HTTPHeaders)
         case data(ByteBuffer)
         case end(trailers: HTTPHeaders)
@@ -60,6 +61,8 @@ final class HTTP2Stream: HTTPServerStream, HTTPClientStream, @unchecked Sendable
     var eventLoop: any EventLoop { connection.eventLoop }
     var workQueue: (any WorkQueue)? { connection.mailbox }
     var bufferedBytes: Int { buffered.load(ordering: .relaxed) }
+
+    func sendContinue() { connection.perform(.proceed, on: self) }
 
     func sendHead(status: Int, headers: HTTPHeaders) {
         connection.perform(.head(status: status, headers), on: self)

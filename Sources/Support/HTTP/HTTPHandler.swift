@@ -41,6 +41,8 @@ public protocol HTTPServerStream: AnyObject, Sendable {
     var workQueue: (any WorkQueue)? { get }
     /// Whether an HTTP/2 request ended with its headers.
     var isBodyless: Bool { get }
+    /// Sends `100 Continue` unless the head was sent. On HTTP/1.1 the server does that by itself.
+    func sendContinue()
     /// Once, before anything else is sent.
     func sendHead(status: Int, headers: HTTPHeaders)
     /// Bytes are kept until the client's window takes them: watch `bufferedBytes`.
@@ -67,6 +69,7 @@ extension HTTPServerStream {
     public var isBodyless: Bool { false }
     public var budget: MemoryBudget? { nil }
 
+    public func sendContinue() {}
     public func end() { end(trailers: [:]) }
 
     public func respond(status: Int, headers: HTTPHeaders, body: ByteBuffer?) {

@@ -4,19 +4,28 @@ import CRE2
 @safe public final class RegularExpression: Sendable, Hashable {
     public struct SyntaxError: Error, CustomStringConvertible {
         public let description: String
+        /// The pattern is valid, but its program does not fit into the memory allowed.
+        public let isTooLarge: Bool
     }
 
     public let pattern: String
     // RE2 objects are safe to share between threads.
     private nonisolated(unsafe) let compiled: UnsafeMutableRawPointer
 
-    public init(_ pattern: String) throws(SyntaxError) {
+    /// `memoryBytes` bounds the program together with the caches that matching fills.
+    public init(_ pattern: String, memoryBytes: Int = 8 << 20) throws(SyntaxError) {
         self.pattern = pattern
         let source: String = Self.withPythonGroupNames(pattern)
-        unsafe compiled = martlet_re2_new(source, source.utf8.count)
+        unsafe compiled = martlet_re2_new(source, source.utf8.count, memoryBytes)
         let message = unsafe String(cString: martlet_re2_error(compiled))
-        guard message.isEmpty else { throw SyntaxError(description: message) }
+        guard message.isEmpty else {
+            throw SyntaxError(
+                description: message, isTooLarge: unsafe martlet_re2_is_too_large(compiled))
+        }
     }
+
+    /// The size of the program. A match takes at most this many steps for each byte of the text.
+    public var instructions: Int { unsafe Int(martlet_re2_size(compiled)) }
 
     /// Go accepts `(?<name>`, which RE2 before 2023 knows only as `(?P<name>`.
     private static func withPythonGroupNames(_ pattern: String) -> String {
@@ -65,8 +74,10 @@ import CRE2
     }
 
     /// The UTF-8 ranges of the first match at or after `start`, followed by those of its groups.
-    public func firstMatch(in text: String, from start: Int = 0) -> [Range<Int>?]? {
-        let count = unsafe Int(martlet_re2_groups(compiled)) + 1
+    public func firstMatch(in text: String, from start: Int = 0, groupsMax: Int = .max) -> [Range<
+        Int
+    >?]? {
+        let count = unsafe min(Int(martlet_re2_groups(compiled)), groupsMax) + 1
         var offsets: [Int] = Array(repeating: -1, count: 2 * count)
         guard (0...text.utf8.count).contains(start),
             unsafe martlet_re2_match(compiled, text, text.utf8.count, start, &offsets, count)

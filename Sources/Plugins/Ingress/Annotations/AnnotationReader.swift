@@ -21,6 +21,8 @@ struct AnnotationReader {
 
     var isEmpty: Bool { unread.isEmpty }
 
+    var hasNginxAnnotations: Bool { unread.keys.contains { $0.hasPrefix(Self.prefix) } }
+
     func has(_ name: String) -> Bool { unread[Self.prefix + name] != nil }
 
     /// Whether serving the route would drop a restriction that its author asked for.
@@ -39,9 +41,14 @@ struct AnnotationReader {
 
     /// Values may end up in headers, so only printable ASCII reaches `parse`.
     mutating func read<Value>(
-        _ name: String, expecting: String, _ parse: (String) -> Value?
+        _ name: String, expecting: String, bytesMax: Int = IngressLimits.annotationBytes,
+        _ parse: (String) -> Value?
     ) -> Value? {
         guard let raw = unread.removeValue(forKey: Self.prefix + name) else { return nil }
+        guard raw.utf8.count <= bytesMax else {
+            reject(name, "must be at most \(bytesMax) bytes long")
+            return nil
+        }
         let text: String = raw.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         let value: Value? = text.utf8.allSatisfy { $0 >= 0x20 && $0 < 0x7f } ? parse(text) : nil
         if value == nil { reject(name, "must be \(expecting)") }
@@ -82,7 +89,7 @@ struct AnnotationReader {
     }
 
     mutating func ranges(_ name: String) -> [IPNetwork]? {
-        read(name, expecting: "a list of addresses or ranges") { text in
+        read(name, expecting: "a list of addresses or ranges", bytesMax: .max) { text in
             let items: [String] = text.listItems
             let ranges: [IPNetwork] = items.compactMap {
                 IPNetwork($0) ?? IPAddress($0).flatMap { IPNetwork($0, prefixLength: $0.bitWidth) }

@@ -17,6 +17,7 @@ final class PasswordFile: Sendable {
 
     private let byKey: [String: String]
     private let byLine: [String: String]
+    private let areSupported: (byKey: Bool, byLine: Bool)
     /// Hashes are slow by design, and a browser sends its password with every request.
     private let accepted: Locked<Set<SHA256Digest>> = Locked([])
 
@@ -34,12 +35,16 @@ final class PasswordFile: Sendable {
         }
         byLine = users
         byKey = lines.mapValues { String($0.first ?? "") }
+        areSupported = (
+            byKey.values.allSatisfy(PasswordHash.isSupported),
+            users.values.allSatisfy(PasswordHash.isSupported)
+        )
     }
 
     func problem(for login: RoutePolicy.Login) -> String? {
         let users: [String: String] = login.isMap ? byKey : byLine
         if users.isEmpty { return login.isMap ? "is empty" : "has no users under the key \"auth\"" }
-        return users.values.allSatisfy(PasswordHash.isSupported)
+        return (login.isMap ? areSupported.byKey : areSupported.byLine)
             ? nil : "has a password hash of an unsupported type or cost"
     }
 

@@ -1,5 +1,4 @@
 import Basics
-import RE2
 
 /// Fills a `rewrite-target` with the groups of the matched path.
 enum PathRewrite {
@@ -12,20 +11,22 @@ enum PathRewrite {
 
     /// The new request target, with the query of the original one.
     static func target(
-        _ template: String, pattern: RegularExpression, path: Bytes, original: String
+        _ template: String, pattern: PathPattern, path: Bytes, original: String
     ) throws(Refusal) -> String {
         guard let text = String(validating: path, as: UTF8.self),
-            let groups = pattern.firstMatch(in: text)
+            let groups = pattern.groups(in: text)
         else { throw Refusal(400, "invalid path") }
         let parts: [Substring] = template.split(separator: "$", omittingEmptySubsequences: false)
         var result = String(parts[0])
+        var isInQuery: Bool = result.contains("?")
         for part in parts.dropFirst() {
             if let number = part.first?.wholeNumberValue, number < groups.count,
                 let range = groups[number]
             {
-                result += escaped(path[range], inQuery: result.contains("?"))
+                result += escaped(path[range], inQuery: isInQuery)
             }
             result += part.dropFirst()
+            isInQuery = isInQuery || part.contains("?")
             guard result.utf8.count <= 65_536 else { throw Refusal(414, "the path is too long") }
         }
         // With /files(.*) and /public/$1, the path /files../x would leave /public.

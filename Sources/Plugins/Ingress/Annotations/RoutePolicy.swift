@@ -6,7 +6,7 @@ import Reconciling
 
 /// What the annotations of an Ingress ask of its routes. See docs/guides/ingress-nginx.md.
 final class RoutePolicy: Sendable {
-    struct Login {
+    struct Login: Equatable {
         let secret: ObjectReference
         let isMap: Bool
         let realm: String
@@ -17,7 +17,6 @@ final class RoutePolicy: Sendable {
     }
 
     let rewriteTarget: String?
-    let usesPatterns: Bool
     let bodyBytesMax: Int
     let connectSeconds: Int?
     let sendSeconds: Int?
@@ -26,6 +25,8 @@ final class RoutePolicy: Sendable {
     let login: Login?
     let cors: CORSPolicy?
     let affinity: CookieAffinity?
+    private let usesRegex: Bool
+    private let rewrites: Bool
     private let redirectsToTLS: Bool
     private let allowed: [IPNetwork]?
     private let denied: [IPNetwork]
@@ -33,8 +34,8 @@ final class RoutePolicy: Sendable {
 
     init(_ reader: inout AnnotationReader, namespace: String, hasTLS: Bool) {
         // Also with an invalid value: read as plain text, a pattern would lose its requests.
-        let asksForPatterns: Bool = reader.has("use-regex") && reader.flag("use-regex") != false
-        usesPatterns = asksForPatterns || reader.has("rewrite-target")
+        usesRegex = reader.has("use-regex") && reader.flag("use-regex") != false
+        rewrites = reader.has("rewrite-target")
         rewriteTarget = reader.read("rewrite-target", expecting: "a path, with $1 to $9") {
             PathRewrite.isValid($0) ? $0 : nil
         }
@@ -53,6 +54,10 @@ final class RoutePolicy: Sendable {
         affinity = CookieAffinity(&reader)
         isClosed = reader.closesRoute
     }
+
+    var restrictsAccess: Bool { isClosed || login != nil || allowed != nil || !denied.isEmpty }
+
+    func asksForPatterns(path: String) -> Bool { usesRegex || rewrites && rewriteTarget != path }
 
     /// The proxy's own answer to a request, before its password is looked at.
     func answer(

@@ -11,21 +11,32 @@ actor SecretTracker {
     private struct Entry {
         let task: Task<Void, Never>
         var isLoaded = false
+        var revision: Int64?
         var certificate: ServerCertificate?
         var passwords: PasswordFile?
         var problem: (reason: String, text: String)?
     }
 
+    private struct Uses: Equatable {
+        var certificates: [NamespaceRoutes.CertificateUse] = []
+        var logins: [NamespaceRoutes.LoginUse] = []
+
+        var secrets: Set<ObjectReference> {
+            Set(certificates.map(\.secret) + logins.map(\.login.secret))
+        }
+    }
+
     /// Each watch takes a stream of the store connection. Further Secrets are polled.
     private static let watchesMax = 500
+    private static let namespaceWatchesMax = 250
 
     private let store: any Store
     private let selector: CertificateSelector
-    private var uses: [RoutePlan.CertificateUse] = []
+    private var namespaces: [String: Uses] = [:]
     private let passwords: PasswordFiles
-    private var logins: [(ingress: Object, login: RoutePolicy.Login)] = []
     private var entries: [ObjectReference: Entry] = [:]
-    private var watches = 0
+    private var watches: [String: Int] = [:]
+    private var isPublicationDue = false
     private var published = HostTable<ServerCertificate>()
     private(set) var warnings: [EventRecord] = []
 
@@ -36,19 +47,28 @@ actor SecretTracker {
     }
 
     /// Whether the first read of every Secret has ended.
-    var isLoaded: Bool { entries.values.allSatisfy(\.isLoaded) }
+    var isLoaded: Bool { !isPublicationDue && entries.values.allSatisfy(\.isLoaded) }
 
-    func follow(_ plan: RoutePlan?) {
-        uses = plan?.certificates ?? []
-        logins = plan?.logins ?? []
-        let wanted = Set(uses.map(\.secret) + logins.map(\.login.secret))
-        for secret in entries.keys where !wanted.contains(secret) {
-            entries.removeValue(forKey: secret)?.task.cancel()
+    func follow(_ results: [NamespaceRoutes]) {
+        for routes in results {
+            let old: Uses = namespaces[routes.namespace] ?? Uses()
+            let new = Uses(certificates: routes.certificates, logins: routes.logins)
+            guard new != old else { continue }
+            namespaces[routes.namespace] = new == Uses() ? nil : new
+            let wanted: Set<ObjectReference> = new.secrets
+            for secret in old.secrets.subtracting(wanted) {
+                entries.removeValue(forKey: secret)?.task.cancel()
+            }
+            for secret in wanted where entries[secret] == nil {
+                entries[secret] = Entry(task: Task { await track(secret) })
+            }
+            publishSoon()
         }
-        for secret in wanted where entries[secret] == nil {
-            entries[secret] = Entry(task: Task { await track(secret) })
-        }
-        publish()
+    }
+
+    func stop() {
+        for entry in entries.values { entry.task.cancel() }
+        (entries, namespaces) = ([:], [:])
     }
 
     private func track(_ secret: ObjectReference) async {
@@ -59,7 +79,14 @@ actor SecretTracker {
                 let response = try await store.range(RangeRequest(range))
                 failures = 0
                 try load(response.keyValues.first, as: secret)
-                if watches < Self.watchesMax {
+                if watches.values.reduce(0, +) < Self.watchesMax,
+                    watches[secret.namespace, default: 0] < Self.namespaceWatchesMax
+                {
+                    watches[secret.namespace, default: 0] += 1
+                    defer {
+                        watches[secret.namespace, default: 0] -= 1
+                        if watches[secret.namespace] == 0 { watches[secret.namespace] = nil }
+                    }
                     try await waitForChange(of: range, after: response.revision)
                 } else {
                     try await Task.sleep(for: .seconds(10))
@@ -69,7 +96,8 @@ actor SecretTracker {
                 if failures == 4, !Task.isCancelled {
                     entries[secret]?.isLoaded = true
                     entries[secret]?.problem = ("InvalidSecret", "cannot be read: \(error)")
-                    publish()
+                    entries[secret]?.revision = nil
+                    publishSoon()
                 }
                 try? await Task.sleep(for: .milliseconds(200 * min(failures, 10)))
             }
@@ -78,11 +106,7 @@ actor SecretTracker {
 
     private func waitForChange(of range: KeyRange, after revision: Int64) async throws {
         let watch = store.watch(WatchRequest(range, startRevision: revision + 1))
-        watches += 1
-        defer {
-            watches -= 1
-            watch.cancel()
-        }
+        defer { watch.cancel() }
         try await withTaskCancellationHandler {
             while try await watch.next().events.isEmpty {}
         } onCancel: {
@@ -92,8 +116,11 @@ actor SecretTracker {
 
     /// An invalid update leaves the previous certificate in use.
     private func load(_ stored: KeyValue?, as secret: ObjectReference) throws {
-        guard !Task.isCancelled, var entry = entries[secret] else { return }
+        guard !Task.isCancelled, var entry = entries[secret],
+            entry.revision != stored?.modRevision ?? 0
+        else { return }
         entry.isLoaded = true
+        entry.revision = stored?.modRevision ?? 0
         if let stored {
             let object = try Object.decode(stored)
             entry.passwords = PasswordFile(CoreV1.Secret(object.json))
@@ -111,10 +138,22 @@ actor SecretTracker {
             entry.problem = ("SecretNotFound", "not found")
         }
         entries[secret] = entry
-        publish()
+        publishSoon()
+    }
+
+    /// Many Secrets that load together cost one publication.
+    private func publishSoon() {
+        guard !isPublicationDue else { return }
+        isPublicationDue = true
+        Task {
+            try? await Task.sleep(for: .milliseconds(10))
+            publish()
+        }
     }
 
     private func publish() {
+        isPublicationDue = false
+        let uses = namespaces.values.flatMap(\.certificates).sorted { $0.owner.precedes($1.owner) }
         var table = HostTable<ServerCertificate>()
         warnings = []
         for use in uses {
@@ -124,7 +163,8 @@ actor SecretTracker {
             }
             guard let problem = entry.problem else { continue }
             let message = "TLS Secret \"\(use.secret.name)\" \(problem.text)"
-            warnings.append(EventRecord(.warning, problem.reason, message, about: use.ingress))
+            warnings.append(
+                EventRecord(.warning, problem.reason, message, about: use.owner.identity))
         }
         // While an Ingress moves to another Secret, its hosts keep their certificates.
         for use in uses where entries[use.secret]?.isLoaded == false {
@@ -135,14 +175,16 @@ actor SecretTracker {
         published = table
         selector.update(table)
         passwords.withLock { [files = entries.compactMapValues(\.passwords)] in $0 = files }
-        for (ingress, login) in logins where entries[login.secret]?.isLoaded == true {
+        for use in namespaces.values.flatMap(\.logins) {
+            let login: RoutePolicy.Login = use.login
+            guard entries[login.secret]?.isLoaded == true else { continue }
             let file = entries[login.secret]?.passwords
             guard let problem = file == nil ? "not found" : file?.problem(for: login) else {
                 continue
             }
             let reason = file == nil ? "SecretNotFound" : "InvalidSecret"
             let message = "password Secret \"\(login.secret.name)\" \(problem)"
-            warnings.append(EventRecord(.warning, reason, message, about: ingress))
+            warnings.append(EventRecord(.warning, reason, message, about: use.owner.identity))
         }
     }
 }

@@ -9,12 +9,15 @@ import Views
 struct WarningWriter {
     private static let repeatMilliseconds: UInt64 = 300_000
     private static let eventTTLSeconds: Int64 = 3600
-    private static let eventsPerRoundMax = 100
+    /// For each namespace.
+    private static let eventsPerRoundMax = 20
+    private static let roundMilliseconds: UInt64 = 250
 
     private let store: any Store
     private let hostName: String
     private let log: Logger
     private var recorder = EventRecorder()
+    private var nextRound: MonotonicTime?
     private var due: [EventRecord: MonotonicTime] = [:]
 
     init(store: any Store, hostName: String, log: Logger) {
@@ -25,15 +28,22 @@ struct WarningWriter {
 
     /// - Parameter warnings: all current problems.
     mutating func report(_ warnings: [EventRecord], now: MonotonicTime) async {
+        if let nextRound, now < nextRound { return }
+        nextRound = now.advanced(milliseconds: Self.roundMilliseconds)
         let earlier = due
         due = [:]
         for var warning in warnings {
             warning.revision = 0
             // The objects of an application arrive one by one, and its pods take time to start.
-            let grace: UInt64 = warning.reason == RoutePlan.noEndpointsReason ? 10_000 : 500
+            let grace: UInt64 = warning.reason == NamespaceRoutes.noEndpointsReason ? 10_000 : 500
             due[warning] = earlier[warning] ?? now.advanced(milliseconds: grace)
         }
-        let ready = due.filter { $0.value <= now }.keys.prefix(Self.eventsPerRoundMax)
+        let ready = Dictionary(grouping: due.filter { $0.value <= now }.keys, by: \.namespace)
+            .values.flatMap { all in
+                let isRefusal = { (one: EventRecord) in one.reason == NamespaceRoutes.limitReason }
+                return (all.filter(isRefusal) + all.filter { !isRefusal($0) })
+                    .prefix(Self.eventsPerRoundMax)
+            }
         guard !ready.isEmpty,
             let lease = try? await store.leaseGrant(id: 0, ttlSeconds: Self.eventTTLSeconds)
         else { return }

@@ -29,6 +29,8 @@ struct FieldSection {
     private(set) var namesWebSocket = false
     private(set) var expectsContinue = false
     private(set) var acceptsTrailers = false
+    private(set) var hasDate = false
+    private(set) var hasServer = false
     /// Further fields that `Connection` limits to one hop.
     private var hopNames: [ByteWindow] = []
 
@@ -80,7 +82,10 @@ struct FieldSection {
             guard value.equals("100-continue") else { throw Refusal(417, "unknown expectation") }
             expectsContinue = true
         } else if !name.equals("keep-alive"), !name.equals("proxy-connection") {
-            return !isRequest || !Self.isReserved(name)
+            if isRequest { return !Self.isReserved(name) }
+            hasDate = hasDate || name.equals("date")
+            hasServer = hasServer || name.equals("server")
+            return true
         }
         return false
     }

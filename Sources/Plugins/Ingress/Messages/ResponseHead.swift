@@ -1,18 +1,19 @@
 import HTTP
-import NIOCore
+package import NIOCore
 import NIOHTTP1
 
 /// A checked response head without the fields that belong to one connection.
-struct ResponseHead {
+package struct ResponseHead {
     /// The HTTP/1.1 status line and fields, without the empty line.
-    private(set) var text: ByteBuffer
-    let status: Int
-    let framing: Framing
+    package private(set) var text: ByteBuffer
+    package let status: Int
+    package let framing: Framing
     let keepsAlive: Bool
+    private let hasDate: Bool
     /// No body or trailers follow. gRPC reports errors so, and needs them in one HTTP/2 frame.
     private(set) var isComplete: Bool
 
-    init(_ head: ByteBuffer, answersHead: Bool) throws {
+    package init(_ head: ByteBuffer, answersHead: Bool) throws {
         self = try head.withWindow { try ResponseHead(window: $0, answersHead: answersHead) }
     }
 
@@ -38,6 +39,8 @@ struct ResponseHead {
         let fields = try FieldSection(lines, isRequest: false, copyingTo: &text)
         let hasNoContent = status < 200 || status == 204
         if let length = fields.contentLength, !hasNoContent { text.writeContentLength(length) }
+        if !fields.hasServer { text.writeStaticString("Server: martlet\r\n") }
+        hasDate = fields.hasDate
         if status == 101 {
             guard fields.namesWebSocket else { throw Refusal(502, "unknown upgrade") }
             framing = .untilClose
@@ -60,6 +63,16 @@ struct ResponseHead {
         var head: ResponseHead = self
         head.text.removeFields { $0.hasPrefix("access-control-") && headers[$0] != nil }
         head.text.writeFields(headers)
+        return head
+    }
+
+    /// A proxy dates a response that has no date (RFC 9110, 6.6.1).
+    func dated(_ date: @autoclosure () -> String) -> ResponseHead {
+        guard !hasDate else { return self }
+        var head: ResponseHead = self
+        head.text.writeStaticString("Date: ")
+        head.text.writeString(date())
+        head.text.writeStaticString("\r\n")
         return head
     }
 

@@ -1,17 +1,13 @@
 import Basics
 import HTTP
 import NIOCore
-import NIOPosix
+import Reconciling
 
 /// Requests on routes with annotations.
 extension Exchange {
-    private static let passwordChecksMax: Int = 64
-
-    func attempt(annotated index: Int) throws(Refusal) {
-        let main: Backend = worker.router.backends[index]
+    func attempt(annotated main: Backend) throws(Refusal) {
         let parsed: HTTPClientRequest = original.http2Request
         addedHeaders = policy?.cors?.headers(origin: parsed.headers["origin"])
-        if main.isClosed { throw RoutePolicy.closed }
         let port: Int? = worker.router.tlsPort
         if let answer = policy?.answer(to: original, parsed, from: origin, tlsPort: port) {
             throw answer
@@ -26,9 +22,9 @@ extension Exchange {
                     template, pattern: pattern, path: original.path, original: parsed.target))
         }
         let tokens: [String] = policy?.affinity.map { parsed.headers.cookies($0.name) } ?? []
-        let chosen: Int = choose(index, parsed.headers, tokens)
-        let previous: Endpoint? = worker.router.backends[chosen].endpoint(tokens)
-        guard let pool = nextPool(ofBackend: chosen, preferring: previous) else { return }
+        let chosen: Backend = choose(main, parsed.headers, tokens)
+        let previous: Endpoint? = chosen.endpoint(tokens)
+        guard let pool = nextPool(of: chosen, preferring: previous) else { return }
         if let affinity = policy?.affinity, pool.endpoint != previous {
             addedHeaders = addedHeaders ?? [:]
             addedHeaders?.add(
@@ -36,18 +32,17 @@ extension Exchange {
                 affinity.cookie(for: pool.endpoint, routePath: main.cookiePath, isTLS: origin.isTLS)
             )
         }
-        connect(pool, ofBackend: chosen)
+        connect(pool, of: chosen)
     }
 
-    /// The backend at `index`, or its canary.
-    private func choose(_ index: Int, _ headers: HTTPHeaders, _ tokens: [String]) -> Int {
-        let backends: [Backend] = worker.router.backends
-        guard let (canary, other) = backends[index].canary,
-            backends[other].endpoints.contains(where: { !failed.contains($0) })
-        else { return index }
-        if let isRequested = canary.isRequested(by: headers) { return isRequested ? other : index }
-        return [index, other].first { backends[$0].endpoint(tokens) != nil }
-            ?? (Double.random(in: 0..<1) < canary.share ? other : index)
+    /// The backend or its canary.
+    private func choose(_ main: Backend, _ headers: HTTPHeaders, _ tokens: [String]) -> Backend {
+        guard let (canary, other) = main.canary,
+            other.endpoints.contains(where: { !failed.contains($0) })
+        else { return main }
+        if let isRequested = canary.isRequested(by: headers) { return isRequested ? other : main }
+        return [main, other].first { $0.endpoint(tokens) != nil }
+            ?? (Double.random(in: 0..<1) < canary.share ? other : main)
     }
 
     /// False while the password is being checked. The exchange then continues by itself.
@@ -60,15 +55,12 @@ extension Exchange {
             headers: ["www-authenticate": "Basic realm=\"\(login.realm)\""])
         guard let attempt = file.attempt(header, for: login) else { throw challenge }
         if file.hasAccepted(attempt) { return true }
-        guard worker.passwordChecks < Self.passwordChecksMax else {
-            throw Refusal(429, "too many passwords are being checked")
+        let isQueued: Bool = worker.passwordChecks.submit(namespace: login.secret.namespace) {
+            file.verify(attempt)
+        } done: { isValid in
+            if isValid { self.attempt() } else { self.refuse(challenge) }
         }
-        worker.passwordChecks += 1
-        NIOThreadPool.singleton.runIfActive(eventLoop: worker.loop) { file.verify(attempt) }
-            .assumeIsolated().whenComplete { result in
-                self.worker.passwordChecks -= 1
-                if (try? result.get()) == true { self.attempt() } else { self.refuse(challenge) }
-            }
+        guard isQueued else { throw Refusal(429, "too many passwords are being checked") }
         return false
     }
 }

@@ -88,6 +88,8 @@ final class Exchange {
     private var attempts = 0
     private var deliveries = 0
     private var idleSeconds = 0
+    /// For which the client has had no room for more of the response.
+    private var blockedSeconds = 0
 
     init(
         _ request: RequestHead, from downstream: any Downstream, at origin: Origin,
@@ -107,31 +109,35 @@ final class Exchange {
     /// Each attempt uses the newest routes.
     func attempt() {
         guard !isOver else { return }
-        guard let index = worker.router.route(host: request.host, path: request.path) else {
-            return refuse(Refusal(404, "no Ingress rule matches this host and path"))
-        }
-        policy = worker.router.backends[index].policy
-        (request, addedHeaders) = (original, nil)
-        if policy != nil || worker.router.backends[index].canary != nil {
-            do { try attempt(annotated: index) } catch { refuse(error) }
-        } else if let pool = nextPool(ofBackend: index, preferring: nil) {
-            connect(pool, ofBackend: index)
+        do {
+            guard let backend = try worker.router.route(host: request.host, path: request.path)
+            else { return refuse(Refusal(404, "no Ingress rule matches this host and path")) }
+            policy = backend.policy
+            (request, addedHeaders) = (original, nil)
+            if backend.isClosed { return refuse(RoutePolicy.closed) }
+            if policy != nil || backend.canary != nil {
+                try attempt(annotated: backend)
+            } else if let pool = nextPool(of: backend, preferring: nil) {
+                connect(pool, of: backend)
+            }
+        } catch {
+            refuse(error)
         }
     }
 
     /// If there is none, the exchange is refused or tried again later.
-    func nextPool(ofBackend index: Int, preferring wanted: Endpoint?) -> EndpointPool? {
+    func nextPool(of backend: Backend, preferring wanted: Endpoint?) -> EndpointPool? {
         if let wanted, !failed.contains(wanted) { return worker.pool(for: wanted) }
-        let pool = worker.nextPool(ofBackend: index, excluding: failed)
+        let pool = worker.nextPool(of: backend, excluding: failed)
         if pool == nil { noEndpointLeft() }
         return pool
     }
 
-    func connect(_ pool: EndpointPool, ofBackend index: Int) {
+    func connect(_ pool: EndpointPool, of backend: Backend) {
         attempts += 1
         endpoint = pool.endpoint
         usesHTTP2 =
-            worker.router.backends[index].speaksHTTP2
+            backend.list.speaksHTTP2
             && (!request.isWebSocket || pool.endpoint.tlsProtocol != nil)
         if usesHTTP2 {
             pool.connectHTTP2(self)
@@ -238,7 +244,11 @@ final class Exchange {
     }
 
     func flushResponse() { downstream?.flush() }
-    func downstreamBecameWritable() { upstream?.resumeReading() }
+
+    func downstreamBecameWritable() {
+        blockedSeconds = 0
+        upstream?.resumeReading()
+    }
 
     // MARK: Ending early
 
@@ -257,17 +267,22 @@ final class Exchange {
         if hasResponse { client.abort() } else { client.send(refusal, answersHead: request.isHead) }
     }
 
+    /// The backend's timeouts count only while the proxy waits for the backend.
     func tick() {
-        idleSeconds += 1
-        // A gRPC stream may send its headers only with its first message.
-        let isStreaming = hasResponse || usesHTTP2
-        let asked = upstream?.isWritable == false ? policy?.sendSeconds : policy?.readSeconds
-        guard idleSeconds > asked ?? (isStreaming ? Timeouts.stream : Timeouts.response) else {
+        guard wantsResponseBody else {
+            idleSeconds = 0
+            blockedSeconds += 1
+            if blockedSeconds > Timeouts.write { refuse(Refusal(408, "the client reads nothing")) }
             return
         }
-        if !hasRequestEnded, wantsRequestBody {
+        idleSeconds += 1
+        // A gRPC stream may send its headers only with its first message.
+        let standard = hasResponse || usesHTTP2 ? Timeouts.stream : Timeouts.response
+        let asked = upstream?.isWritable == false ? policy?.sendSeconds : policy?.readSeconds
+        if !hasRequestEnded, wantsRequestBody, !request.isWebSocket {
+            guard idleSeconds > max(asked ?? 0, standard) else { return }
             refuse(Refusal(408, "the request body did not arrive in time"))
-        } else {
+        } else if idleSeconds > asked ?? standard {
             refuse(Refusal(504, "the backend did not answer in time"))
         }
     }

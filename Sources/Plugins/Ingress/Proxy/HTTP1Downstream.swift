@@ -120,7 +120,7 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
     }
 
     func sendHead(_ head: ResponseHead) {
-        output.writeImmutableBuffer(head.text)
+        output.writeImmutableBuffer(head.dated(worker.dateText()).text)
         if head.status == 101 {
             output.writeStaticString("Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
             keepsAlive = false

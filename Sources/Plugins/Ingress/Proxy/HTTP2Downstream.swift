@@ -70,6 +70,7 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
         worker.add(self)
         exchange = Exchange(request, from: self, at: origin, on: worker)
         exchange?.attempt()
+        if request.expectsContinue, exchange?.isOver == false { stream.sendContinue() }
     }
 
     func receive(_ bytes: ByteBuffer) {
@@ -96,10 +97,11 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     }
 
     func sendHead(_ head: ResponseHead) {
+        let headers: HTTPHeaders = head.dated(worker.dateText()).http2Headers
         if head.isComplete {
-            stream.respond(status: head.status, headers: head.http2Headers, body: nil)
+            stream.respond(status: head.status, headers: headers, body: nil)
         } else {
-            stream.sendHead(status: head.status, headers: head.http2Headers)
+            stream.sendHead(status: head.status, headers: headers)
         }
     }
 

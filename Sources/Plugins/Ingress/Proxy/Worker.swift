@@ -37,9 +37,9 @@ final class Worker: @unchecked Sendable {
     let loop: any EventLoop
     let log: Logger
     let passwords: PasswordFiles
-    var passwordChecks = 0
+    let passwordChecks: PasswordChecks
     private(set) var router = Router()
-    private var cursors: [Int] = []
+    private var date: (seconds: Int, text: String) = (0, "")
     private var pools: [Endpoint: EndpointPool] = [:]
     private var members: [ObjectIdentifier: any Supervised] = [:]
     private var drained: EventLoopPromise<Void>?
@@ -48,27 +48,28 @@ final class Worker: @unchecked Sendable {
     init(loop: any EventLoop, passwords: PasswordFiles, log: Logger) {
         self.loop = loop
         self.passwords = passwords
+        passwordChecks = PasswordChecks(loop: loop)
         self.log = log
     }
 
     /// Open exchanges keep their backend connections.
     func update(_ router: Router) {
         self.router = router
-        cursors += repeatElement(0, count: max(0, router.backends.count - cursors.count))
         // A deleted pod's address is silent, so connecting to it would last until the timeout.
         for pool in pools.values.filter(\.isDialling) {
-            let isRouted = router.backends.contains { $0.endpoints.contains(pool.endpoint) }
-            if !isRouted { pool.cancelDialling() }
+            if !router.routes(to: pool.endpoint) { pool.cancelDialling() }
         }
     }
 
     /// Round robin. An endpoint that was just unreachable is the last resort.
-    func nextPool(ofBackend index: Int, excluding failed: [Endpoint]) -> EndpointPool? {
-        let endpoints = router.backends[index].endpoints
+    func nextPool(of backend: Backend, excluding failed: [Endpoint]) -> EndpointPool? {
+        let endpoints = backend.endpoints
+        guard !endpoints.isEmpty else { return nil }
         var lastResort: EndpointPool?
-        for _ in endpoints.indices {
-            cursors[index] = (cursors[index] + 1) % endpoints.count
-            let endpoint = endpoints[cursors[index]]
+        // Other threads take turns too, so only the second pass is sure to see every endpoint.
+        for step in 0..<2 * endpoints.count {
+            let endpoint = endpoints[
+                step < endpoints.count ? backend.nextTurn() : step - endpoints.count]
             if failed.contains(endpoint) { continue }
             let pool = pool(for: endpoint)
             if !pool.isPenalized { return pool }
@@ -82,6 +83,13 @@ final class Worker: @unchecked Sendable {
         let pool = EndpointPool(endpoint, worker: self)
         pools[endpoint] = pool
         return pool
+    }
+
+    /// For the `Date` header.
+    func dateText() -> String {
+        let now = Int(WallTime.now().seconds)
+        if now != date.seconds { date = (now, httpDate(seconds: now)) }
+        return date.text
     }
 
     func add(_ member: any Supervised) { members[ObjectIdentifier(member)] = member }

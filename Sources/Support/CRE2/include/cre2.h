@@ -7,7 +7,9 @@
 extern "C" {
 #endif
 
-void *_Nonnull martlet_re2_new(const char *_Nonnull pattern, size_t length);
+void *_Nonnull martlet_re2_new(const char *_Nonnull pattern, size_t length, long memory);
+bool martlet_re2_is_too_large(void *_Nonnull expression);
+int martlet_re2_size(void *_Nonnull expression);
 void martlet_re2_free(void *_Nonnull expression);
 // Empty if the pattern compiled.
 const char *_Nonnull martlet_re2_error(void *_Nonnull expression);

@@ -1,0 +1,68 @@
+package import Basics
+import Synchronization
+
+/// An address of a backend, from an EndpointSlice.
+package struct Endpoint: Sendable, Hashable, CustomStringConvertible {
+    package let address: IPAddress
+    package let port: UInt16
+    /// The ALPN name, if the endpoint expects TLS.
+    var tlsProtocol: String?
+
+    package init(address: IPAddress, port: UInt16) {
+        self.address = address
+        self.port = port
+    }
+
+    package var description: String {
+        address.isIPv6 ? "[\(address)]:\(port)" : "\(address):\(port)"
+    }
+}
+
+/// The endpoints of one Service port, which all routes to that port share.
+struct EndpointList: Sendable {
+    var endpoints: [Endpoint] = []
+    var speaksHTTP2: Bool = false
+    var byToken: [String: Endpoint] = [:]
+}
+
+/// The Service port behind one route. It has no endpoints if the Service or port is missing.
+package final class Backend: Sendable {
+    /// Stands in where another route would serve requests without their restrictions.
+    static let closed: Backend = Backend(name: "", list: EndpointList())
+
+    package let name: String
+    let list: EndpointList
+    let policy: RoutePolicy?
+    let rewritePattern: PathPattern?
+    let cookiePath: String
+    let canary: (rule: Canary, backend: Backend)?
+    /// Starts anywhere, so that frequent changes do not favour the first endpoint.
+    private let turn: Atomic<UInt> = Atomic(UInt.random(in: 0..<1 << 32))
+
+    init(
+        name: String, list: EndpointList, policy: RoutePolicy? = nil,
+        rewritePattern: PathPattern? = nil, cookiePath: String = "/",
+        canary: (rule: Canary, backend: Backend)? = nil
+    ) {
+        self.name = name
+        self.list = list
+        self.policy = policy
+        self.rewritePattern = rewritePattern
+        self.cookiePath = cookiePath
+        self.canary = canary
+    }
+
+    package var endpoints: [Endpoint] { list.endpoints }
+    package var isClosed: Bool { self === Self.closed }
+
+    /// The index of the next endpoint in round-robin order. There must be one.
+    func nextTurn() -> Int {
+        Int(turn.wrappingAdd(1, ordering: .relaxed).oldValue % UInt(list.endpoints.count))
+    }
+
+    func endpoint(_ tokens: [String]) -> Endpoint? {
+        tokens.compactMap { list.byToken[$0] }.first
+    }
+
+    func isAlike(_ other: Backend) -> Bool { name == other.name && policy === other.policy }
+}

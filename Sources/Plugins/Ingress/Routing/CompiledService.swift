@@ -1,0 +1,84 @@
+import Basics
+import Documents
+import ObjectCache
+import Objects
+import Streams
+import Views
+
+/// The ports and endpoints of one Service. It is made once for each version of its objects.
+struct CompiledService: Sendable {
+    struct Port {
+        let name: String
+        let appProtocol: String
+    }
+
+    /// The addresses of one EndpointSlice.
+    private struct Addresses {
+        var ready: [IPAddress] = []
+        var terminating: [IPAddress] = []
+        var count: Int { ready.count + terminating.count }
+    }
+
+    /// The Service, and then its slices.
+    let sources: [CachedObject]
+    let isExternalName: Bool
+    /// An endpoint that was left out because of the `DialRule`.
+    private(set) var refusedAddress: IPAddress?
+    /// The TCP ports, by name and by number.
+    private(set) var ports: [String: Port] = [:]
+    private var slices: [String: [(port: UInt16, addresses: Addresses)]] = [:]
+
+    init(_ sources: [CachedObject], rule: DialRule) {
+        self.sources = sources
+        let spec = CoreV1.Service(sources.first?.transientObject?.json ?? [:]).spec
+        isExternalName = spec.type == "ExternalName"
+        for port in spec.ports.reversed() where port.protocol == "TCP" || port.protocol.isEmpty {
+            let entry = Port(name: port.name, appProtocol: port.appProtocol ?? "")
+            if Int64(port.name) == nil { ports[port.name] = entry }
+            ports[String(port.port)] = entry
+        }
+        for source in sources.dropFirst() {
+            guard let object = source.transientObject else { continue }
+            add(DiscoveryV1.EndpointSlice(object.json), rule)
+        }
+    }
+
+    private mutating func add(_ slice: DiscoveryV1.EndpointSlice, _ rule: DialRule) {
+        guard slice.addressType != "FQDN" else { return }
+        var addresses = Addresses()
+        for entry in slice.endpoints {
+            guard let text = entry.addresses.first, let address = IPAddress(text) else { continue }
+            let conditions: DiscoveryV1.EndpointConditions = entry.conditions
+            if !rule.allows(address) {
+                refusedAddress = address
+            } else if conditions.ready != false {
+                addresses.ready.append(address)
+            } else if conditions.serving != false, conditions.terminating == true {
+                addresses.terminating.append(address)
+            }
+        }
+        guard addresses.count > 0 else { return }
+        for port in slice.ports where ports[port.name ?? ""] != nil {
+            guard let number = port.port.flatMap({ UInt16(exactly: $0) }) else { continue }
+            slices[port.name ?? "", default: []].append((number, addresses))
+        }
+    }
+
+    /// The work of `endpoints(of:)`.
+    func endpointCount(of port: Port) -> Int {
+        slices[port.name, default: []].reduce(0) { $0 + $1.addresses.count }
+    }
+
+    /// The ready endpoints or, if there are none, the terminating ones that still serve.
+    func endpoints(of port: Port) -> [Endpoint] {
+        var ready: Set<Endpoint> = []
+        var terminating: Set<Endpoint> = []
+        for (number, addresses) in slices[port.name, default: []] {
+            ready.formUnion(addresses.ready.map { Endpoint(address: $0, port: number) })
+            terminating.formUnion(addresses.terminating.map { Endpoint(address: $0, port: number) })
+        }
+        return (ready.isEmpty ? terminating : ready).sorted {
+            $0.address == $1.address ? $0.port < $1.port : $0.address < $1.address
+        }
+    }
+}

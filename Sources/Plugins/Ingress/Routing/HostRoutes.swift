@@ -1,0 +1,161 @@
+import Basics
+import Objects
+import Reconciling
+
+/// The rules that all namespaces have for one host pattern, in the order of their precedence.
+///
+/// Once an Ingress for the host has an annotation of ingress-nginx, paths match as they do there,
+/// because an access rule protects only the requests that reach it.
+final class HostRoutes: Sendable {
+    struct Claim {
+        let owner: RouteOwner
+        /// Nil for a default backend.
+        let path: CompiledIngress.Path?
+        let backend: Backend
+    }
+
+    /// Among equally long paths, the first kind wins.
+    private enum Match: Comparable {
+        case exact
+        /// A `Prefix` path as a whole.
+        case segments
+        case prefix
+        /// A path without its final slash, which nginx redirects to the rule.
+        case directory
+        case pattern
+    }
+
+    private struct Key: Hashable {
+        let match: Match
+        let path: Bytes
+    }
+
+    private struct Location {
+        let key: Key
+        let backend: Backend
+        var pattern: PathPattern?
+    }
+
+    let defaultBackend: Backend?
+    let warnings: [EventRecord]
+    private let locations: [Location]
+
+    /// - Parameter claims: oldest first.
+    init(host: String, claims: [Claim]) {
+        let followsNginx: Bool = claims.contains { $0.owner.usesNginxAnnotations }
+        let usesPatterns: Bool = claims.contains { $0.path?.asksForPatterns == true }
+        let exactTexts: Set<String> =
+            usesPatterns
+            ? Set(claims.compactMap { $0.path?.kind == .exact ? $0.path?.text : nil }) : []
+        var taken: [Key: Backend] = [:]
+        var locations: [Location] = []
+        var warnings: [EventRecord] = []
+        var counts: [ObjectIdentifier: Int] = [:]
+        var defaultBackend: Backend?
+        for claim in claims {
+            func warn(_ reason: String, _ message: String) {
+                counts[ObjectIdentifier(claim.owner), default: 0] += 1
+                if counts[ObjectIdentifier(claim.owner), default: 0]
+                    > IngressLimits.warningsPerIngress
+                {
+                    return
+                }
+                warnings.append(EventRecord(.warning, reason, message, about: claim.owner.identity))
+            }
+            guard let path = claim.path else {
+                defaultBackend = defaultBackend ?? claim.backend
+                if defaultBackend?.isAlike(claim.backend) == true { continue }
+                let name: String = host.isEmpty ? "all hosts" : host
+                warn("RuleConflict", "an older Ingress sets the default backend for \(name)")
+                continue
+            }
+            var wanted: [Location] = []
+            if usesPatterns {
+                wanted = [Self.location(ofPattern: path, claim.backend, exactTexts)]
+                if let problem = path.pattern.problem {
+                    warn(
+                        "Unsupported",
+                        "path \(path.text) \(problem); paths that start with "
+                            + "\"\(path.pattern.startText)\" are closed")
+                }
+            } else {
+                wanted = Self.keys(path, followsNginx).map {
+                    Location(key: $0, backend: claim.backend)
+                }
+            }
+            if let key = wanted.first?.key, let older = taken[key] {
+                if !older.isAlike(claim.backend) {
+                    warn("RuleConflict", "an older rule already routes \"\(host)\(path.text)\"")
+                }
+            }
+            for location in wanted where taken[location.key] == nil {
+                taken[location.key] = claim.backend
+                locations.append(location)
+            }
+        }
+        self.locations = locations.sorted { Self.precedes($0.key, $1.key) }
+        self.defaultBackend = defaultBackend
+        self.warnings = warnings
+    }
+
+    /// The first key is the one by which rules conflict.
+    private static func keys(_ path: CompiledIngress.Path, _ followsNginx: Bool) -> [Key] {
+        let whole: Bytes = path.normalized
+        if path.kind == .exact || path.kind == .implementationSpecific && followsNginx {
+            let key = Key(match: path.kind == .exact ? .exact : .prefix, path: whole)
+            guard followsNginx, whole.last == .slash else { return [key] }
+            return [key, Key(match: .directory, path: whole.dropLast())]
+        }
+        let bare: Bytes = path.withoutSlash
+        return [Key(match: .prefix, path: bare + [.slash]), Key(match: .segments, path: bare)]
+    }
+
+    private static func location(
+        ofPattern path: CompiledIngress.Path, _ backend: Backend, _ exactTexts: Set<String>
+    ) -> Location {
+        var (text, pattern) = (path.text, path.pattern)
+        // Beside an `Exact` rule for the same path, a `Prefix` rule gets only what lies below it.
+        if path.kind == .prefix, pattern.isPlainText, text.last != "/", exactTexts.contains(text),
+            !path.asksForPatterns
+        {
+            text += "/"
+            pattern = PathPattern(text)
+        }
+        return Location(
+            key: Key(match: .pattern, path: Bytes(text.utf8)),
+            backend: pattern.problem == nil ? backend : .closed, pattern: pattern)
+    }
+
+    private static func precedes(_ one: Key, _ other: Key) -> Bool {
+        if one.path.count != other.path.count { return one.path.count > other.path.count }
+        if one.match != other.match { return one.match < other.match }
+        return other.path.lexicographicallyPrecedes(one.path)
+    }
+
+    /// Takes the work from `steps`. The result means nothing once they are negative.
+    func backend(for path: Bytes, steps: inout Int) -> Backend? {
+        for index in locations.indices {
+            let isMatch: Bool
+            if let pattern = locations[index].pattern {
+                isMatch = pattern.matches(path, steps: &steps)
+            } else {
+                let length: Int = locations[index].key.path.count
+                guard
+                    length == path.count
+                        || length < path.count && locations[index].key.match == .prefix
+                else { continue }
+                steps -= length
+                isMatch = path.starts(with: locations[index].key.path)
+            }
+            if isMatch || steps < 0 { return locations[index].backend }
+        }
+        return nil
+    }
+}
+
+extension CompiledIngress.Path {
+    /// A prefix without its trailing slash, so that the root is empty.
+    var withoutSlash: Bytes {
+        kind != .exact && normalized.last == .slash ? normalized.dropLast() : normalized
+    }
+}

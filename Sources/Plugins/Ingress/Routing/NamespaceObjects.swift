@@ -1,0 +1,37 @@
+import Kinds
+import ObjectCache
+package import Objects
+package import Reconciling
+import Views
+
+/// All that the routes of one namespace depend on, not yet decoded.
+package struct NamespaceObjects: Sendable {
+    package static let kinds: [ResourceKind] = [.ingress, .ingressClass, .service, .endpointSlice]
+    static let className: String = "martlet"
+    static let controllerName: String = "martlet.io/ingress"
+    static let serviceLabel: String = "kubernetes.io/service-name"
+
+    let namespace: String
+    let ingresses: [CachedObject]
+    let services: [CachedObject]
+    let slices: [CachedObject]
+    private var classes: [String: NetworkingV1.IngressClassSpec] = [:]
+
+    package init(_ view: ClusterView, namespace: String) {
+        self.namespace = namespace
+        ingresses = view.entries(.ingress, index: .namespace, key: namespace)
+        services = view.entries(.service, index: .namespace, key: namespace)
+        slices = view.entries(.endpointSlice, index: .namespace, key: namespace)
+        for object in view.all(.ingressClass) {
+            classes[object.name] = NetworkingV1.IngressClass(object.json).spec
+        }
+    }
+
+    func serves(class name: String?) -> Bool {
+        guard let name else { return true }
+        return classes[name].map { $0.controller == Self.controllerName }
+            ?? (name == Self.className)
+    }
+
+    func hasParameters(class name: String) -> Bool { classes[name]?.parameters.exists == true }
+}

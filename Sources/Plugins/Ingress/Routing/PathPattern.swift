@@ -1,0 +1,71 @@
+import Basics
+import RE2
+
+/// A path as ingress-nginx reads it on a host with regular expressions: anchored at its start
+/// only, and without regard to case.
+final class PathPattern: Sendable {
+    private static let operators: Bytes = Bytes(#"\+*?()|[]{}^$"#.utf8)
+    private static let anyByte: UInt8 = UInt8(ascii: ".")
+
+    /// Starts every match. In lower case, and a dot stands for any byte.
+    private let start: Bytes
+    /// Nil if `start` is the whole pattern, or if there is a problem.
+    private let expression: RegularExpression?
+    /// Why it cannot be evaluated. It then matches whatever it might have matched.
+    let problem: String?
+    /// What it cost to compile. Zero for plain text.
+    let size: Int
+
+    init(_ text: String) {
+        guard text.utf8.contains(where: { $0 >= 0x80 || Self.operators.contains($0) }) else {
+            (start, expression, problem, size) = (text.utf8.map(\.lowered), nil, nil, 0)
+            return
+        }
+        start = Bytes(literalPrefix(ofPattern: text).utf8)
+        let (compiled, failure, instructions) = Self.compile(text)
+        (expression, problem, size) = (compiled, failure, 32 + text.utf8.count + instructions)
+    }
+
+    private static func compile(_ text: String) -> (RegularExpression?, String?, instructions: Int)
+    {
+        // Three bytes name a table of several kilobytes.
+        if text.contains("\\p") || text.contains("\\P") {
+            return (nil, "uses a Unicode class, which is not supported", 0)
+        }
+        let limit: Int = IngressLimits.patternInstructions
+        do {
+            let compiled = try RegularExpression(
+                "(?is)^" + text, memoryBytes: IngressLimits.patternMemoryBytes)
+            if compiled.instructions <= limit { return (compiled, nil, compiled.instructions) }
+        } catch {
+            guard error.isTooLarge else { return (nil, "is not valid RE2: \(error)", 0) }
+        }
+        return (nil, "compiles to more than \(limit) instructions", limit)
+    }
+
+    var isPlainText: Bool { size == 0 }
+    var startText: String { start.isEmpty ? "/" : String(decoding: start, as: UTF8.self) }
+
+    /// Takes the work from `steps`. The result means nothing once they are negative.
+    func matches(_ path: Bytes, steps: inout Int) -> Bool {
+        guard path.count >= start.count else { return false }
+        for index in start.indices {
+            steps -= 1
+            if start[index] != path[index].lowered, start[index] != Self.anyByte { return false }
+        }
+        guard let expression else { return true }
+        // In nginx, `$` also matches before a final line feed.
+        for end in path.count - (path.last == .lineFeed ? 1 : 0)...path.count {
+            let text = String(decoding: path[..<end], as: UTF8.self)
+            steps -= expression.instructions * text.utf8.count
+            if steps < 0 || expression.matches(text) { return true }
+        }
+        return false
+    }
+
+    /// The match and its first nine groups, for a path that matches.
+    func groups(in path: String) -> [Range<Int>?]? {
+        guard let expression else { return [0..<min(start.count, path.utf8.count)] }
+        return expression.firstMatch(in: path, groupsMax: 9)
+    }
+}

@@ -1,0 +1,102 @@
+import Documents
+import ObjectCache
+import Streams
+
+/// Finds the endpoints behind the backends of one namespace, within its limit.
+struct ServiceLookup {
+    struct Problem {
+        let reason: String
+        let message: String
+    }
+
+    private struct Use: Hashable {
+        let target: CompiledIngress.Target
+        let backendProtocol: String?
+        let hasAffinity: Bool
+    }
+
+    private let sources: [String: [CachedObject]]
+    private let earlier: [String: CompiledService]
+    private let rule: DialRule
+    private var found: [Use: (EndpointList, Problem?)] = [:]
+    private var room: Int = IngressLimits.endpoints
+    private(set) var services: [String: CompiledService] = [:]
+    /// Also those that do not exist.
+    private(set) var names: Set<String> = []
+    private(set) var endpoints: Set<Endpoint> = []
+
+    init(_ objects: NamespaceObjects, earlier: [String: CompiledService], rule: DialRule) {
+        var sources: [String: [CachedObject]] = [:]
+        for service in objects.services { sources[service.name] = [service] }
+        for slice in objects.slices.sorted(by: { $0.precedes($1) }) {
+            sources[slice.labels?[NamespaceObjects.serviceLabel]?.stringValue ?? ""]?.append(slice)
+        }
+        self.sources = sources
+        self.earlier = earlier
+        self.rule = rule
+    }
+
+    mutating func find(_ target: CompiledIngress.Target, for policy: RoutePolicy?)
+        -> (list: EndpointList, problem: Problem?)
+    {
+        let use = Use(
+            target: target, backendProtocol: policy?.backendProtocol,
+            hasAffinity: policy?.affinity != nil)
+        if let known = found[use] { return known }
+        var list = EndpointList()
+        let problem: Problem? = fill(&list, use)
+        found[use] = (list, problem)
+        return (list, problem)
+    }
+
+    private mutating func service(_ name: String) -> CompiledService? {
+        guard names.insert(name).inserted, let objects = sources[name] else {
+            return services[name]
+        }
+        services[name] =
+            earlier[name]?.sources == objects ? earlier[name] : CompiledService(objects, rule: rule)
+        return services[name]
+    }
+
+    private mutating func fill(_ list: inout EndpointList, _ use: Use) -> Problem? {
+        func problem(_ reason: String, _ text: String) -> Problem {
+            Problem(reason: reason, message: "Service \"\(use.target.service)\" \(text)")
+        }
+        guard !use.target.service.isEmpty else {
+            return Problem(reason: "Unsupported", message: "resource backends are not supported")
+        }
+        guard let service = service(use.target.service) else {
+            return problem("BackendNotFound", "not found")
+        }
+        guard !service.isExternalName else {
+            return problem("Unsupported", "has type ExternalName, which cannot be a backend")
+        }
+        guard let port = service.ports[use.target.port] else {
+            return problem("BackendNotFound", "has no TCP port \(use.target.port)")
+        }
+        let count: Int = service.endpointCount(of: port)
+        guard count <= room else {
+            return problem(
+                NamespaceRoutes.limitReason,
+                "is not served: the namespace would exceed \(IngressLimits.endpoints) endpoints")
+        }
+        room -= count
+        let name: String = (use.backendProtocol ?? port.appProtocol).lowercased()
+        list.speaksHTTP2 = ["kubernetes.io/h2c", "h2c", "http2", "grpc", "grpcs"].contains(name)
+        let usesTLS: Bool = ["https", "grpcs", "kubernetes.io/wss"].contains(name)
+        for var endpoint in service.endpoints(of: port) {
+            if usesTLS { endpoint.tlsProtocol = list.speaksHTTP2 ? "h2" : "http/1.1" }
+            list.endpoints.append(endpoint)
+            if use.hasAffinity { list.byToken[CookieAffinity.token(for: endpoint)] = endpoint }
+        }
+        endpoints.formUnion(list.endpoints)
+        if let address = service.refusedAddress {
+            return problem(
+                "ForbiddenEndpoint",
+                "has the endpoint \(address); loopback and link-local addresses are not used")
+        }
+        guard list.endpoints.isEmpty else { return nil }
+        return problem(
+            NamespaceRoutes.noEndpointsReason, "has no ready endpoints for port \(use.target.port)")
+    }
+}
