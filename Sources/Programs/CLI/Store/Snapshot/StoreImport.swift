@@ -3,6 +3,7 @@ import Backup
 import Basics
 import EtcdAPI
 import Host
+import Hosts
 import Keyspace
 import Supervisor
 

@@ -3,6 +3,7 @@ import Backup
 import Basics
 import Glibc
 import Host
+import Hosts
 import Keyspace
 import Supervisor
 

@@ -1,6 +1,5 @@
 import Basics
 import Host
-import Hosts
 import Supervisor
 
 /// Lays out a whole new cluster, with ids of its own, from one snapshot file.

@@ -1,16 +1,15 @@
 import Basics
 import Glibc
 import Host
-import Hosts
-import Supervisor
+package import Supervisor
 
 /// The folder of a cluster that is to be: laid out beside its place and moved there whole, so that
 /// an error leaves nothing behind.
-struct NewClusterPlace {
+package struct NewClusterPlace {
     private let target: DataDirectory
 
     /// The folder is absent or empty.
-    init(_ path: String) throws(CommandError) {
+    package init(_ path: String) throws(CommandError) {
         target = DataDirectory(path)
         if Files.exists(target.path), try !Files.names(target.path).isEmpty {
             throw CommandError("\(target.path) is not empty")
@@ -19,7 +18,7 @@ struct NewClusterPlace {
 
     /// - Parameter prepare: answers the path of the snapshot that the replicas begin with, and
     ///   what it knows of it; what is made on the way goes into an empty folder.
-    func lay<Prepared>(
+    package func lay<Prepared>(
         replicas: Int, _ prepare: (_ scratch: String) throws -> (path: String, Prepared)
     ) throws -> Prepared {
         let staging = DataDirectory(target.path + ".restoring")

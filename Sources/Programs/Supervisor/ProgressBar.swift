@@ -3,23 +3,23 @@ import Glibc
 
 /// One line on the terminal that says how far a transfer is; nothing where standard error is not
 /// a terminal.
-struct ProgressBar {
+package struct ProgressBar {
     private static let width = 30
     private let isShown: Bool
     private let start = MonotonicTime.now()
     private var lastDrawn = MonotonicTime(nanoseconds: 0)
     private var isDrawn = false
 
-    init() {
+    package init() {
         isShown = isatty(STDERR_FILENO) == 1
     }
 
     /// Before the length is known.
-    mutating func say(_ text: String) {
+    package mutating func say(_ text: String) {
         draw(text)
     }
 
-    mutating func update(done: UInt64, of total: UInt64) {
+    package mutating func update(done: UInt64, of total: UInt64) {
         let now = MonotonicTime.now()
         guard isShown, done == total || now.milliseconds(since: lastDrawn) >= 100 else { return }
         lastDrawn = now
@@ -34,7 +34,7 @@ struct ProgressBar {
     }
 
     /// Ends the line.
-    mutating func finish() {
+    package mutating func finish() {
         if isDrawn { write("\n") }
         isDrawn = false
     }
@@ -52,4 +52,17 @@ struct ProgressBar {
             unsafe Glibc.write(STDERR_FILENO, $0.baseAddress, $0.count)
         }
     }
+}
+
+/// `1.2 MiB` and the like.
+package func byteText(_ bytes: UInt64) -> String {
+    if bytes < 1024 { return "\(bytes) B" }
+    var value = bytes
+    var units = ["KiB", "MiB", "GiB", "TiB"][...]
+    while value >= 1024 * 1024, units.count > 1 {
+        value /= 1024
+        units = units.dropFirst()
+    }
+    let tenths = value * 10 / 1024
+    return "\(tenths / 10).\(tenths % 10) \(units.first ?? "")"
 }
