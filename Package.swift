@@ -81,7 +81,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Keyspace": ["CZlib", "CZstd", "Host", "LMDB", "Store"],
         "ReplicaCore": ["Keyspace", "WriteAheadLog"],
         "Replica": ["HTTP", "ReplicaCore"],
-        "Backup": ["Keyspace", "WriteAheadLog"],
+        "Backup": ["Documents", "Keyspace", "WriteAheadLog"],
     ],
     "Etcd": [
         "Bolt": ["Basics"],

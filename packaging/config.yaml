@@ -6,3 +6,7 @@
 # On every other host, with a token from `martlet token create`:
 # server: https://192.0.2.1:6443
 # token: TOKEN
+#
+# On servers, for encrypted copies of the scheduled backups:
+# backup-remote: s3:backups/production
+# backup-recipient: age1...

@@ -111,7 +111,7 @@ class Cluster:
         self.replicas = replicas
         self.flags = [*flags, *(etcd.martlet_flags if etcd else [])]
         # Three replicas' ports for one too: what is restored from it has three.
-        self.store_port = free_ports(10 * max(3, replicas))
+        self.store_port = free_ports(10 * max(3, replicas or 3))
         # The API ports lie in the gaps that the store ports leave.
         self.api_port = self.store_port + 3
         self.process = None
@@ -119,9 +119,11 @@ class Cluster:
 
     def start(self, env=None, prefix=()):
         """As `up`, without waiting; `prefix` is a command that runs the rest."""
+        counts = [word for flag, count in (("--replicas", self.replicas), ("--nodes", self.nodes))
+                  if count is not None for word in (flag, str(count))]
         self.process = subprocess.Popen(
-            [*prefix, MARTLET, "up", "--data-dir", self.directory, "--replicas", str(self.replicas),
-             "--nodes", str(self.nodes), "--store-port", str(self.store_port),
+            [*prefix, MARTLET, "up", "--data-dir", self.directory, *counts,
+             "--store-port", str(self.store_port),
              "--api-port", str(self.api_port), *self.flags],
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             env={**os.environ, **(env or {})}, start_new_session=True)

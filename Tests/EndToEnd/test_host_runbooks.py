@@ -1,21 +1,128 @@
 """The runbooks for upgrading and restoring a cluster of several hosts."""
 
 import contextlib
+import json
 import os
 import shutil
+import socket
 import subprocess
+import tarfile
 import unittest
 from unittest import mock
 
 from cluster import MARTLET, Cluster, wait_for
-from hosts import Lan
+from hosts import SWITCH, Lan
+from images import BUSYBOX, require_containerd
 from test_join import PROCESS, long
 from test_runbooks import blocks
 
 PREVIOUS = os.environ.get("MARTLET_TEST_PREVIOUS")
+MOTO = os.environ.get("MARTLET_TEST_MOTO")
+CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+# Adds a row at each start, and prints how many there are.
+CONTAINER = {"name": "main", "image": BUSYBOX,
+             "command": ["sh", "-c", "echo row >>/data/rows; wc -l </data/rows; exec sleep 9999"],
+             "volumeMounts": [{"name": "data", "mountPath": "/data"}]}
+WRITER = {"containers": [CONTAINER],
+          "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
 
 
-class HostRunbookTests(unittest.TestCase):
+class Runbook(unittest.TestCase):
+    def paste(self, name, number, host):
+        for line in blocks(name)[number]:
+            if line.startswith("systemctl restart"):
+                host.stop()
+                host.start().ready()
+            elif line.startswith("martlet server"):
+                host.start(*line.split()[1:]).ready()
+            else:
+                host.run("sh", "-ec", line)
+
+
+class DefaultRuntimeTests(Runbook):
+    """Servers that were never given --runtime."""
+
+    def setUp(self):
+        require_containerd()
+        self.enterContext(mock.patch.dict(os.environ, {"no_proxy": SWITCH, "NO_PROXY": SWITCH}))
+        self.lan = Lan()
+        self.addCleanup(self.lan.close)
+        self.s1 = self.lan.add("s1")
+
+    def lose_data(self):
+        self.s1.stop()
+        self.s1.run("martlet", "reset", "--delete-data")
+
+    def check_runtime(self):
+        info = self.s1.get("node", "s1")["status"]["nodeInfo"]
+        self.assertRegex(info["containerRuntimeVersion"], "^containerd://")
+        self.assertEqual(json.loads((self.s1.data / "runtime.json").read_text())["runtime"],
+                         "containerd")
+
+    def start_s3(self):
+        server = subprocess.Popen([MOTO, "-H", SWITCH, "-p", "9000"], stdout=subprocess.DEVNULL,
+                                  stderr=subprocess.DEVNULL)
+        self.addCleanup(server.wait)
+        self.addCleanup(server.kill)
+
+        def listens():
+            with socket.socket() as probe:
+                return probe.connect_ex((SWITCH, 9000)) == 0
+        wait_for("the S3 server", listens)
+
+    @unittest.skipUnless(MOTO, "MARTLET_TEST_MOTO names an S3 server")
+    def test_one_command_brings_everything_back_from_s3(self):
+        s1 = self.s1
+        (s1.home / ".rclone.conf").write_text(
+            f"[s3]\ntype = s3\nprovider = Other\nendpoint = http://{SWITCH}:9000\n"
+            "region = us-east-1\naccess_key_id = test\nsecret_access_key = test\n")
+        recipient = s1.run("age-keygen", "-o", "backup.key").err.split()[-1]
+        s1.start("server", "--cluster-init", "--secrets-encryption", "--backup-every=5s",
+                 "--backup-volumes", "--backup-remote=s3:backups/production",
+                 f"--backup-recipient={recipient}").ready()
+        wait_for("a report that the remote is down", lambda: "remote backups" in s1.output)
+        self.start_s3()
+        s1.kubectl("create", "secret", "generic", "kept", "--from-literal=a=b")
+        s1.create("StatefulSet", "db", {
+            "selector": {"matchLabels": {"app": "db"}},
+            "template": {"metadata": {"labels": {"app": "db"}},
+                         "spec": {"containers": [CONTAINER]}},
+            "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": CLAIM}]}, "apps/v1")
+        wait_for("a row", lambda: s1.kubectl("logs", "db-0").out.strip() == "1")
+        token = s1.kubectl("create", "token", "default").out.strip()
+        written = s1.run("date", "-u", "+%Y%m%dT%H%M%SZ.").out.strip()
+        wait_for("a later copy", lambda: any(
+            word.split("/")[-1] > written
+            for word in s1.run("martlet", "backup", "list").out.split() if word.startswith("s3:")))
+        self.lose_data()
+        self.paste("restore-cluster.md", 2, s1)
+        self.check_runtime()
+        wait_for("the old row and a new one", lambda: s1.kubectl("logs", "db-0").out.strip() == "2")
+        self.assertEqual(s1.get("secret", "kept")["data"], {"a": "Yg=="})
+        review = s1.create("TokenReview", "", {"token": token}, "authentication.k8s.io/v1")
+        self.assertTrue(review["status"]["authenticated"])
+
+    def test_a_backup_and_a_bare_snapshot_keep_the_runtime_and_the_schedule(self):
+        s1, usual = self.s1, ["--snapshot-every=1h", "--snapshot-dir", str(self.s1.home / "kept")]
+        s1.start("server", "--cluster-init", *usual).ready()
+        [old] = wait_for("a snapshot", lambda: list(s1.home.glob("kept/*.snapshot")))
+        self.paste("restore-cluster.md", 0, s1)
+        s1.run("martlet", "store", "snapshot", "save", "bare", "--data-dir", "/var/lib/martlet")
+        s1.run("tar", "-C", "/var/lib/martlet", "-cf", "keys.tar",
+               "pki", "host.json", "network.json")
+        self.lose_data()
+        self.paste("restore-cluster.md", 1, s1)
+        self.check_runtime()
+        self.lose_data()
+        s1.data.mkdir(0o700)
+        s1.run("tar", "-C", "/var/lib/martlet", "-xf", "keys.tar")
+        s1.start("server", "--cluster-init", "--restore", "bare", *usual).ready()
+        self.check_runtime()
+        wait_for("a new snapshot", lambda: set(s1.home.glob("kept/*.snapshot")) - {old})
+        self.assertEqual([path.name for path in s1.home.glob("kept/cluster-*/*")], [old.name])
+
+
+class HostRunbookTests(Runbook):
     def setUp(self):
         self.lan = Lan()
         self.addCleanup(self.lan.close)
@@ -26,16 +133,6 @@ class HostRunbookTests(unittest.TestCase):
         self.s2.ready()
         self.web = self.s1.pod("web", "a1")
         self.s1.wait("web", self.web, 8080)
-
-    def paste(self, name, number, host):
-        for line in blocks(name)[number]:
-            if line.startswith("systemctl restart"):
-                host.stop()
-                host.start().ready()
-            elif line.startswith("martlet server"):
-                host.start(*line.split()[1:], *PROCESS).ready()
-            else:
-                host.run("sh", "-ec", line)
 
     def check_agent(self, server):
         server.wait("fresh", server.pod("fresh", "a1"), 8080)
@@ -48,17 +145,25 @@ class HostRunbookTests(unittest.TestCase):
             server.stop()
             server.connect(False)
         new = self.lan.add("new", address)
-        for name in ("keys.tar", "cluster.snapshot"):
-            shutil.copy(self.s1.home / name, new.home)
+        shutil.copy(self.s1.home / "cluster.backup", new.home)
         self.paste("restore-cluster.md", 1, new)
         return new
 
     def test_agents_rejoin_a_restored_cluster(self):
         self.s1.kubectl("create", "secret", "generic", "kept", "--from-literal=a=b")
+        self.s1.create("PersistentVolumeClaim", "data", CLAIM)
+        self.s1.create("Pod", "db", {"nodeSelector": {"kubernetes.io/hostname": "a1"}, **WRITER})
+        wait_for("rows", lambda: self.s1.kubectl("logs", "db").out)
+        wait_for("the backups of both servers", lambda: {"s1", "s2"} <= set(
+            self.s1.run("martlet", "backup", "list").out.split()))
+        wait_for("a context for s2", lambda: self.s1.get("node", "a1", "--context=server-s2"))
         self.paste("restore-cluster.md", 0, self.s1)
         self.lan.add("late").join("agent", self.s1, *PROCESS).ready()
         new = self.restore(self.s1.address)
-        self.paste("restore-cluster.md", 2, new)
+        self.paste("restore-cluster.md", 3, new)
+        with tarfile.open(new.data / "restored-volumes/a1.tar") as archive:
+            rows = [archive.extractfile(entry).read() for entry in archive if entry.isfile()]
+        self.assertEqual(rows, [b"row\n"])
         self.assertEqual(new.get("secret", "kept")["data"], {"a": "Yg=="})
         self.check_agent(new)
         wait_for("all nodes", lambda: new.nodes() == {"s1": True, "a1": True, "late": True})

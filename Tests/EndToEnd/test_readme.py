@@ -83,12 +83,13 @@ ANSWERS = {
     "martlet store snapshot status backup.snapshot # -w json": r"^HASH +REVISION .*^[0-9a-f]{16} +\d+ ",
     "martlet store snapshot verify backup.snapshot # exit 0 valid, 1 damaged, 2 not a snapshot":
         r"^backup\.snapshot is in order: revision \d+, ",
-    "martlet store snapshot restore backup.snapshot --data-dir restored":
+    "martlet store snapshot restore backup.snapshot --data-dir bare":
         r"^restored revision \d+ for 3 replicas; next: ",
-    "martlet up --data-dir restored --store-port 3379 --api-port 7443":
-        "^ready: 3 replicas, 1 node; next: ",
+    "martlet backup save cluster.backup --with-volumes": r"^saved revision .* to cluster\.backup$",
+    "martlet up --restore cluster.backup --data-dir restored --store-port 3379 --api-port 7443":
+        "^ready: 3 replicas, 2 nodes; next: ",
     "martlet up --snapshot-every 6h --snapshot-keep 10 --archive":
-        "^ready: 3 replicas, 1 node; next: ",
+        "^ready: 3 replicas, 2 nodes; next: ",
     "martlet store snapshot restore .martlet/snapshots --data-dir then"
     " --to-time 2026-11-22T21:52:54Z": r"^from \.martlet/snapshots/\S+, and \d+ entries.*^restored ",
     "martlet store snapshot restore .martlet/snapshots --data-dir older --to-revision 1000":
@@ -347,7 +348,7 @@ class ReadmeTests(unittest.TestCase):
                                                 for line in out.splitlines()])
 
     def test_5_snapshots(self):
-        answered = self.paste("Back up and restore", 0) | self.paste("Check a snapshot", 0)
+        answered = self.paste("Back up and restore", 0) | self.paste("Save only the store", 0)
         self.assertEqual(self.greeting("restored"), "again\n")
         self.assertEqual(self.cluster("restored").stop(), 0)
 
@@ -364,7 +365,7 @@ class ReadmeTests(unittest.TestCase):
         for code, file in enumerate(("backup.snapshot", "damaged.snapshot", "examples/web.yaml")):
             self.assertEqual(self.bash(f"martlet store snapshot verify {file}").code, code)
             self.assertEqual(self.bash(f"martlet-dump {file} verify").code, code)
-        self.assertEqual(len(answered), 5)
+        self.assertEqual(len(answered), 6)
 
     def test_5_snapshots_by_the_clock(self):
         pids = self.cluster().pids()

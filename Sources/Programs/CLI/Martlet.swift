@@ -11,6 +11,7 @@ public struct Martlet: AsyncParsableCommand {
         subcommands: [
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
             TokenCommand.self, NodeCommand.self,
+            BackupCommand.self, CertificateCommand.self, SupportBundleCommand.self,
             PluginsCommand.self, NetworkCommand.self,
             ImageCommand.self, CheckCommand.self, ResetCommand.self,
             HistoryCommand.self, DiffCommand.self, UndoCommand.self, ApplyCommand.self,

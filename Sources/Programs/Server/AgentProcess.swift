@@ -131,7 +131,7 @@ package struct AgentProcess {
         while !Task.isCancelled {
             if let tunnel = try? await HTTPTunnel.serve(
                 host: endpoint.host, port: endpoint.port, tls: tls, group: group,
-                handler: agent.tunnelHandler)
+                handler: VolumeTransfer.Sender(directory, node: node, next: agent.tunnelHandler))
             {
                 delay = 50
                 await withTaskCancellationHandler {

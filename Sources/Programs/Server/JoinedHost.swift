@@ -21,16 +21,36 @@ package struct JoinedHost {
         try Files.makeDirectories(directory.path)
         let lock = try DirectoryLock(path: directory.lockPath, holder: "martlet")
         defer { lock.release() }
-        var setup = try HostSetup(directory, options)
-        try await setup.run()
+        let manifests: ManifestFolder? = try options.manifestFolder.map {
+            try ManifestFolder($0, directory: directory)
+        }
+        let setup: HostSetup = try await prepare()
         let folder: String = setup.host.cniConfiguration
         if setup.host.podNetwork == .cni, Files.list(folder).isEmpty {
             say("the node stays NotReady until \(folder) holds a CNI configuration")
         }
-        try supervise(setup.host)
+        try supervise(setup.host, manifests)
     }
 
-    private func supervise(_ host: HostSettings) throws {
+    private func prepare() async throws -> HostSetup {
+        let restore: ClusterRestore? = try ClusterRestore.begin(
+            options.restore, in: directory, isJoined: true)
+        do {
+            let backups = try BackupSettings.resolve(options.backups, in: directory)
+            var setup = try HostSetup(directory, options)
+            try await setup.run(restoring: restore?.snapshot)
+            try backups.write(to: directory)
+            try restore?.commit()
+            return setup
+        } catch {
+            restore?.rollBack()
+            throw error
+        }
+    }
+
+    private func supervise(_ host: HostSettings, _ manifests: ManifestFolder?) throws {
+        var applying: Task<Void, Never>?
+        defer { applying?.cancel() }
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
         var supervisor = try Supervisor(
             program: try executablePath(), dataDirectory: directory.path, children: children(host),
@@ -39,7 +59,11 @@ package struct JoinedHost {
                 guard !layout.isBootstrapped else { return }
                 layout.isBootstrapped = true
                 try directory.write(layout)
-            }, whenReady: { announce(host) },
+            },
+            whenReady: {
+                announce(host)
+                if let manifests { applying = Task { await manifests.run() } }
+            },
             upkeep: { if options.role == .server { renewal.renewIfDue(now: .now()) } })
         supervisor.needsEveryChild = true
         try supervisor.run()

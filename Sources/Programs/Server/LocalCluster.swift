@@ -7,13 +7,18 @@ import Supervisor
 /// A whole cluster on this machine: prepares its data directory and supervises its processes.
 package struct LocalCluster {
     package let directory: DataDirectory
-    package let shape: ClusterShape
+    package var shape: ClusterShape
     package var runtime: RuntimeSettings.Request = RuntimeSettings.Request()
     package var kubernetes: KubernetesOptions = KubernetesOptions()
     /// The flags that give a child process the same `kubernetes` options.
     package var kubernetesArguments: [String] = []
     /// Further flags of every server process.
     package var serverArguments: [String] = []
+    package var backups: BackupSettings.Request = BackupSettings.Request()
+    package var manifests: ManifestFolder?
+    package var restore: RestoreRequest?
+    /// Whether a restore decides the number of replicas, and of nodes, because no flag did.
+    package var restoresCounts: (replicas: Bool, nodes: Bool) = (false, false)
 
     package init(directory: DataDirectory, shape: ClusterShape) {
         self.directory = directory
@@ -21,7 +26,7 @@ package struct LocalCluster {
     }
 
     /// Returns when the cluster has stopped.
-    package func run() throws {
+    package mutating func run() throws {
         guard !directory.isJoinedHost else {
             throw CommandError(
                 "\(directory.path) belongs to one host of several: start it with `martlet server`"
@@ -32,6 +37,30 @@ package struct LocalCluster {
         try Files.ensureDirectory(directory.path, mode: 0o700)
         let lock = try DirectoryLock(path: directory.lockPath)
         defer { lock.release() }
+        let restored: ClusterRestore? = try ClusterRestore.begin(
+            restore, in: directory, isJoined: false)
+        if let restored { try finish(restored) }
+        try supervise()
+    }
+
+    private mutating func finish(_ restored: ClusterRestore) throws {
+        do {
+            if restoresCounts.replicas, let count = restored.replicaCount {
+                shape.replicaCount = count
+            }
+            if restoresCounts.nodes, let count = restored.nodeCount { shape.nodeCount = count }
+            _ = try RuntimeSettings.resolve(runtime, in: directory)
+            _ = try BackupSettings.resolve(backups, in: directory)
+            try restored.seed(shape)
+            try restored.commit()
+        } catch {
+            restored.rollBack()
+            throw error
+        }
+    }
+
+    private func supervise() throws {
+        let backups = try BackupSettings.resolve(self.backups, in: directory)
         // Fails here once, rather than in every restart of every server.
         _ = try kubernetes.access.openAuditLog(.process)
         var network: NetworkSettings?
@@ -53,8 +82,11 @@ package struct LocalCluster {
         }
         try network?.write(to: directory)
         try settings.write(to: directory)
+        try backups.write(to: directory)
         try checkPortsAreFree(layout)
         try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
+        var applying: Task<Void, Never>?
+        defer { applying?.cancel() }
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
         var supervisor = try Supervisor(
             program: try executablePath(), dataDirectory: directory.path,
@@ -63,7 +95,11 @@ package struct LocalCluster {
                 var bootstrapped = layout
                 bootstrapped.isBootstrapped = true
                 if !layout.isBootstrapped { try directory.write(bootstrapped) }
-            }, whenReady: { say(readyLine(layout, directory)) },
+            },
+            whenReady: {
+                say(readyLine(layout, directory))
+                if let manifests { applying = Task { await manifests.run() } }
+            },
             upkeep: { renewal.renewIfDue(now: .now()) })
         // Removing a container and its network takes far longer than ending a process.
         if settings.kind != .process { supervisor.agentStopMilliseconds = 60_000 }

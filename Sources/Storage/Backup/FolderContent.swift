@@ -43,6 +43,12 @@ enum FolderContent {
         }
     }
 
+    static func move(_ path: String, to target: String) throws(BackupError) {
+        guard unsafe rename(path, target) == 0 else {
+            throw BackupError("cannot move \(path): \(unsafe String(cString: strerror(errno)))")
+        }
+    }
+
     static func make(_ path: String) throws(BackupError) {
         guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST else {
             throw BackupError("cannot make \(path): \(unsafe String(cString: strerror(errno)))")

@@ -25,6 +25,24 @@ public struct SnapshotFolder: Sendable {
         return found.map(\.header)
     }
 
+    /// Moves the files of the cluster from which this one was restored into a subfolder, and
+    /// returns its path. Nil if there are none, or if this cluster has already used the folder: two
+    /// running clusters must not take turns at it.
+    public func setAsidePredecessor(of clusterID: UInt64) throws(BackupError) -> String? {
+        func subfolder(_ id: UInt64) -> String { "\(path)/cluster-\(String(id, radix: 16))" }
+        let found: [Found] = try snapshots()
+        guard let last = found.last, !found.contains(where: { $0.header.clusterID == clusterID }),
+            !FolderContent.exists(subfolder(clusterID))
+        else { return nil }
+        let aside: String = subfolder(last.header.clusterID)
+        try FolderContent.make(aside)
+        // Snapshots go last: while one is left, the next call finishes the job.
+        for file in try ArchiveFile.all(in: path).map(\.path) + found.map(\.path) {
+            try FolderContent.move(file, to: aside + String(file.dropFirst(path.count)))
+        }
+        return aside
+    }
+
     public func gaps() throws(BackupError) -> [ArchiveGap] {
         ArchiveGap.all(
             between: try ArchiveFile.all(in: path), snapshots: try snapshots().map(\.header.index))

@@ -123,15 +123,18 @@ struct ServerJoinFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "With --cluster-init: start from this snapshot and the keys in the data directory.",
-            valueName: "file"))
-    var restore: String?
+            "Apply the manifests in this directory, and delete the objects that leave it.",
+            valueName: "dir"))
+    var manifests: String?
+
+    @OptionGroup var restore: RestoreFlags
 
     /// One of these flags, if any was given.
     var given: String? {
         let flags: KeyValuePairs<String, Bool> = [
             "--cluster-init": clusterInit, "--tls-san": !tlsSan.isEmpty,
             "--pod-network": podNetwork != nil, "--store-port": storePort != nil,
+            "--manifests": manifests != nil,
         ]
         return flags.first { $0.value }?.key ?? host.given
     }
@@ -144,7 +147,9 @@ struct ServerJoinFlags: ParsableArguments {
             throw ValidationError(
                 "--cluster-init takes no token; run `martlet token create` once it is ready")
         }
-        if restore != nil, !clusterInit { throw ValidationError("--restore needs --cluster-init") }
+        if restore.restore != nil, !clusterInit {
+            throw ValidationError("--restore needs --cluster-init")
+        }
         if let storePort, storePort == 0 || storePort == .max {
             throw ValidationError("--store-port is 1 to 65534, not \(storePort)")
         }
@@ -160,7 +165,8 @@ struct ServerJoinFlags: ParsableArguments {
         options.tlsNames = tlsNames
         options.podNetwork = podNetwork
         options.storePort = storePort
-        options.snapshotToRestore = restore
+        options.manifestFolder = manifests
+        options.restore = restore.request
         return options
     }
 

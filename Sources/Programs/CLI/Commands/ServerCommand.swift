@@ -43,6 +43,8 @@ struct ServerCommand: AsyncParsableCommand {
 
     @OptionGroup var snapshots: SnapshotOptions
 
+    @OptionGroup(title: "Backups") var backups: BackupFlags
+
     @OptionGroup var external: ExternalStoreOptions
 
     @OptionGroup var kubernetes: KubernetesFlags
@@ -57,6 +59,10 @@ struct ServerCommand: AsyncParsableCommand {
         try kubernetes.retention.validate(with: external)
         if replica != nil, let flag = join.given {
             throw ValidationError("\(flag) does not go with --replica")
+        }
+        try backups.validate(with: external)
+        if !runsHost, !backups.request.isEmpty {
+            throw ValidationError("the --backup flags need --cluster-init or --server")
         }
         if replica == nil { try kubernetes.process.checkPlugins() }
         if let path = kubernetes.process.config, !runsHost, replica == nil, external.store == nil {
@@ -109,11 +115,12 @@ struct ServerCommand: AsyncParsableCommand {
         {
             throw ValidationError("\(flag) needs --cluster-init or --server")
         }
-        if join.restore != nil, external.store != nil {
+        if join.restore.restore != nil, external.store != nil {
             throw ValidationError("--restore does not go with --store-endpoints")
         }
         var options: HostOptions = try join.options()
         options.kubernetes = kubernetes.options
+        options.backups = backups.request
         options.apiPort = apiPort.map { UInt16(clamping: $0) }
         options.externalStore = external.store
         options.serverArguments = checks.arguments + snapshots.arguments + external.arguments

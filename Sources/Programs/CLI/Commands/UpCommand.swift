@@ -19,8 +19,8 @@ struct UpCommand: ParsableCommand {
             """)
     var replicas: Int?
 
-    @Option(help: "Number of node agents.")
-    var nodes = 1
+    @Option(help: "Number of node agents. Defaults to the current number, or 1 for a new cluster.")
+    var nodes: Int?
 
     @OptionGroup var runtime: RuntimeFlags
 
@@ -42,9 +42,19 @@ struct UpCommand: ParsableCommand {
     @Flag(help: "Serve reads under a leader lease; requires bounded clock drift.")
     var readLeases = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Apply the manifests in this directory, and delete the objects that leave it.",
+            valueName: "dir"))
+    var manifests: String?
+
     @OptionGroup var checks: CheckOptions
 
     @OptionGroup var snapshots: SnapshotOptions
+
+    @OptionGroup(title: "Backups") var backups: BackupFlags
+
+    @OptionGroup(title: "Restoring") var restore: RestoreFlags
 
     @OptionGroup var external: ExternalStoreOptions
 
@@ -56,8 +66,15 @@ struct UpCommand: ParsableCommand {
         if let replicas, ![1, 3, 5].contains(replicas) {
             throw ValidationError("--replicas is 1, 3 or 5, not \(replicas)")
         }
-        guard (0...64).contains(nodes) else {
+        if restore.restore != nil, external.store != nil {
+            throw ValidationError("--restore does not go with --store-endpoints")
+        }
+        try backups.validate(with: external)
+        if let nodes, !(0...64).contains(nodes) {
             throw ValidationError("--nodes is 0 to 64, not \(nodes)")
+        }
+        guard manifests == nil || !storeOnly else {
+            throw ValidationError("--manifests does not go with --store-only")
         }
         guard !plaintext || storeOnly else {
             throw ValidationError("--plaintext needs --store-only")
@@ -96,6 +113,12 @@ struct UpCommand: ParsableCommand {
             ?? ClusterShape().replicaCount
     }
 
+    private var nodeCount: Int {
+        if storeOnly { return 0 }
+        let layout: ClusterLayout? = try? DataDirectory(dataDir).readLayout()
+        return nodes ?? layout.flatMap { $0.isStoreOnly ? nil : $0.nodes.count } ?? 1
+    }
+
     private var hostList: [String] {
         hosts?.split(separator: ",", omittingEmptySubsequences: false).map(String.init) ?? []
     }
@@ -112,11 +135,15 @@ struct UpCommand: ParsableCommand {
     private func runCluster() throws {
         let directory = DataDirectory(dataDir)
         let shape = ClusterShape(
-            replicaCount: replicaCount, hosts: hostList, nodeCount: storeOnly ? 0 : nodes,
+            replicaCount: replicaCount, hosts: hostList, nodeCount: nodeCount,
             storePort: storePort, apiPort: apiPort, isStoreOnly: storeOnly, isPlaintext: plaintext,
             externalStore: external.store)
         var cluster = LocalCluster(directory: directory, shape: shape)
         cluster.runtime = runtime.request
+        cluster.backups = backups.request
+        cluster.manifests = try manifests.map { try ManifestFolder($0, directory: directory) }
+        cluster.restore = restore.request
+        cluster.restoresCounts = (replicas == nil && hosts == nil, nodes == nil && !storeOnly)
         cluster.kubernetes = kubernetes.options
         cluster.kubernetesArguments = kubernetes.arguments
         cluster.serverArguments = checks.arguments + snapshots.arguments + external.arguments

@@ -71,7 +71,7 @@ struct HostRegistry: Sendable {
         }
         let claims: [KeyValue] = try await store.records(under: Self.rangePrefix)
         var keys: [Bytes] = claims.filter { $0.value == Bytes(name.utf8) }.map(\.key)
-        keys += [ServerList.key(name), Self.namePrefix + name.utf8]
+        keys += [ServerList.key(name), BackupCatalog.key(name), Self.namePrefix + name.utf8]
         try await store.apply(keys.map { .delete(key: $0) })
         return holder != nil || node != nil
     }

@@ -46,6 +46,8 @@ package struct ClusterLayout: Sendable, Hashable {
     /// Set once every replica has answered: from then on an empty replica directory has lost
     /// data, and its replica must not vote.
     package var isBootstrapped: Bool
+    /// Whether the store began with the contents of another one.
+    package var isRestored: Bool = false
 
     /// A new cluster; `random` makes the ids.
     package static func new(
@@ -163,6 +165,7 @@ extension ClusterLayout {
             "storeOnly": .bool(isStoreOnly), "plaintext": .bool(isPlaintext),
             "bootstrapped": .bool(isBootstrapped),
         ]
+        if isRestored { json["restored"] = true }
         if let externalStore { json["externalStore"] = externalStore.json }
         return json
     }
@@ -200,6 +203,7 @@ extension ClusterLayout {
         isStoreOnly = json["storeOnly"]?.boolValue ?? false
         isPlaintext = json["plaintext"]?.boolValue ?? false
         isBootstrapped = json["bootstrapped"]?.boolValue ?? false
+        isRestored = json["restored"]?.boolValue ?? false
         externalStore = json["externalStore"].flatMap { ExternalStore(json: $0) }
     }
 }

@@ -83,12 +83,7 @@ package struct ClusterPKI {
                 isClient: true)
             try Self.write(api.issue(request, now: now), directory.pkiPath + "/" + node)
         }
-        let admin = try api.issue(
-            CertificateRequest(
-                commonName: "kubernetes-admin", organizations: ["system:masters"],
-                isClient: true),
-            now: now)
-        let text = Kubeconfig(layout: layout, caPEM: api.pair.certificatePEM, admin: admin).text
+        let servers: [ServerAddress] = joined == nil ? [] : try KnownServers(directory).all
         if !layout.isStoreOnly, joined == nil {
             let network: CertificateRequest = CertificateRequest(
                 commonName: "system:network:" + hostName(), organizations: ["system:network"],
@@ -97,8 +92,21 @@ package struct ClusterPKI {
                 api.issue(network, now: now), directory.pkiPath + "/" + DataDirectory.networkName)
         }
         if !layout.isStoreOnly {
-            try Files.save(directory.kubeconfigPath, text: text, mode: 0o600)
+            try writeKubeconfig(layout, servers, now: now)
         }
+    }
+
+    func writeKubeconfig(_ layout: ClusterLayout, _ servers: [ServerAddress], now: WallTime) throws
+    {
+        let admin = try api.issue(
+            CertificateRequest(
+                commonName: "kubernetes-admin", organizations: ["system:masters"],
+                isClient: true),
+            now: now)
+        let text = Kubeconfig(
+            layout: layout, caPEM: api.pair.certificatePEM, admin: admin, servers: servers
+        ).text
+        try Files.save(directory.kubeconfigPath, text: text, mode: 0o600)
     }
 
     private static func write(_ pair: CertificatePair, _ base: String) throws(CommandError) {
@@ -107,26 +115,41 @@ package struct ClusterPKI {
     }
 }
 
-/// The kubeconfig of `martlet up`: one context for each API server.
+extension DataDirectory {
+    /// Gives the kubeconfig of a joined server a context for each of these servers.
+    package func listInKubeconfig(_ servers: [ServerAddress]) throws {
+        try ClusterPKI(self, now: .now()).writeKubeconfig(try readLayout(), servers, now: .now())
+    }
+}
+
+/// The administrator's kubeconfig: one context for each API server.
 struct Kubeconfig {
     var layout: ClusterLayout
     var caPEM: String
     var admin: CertificatePair
+    /// All servers of a joined cluster, whose layout has only this host.
+    var servers: [ServerAddress] = []
+
+    private var contexts: [(name: String, url: String)] {
+        layout.replicas.map { ("martlet-\($0.number)", "https://\($0.host):\($0.apiPort)") }
+            + servers.filter { !$0.name.isEmpty }.map { ("server-\($0.name)", "\($0)") }
+            .sorted { $0.0 < $1.0 }
+    }
 
     var text: String {
         var out = "apiVersion: v1\nkind: Config\ncurrent-context: martlet-1\nclusters:\n"
-        for replica in layout.replicas {
-            out += "- name: martlet-\(replica.number)\n  cluster:\n"
-            out += "    server: https://\(replica.host):\(replica.apiPort)\n"
+        for (name, url) in contexts {
+            out += "- name: \(name)\n  cluster:\n"
+            out += "    server: \(url)\n"
             out += "    certificate-authority-data: \(base64(caPEM))\n"
         }
         out += "users:\n- name: martlet-admin\n  user:\n"
         out += "    client-certificate-data: \(base64(admin.certificatePEM))\n"
         out += "    client-key-data: \(base64(admin.keyPEM))\n"
         out += "contexts:\n"
-        for replica in layout.replicas {
-            out += "- name: martlet-\(replica.number)\n  context:\n"
-            out += "    cluster: martlet-\(replica.number)\n    user: martlet-admin\n"
+        for (name, _) in contexts {
+            out += "- name: \(name)\n  context:\n"
+            out += "    cluster: \(name)\n    user: martlet-admin\n"
         }
         return out
     }

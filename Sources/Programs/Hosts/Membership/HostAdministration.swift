@@ -7,7 +7,7 @@ import Supervisor
 package struct HostAdministration {
     package let server: ServerAddress
     private let servers: [ServerAddress]
-    private let tls: TLSClientOptions
+    let tls: TLSClientOptions
 
     package init(_ directory: DataDirectory) throws {
         guard let own = try HostSettings.read(directory)?.ownServer else {

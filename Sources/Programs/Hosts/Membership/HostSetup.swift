@@ -48,14 +48,15 @@ package struct HostSetup {
         try checkName()
     }
 
-    package mutating func run() async throws {
+    /// - Parameter snapshot: prepared by `ClusterRestore`, for the store to begin with.
+    package mutating func run(restoring snapshot: String? = nil) async throws {
         if isNew, directory.hasLayout, !Files.exists(pendingPath) {
             throw CommandError(
                 "\(directory.path) belongs to `martlet up` or a store member; choose another"
                     + " --data-dir")
         }
         let layout: ClusterLayout
-        if let snapshot = options.snapshotToRestore {
+        if let snapshot {
             layout = try restore(snapshot)
         } else if !isNew {
             layout = try resume()

@@ -177,6 +177,7 @@ package struct ClusterRecovery {
         }
         var bootstrapped = new
         bootstrapped.isBootstrapped = true
+        bootstrapped.isRestored = true
         try directory.write(bootstrapped)
         return aside
     }

@@ -21,6 +21,7 @@ enum ClusterSeed {
         }
         var bootstrapped = layout
         bootstrapped.isBootstrapped = true
+        bootstrapped.isRestored = true
         try directory.write(bootstrapped)
     }
 }

@@ -7,6 +7,8 @@ package import Supervisor
 /// an error leaves nothing behind.
 package struct NewClusterPlace {
     private let target: DataDirectory
+    /// Completes the folder before it is moved.
+    package var finish: (DataDirectory) throws -> Void = { _ in }
 
     /// The folder is absent or empty.
     package init(_ path: String) throws(CommandError) {
@@ -39,6 +41,7 @@ package struct NewClusterPlace {
         try Files.ensureDirectory(scratch, mode: 0o700)
         let (path, prepared) = try prepare(scratch)
         try ClusterSeed.lay(snapshot: path, into: staging, replicas: replicas)
+        try finish(staging)
         unsafe rmdir(target.path)
         guard lock.withLock({ _ in unsafe rename(staging.path, target.path) }) == 0 else {
             throw Files.failure("cannot move into place", target.path)

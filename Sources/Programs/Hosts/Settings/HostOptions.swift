@@ -23,7 +23,9 @@ package struct HostOptions: Sendable {
     package var apiPort: UInt16?
     package var storePort: UInt16?
     package var externalStore: ExternalStore?
-    package var snapshotToRestore: String?
+    package var manifestFolder: String?
+    package var restore: RestoreRequest?
+    package var backups: BackupSettings.Request = BackupSettings.Request()
     /// Further flags of the server process.
     package var serverArguments: [String] = []
 

@@ -1,5 +1,6 @@
 import Basics
 import Hosts
+import Logging
 import Pipeline
 import ServiceProxy
 
@@ -26,5 +27,15 @@ extension ControlPlane {
             credentials: HostCredentials(try ClusterPKI(directory, now: .now()).api),
             pipeline: pipeline, admin: admin, serverFiles: { try keys.read() },
             log: log)
+    }
+
+    /// Rewrites the kubeconfig whenever servers join or leave, until the task is cancelled.
+    @Sendable func keepKubeconfigCurrent() async {
+        await ServerList(store).follow { servers in
+            guard !servers.isEmpty else { return }
+            do { try directory.listInKubeconfig(servers) } catch {
+                log.warning("the kubeconfig is not updated: \(error)")
+            }
+        }
     }
 }

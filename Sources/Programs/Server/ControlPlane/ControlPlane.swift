@@ -63,7 +63,8 @@ struct ControlPlane {
         api.withLock { $0 = server }
         let join: JoinService? = try await joinService(
             WritePipeline(cache: cache, plugins: .standard))
-        let handler: any HTTPHandler = withDashboard(server, group)
+        let handler = VolumeTransfer.Relay(
+            tunnels: server.tunnels, next: withDashboard(server, group))
         var limits: HTTPLimits = self.limits
         limits.connectionsMax = DescriptorLimit.apiConnectionsMax
         let port = try await HTTPServer.start(
@@ -92,6 +93,7 @@ struct ControlPlane {
         }
         Task { await stop.run(server.maintainAPIService) }
         if let join { Task { await stop.run(join.run) } }
+        if join != nil { Task { await stop.run(keepKubeconfigCurrent) } }
         Task { await stop.run(server.followConfiguration) }
         return port
     }

@@ -37,7 +37,8 @@ package struct ServerProcess {
         let store = LocalStore(running)
         let admin: ReplicaAdmin = ReplicaAdmin(
             running, folder: directory.replicaPath(replica.number) + "/snapshots")
-        let storePorts = try await startStorePorts(store, running, admin, group)
+        let backups: BackupSchedule? = try BackupSchedule(self, running, store)
+        let storePorts = try await startStorePorts(store, running, admin, backups, group)
         for port in storePorts {
             log.info("\(replica.name) serves etcd clients on port \(port.port)")
         }
@@ -55,7 +56,7 @@ package struct ServerProcess {
             apiPort = try await plane?.serve(APIServer.eventLoops, until: stop)
             try noteBootstrap()
             link?.send(.ready)
-            await runPlugins(plane, store, running, group, until: stop)
+            await runPlugins(plane, store, running, backups, group, until: stop)
         }
         log.info("\(replica.name) stops")
         await apiPort?.stop()
@@ -120,14 +121,17 @@ package struct ServerProcess {
 
     private func startStorePorts(
         _ store: LocalStore, _ running: Replica, _ admin: ReplicaAdmin,
-        _ group: any EventLoopGroup
+        _ backups: BackupSchedule?, _ group: any EventLoopGroup
     ) async throws -> [HTTPServer] {
         let handler = EtcdAPI.handler(
             store: store, admin: admin,
             auth: LocalAuth(running), authOptions: options.auth, limits: options.requests,
             electionMilliseconds: running.electionMilliseconds,
             progressMilliseconds: options.progressMilliseconds,
-            metrics: [running, ProcessMetrics()])
+            metrics: [
+                running, ProcessMetrics(),
+                UpkeepMetrics(directory: directory, replica: running, backups: backups),
+            ])
         let ports =
             try options.clientPorts
             ?? [
@@ -196,8 +200,12 @@ package struct ServerProcess {
 
     private func runPlugins(
         _ plane: ControlPlane?, _ store: LocalStore, _ running: Replica,
-        _ group: any EventLoopGroup, until stop: StopLatch
+        _ backups: BackupSchedule?, _ group: any EventLoopGroup, until stop: StopLatch
     ) async {
+        var snapshots: SnapshotSchedule.Options = self.snapshots
+        // A server that joined a restored cluster may have been a member of the old one.
+        let hasJoined: Bool = (try? HostSettings.read(directory))?.server != nil
+        snapshots.mayHavePredecessor = layout.isRestored || hasJoined
         let schedule = SnapshotSchedule(
             snapshots, running, logPath: directory.replicaPath(replica.number) + "/log", log: log,
             link: link)
@@ -212,6 +220,7 @@ package struct ServerProcess {
             }
             tasks.addTask { await stop.run(retention.run) }
             if let compaction { tasks.addTask { await stop.run(compaction.run) } }
+            if let backups { tasks.addTask { await stop.run(backups.run) } }
             // The last entries are archived at the stop, but nobody waits for a large snapshot.
             tasks.addTask { await stop.run(grace: .seconds(2), schedule.run) }
         }

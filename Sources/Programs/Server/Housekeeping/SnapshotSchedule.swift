@@ -20,6 +20,8 @@ package final class SnapshotSchedule: Sendable {
         package var keep = 10
         package var archives = false
         var archiveSeconds: UInt64 = 5
+        /// Whether the folder may hold the files of a cluster from which this one was restored.
+        var mayHavePredecessor: Bool = false
 
         var isIdle: Bool { everySeconds == 0 && !archives }
 
@@ -104,6 +106,11 @@ package final class SnapshotSchedule: Sendable {
         let folder = SnapshotFolder(options.folder)
         try folder.make()
         try folder.removeHalfWritten()
+        if options.mayHavePredecessor,
+            let aside = try folder.setAsidePredecessor(of: replica.clusterID)
+        {
+            log.info("moved the snapshots from before the restore to \(aside)")
+        }
         let newest = try folder.headers(clusterID: replica.clusterID).last
         var failed: BackupError?
         if isDue(newest, applied: keyspace.appliedIndex) {

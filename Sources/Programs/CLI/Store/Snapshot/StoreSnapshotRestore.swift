@@ -67,7 +67,9 @@ struct StoreSnapshotRestore: ParsableCommand {
         var restore = Restore(source: file, archives: archiveFolders, goal: goal)
         restore.bumpRevision = bumpRevision
         restore.marksCompacted = markCompacted || bumpRevision > 0
-        let place = try NewClusterPlace(dataDir)
+        var place = try NewClusterPlace(dataDir)
+        var notes: [String] = []
+        place.finish = { notes = try StoredCluster.adopt(seeded: $0) }
         let prepared = try place.lay(replicas: replicas) { scratch in
             do {
                 let prepared = try restore.prepare(scratch: scratch)
@@ -76,6 +78,7 @@ struct StoreSnapshotRestore: ParsableCommand {
                 throw CommandError("nothing is restored: \(error)")
             }
         }
+        for note in notes { print("note: \(note)") }
         report(prepared)
     }
 

@@ -62,11 +62,14 @@ struct SnapshotDownload {
     private let descriptor: Int32
     private let path: String
     private var progress = ProgressBar()
+    /// The replicas to ask, in this order.
+    var endpoints: [GRPCChannel.Endpoint]
 
     init(_ connection: StoreConnection, descriptor: Int32, path: String) {
         self.connection = connection
         self.descriptor = descriptor
         self.path = path
+        endpoints = connection.endpoints
     }
 
     /// The replica that had begun went away, and no other has a snapshot: what came is kept.
@@ -79,7 +82,7 @@ struct SnapshotDownload {
         var reasons: [String] = []
         if try await goOn(&reasons) { return }
         for round in 0..<2 {
-            for endpoint in connection.endpoints {
+            for endpoint in endpoints {
                 let channel = connection.channel(to: endpoint)
                 defer { channel.close() }
                 progress.say("\(endpoint.host):\(endpoint.port) makes a snapshot ...")

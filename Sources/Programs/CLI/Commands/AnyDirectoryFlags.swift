@@ -1,0 +1,26 @@
+import ArgumentParser
+import Host
+import Hosts
+import RemoteStore
+
+/// The data directory of a command that serves both `martlet up` and joined hosts.
+struct AnyDirectoryFlags: ParsableArguments {
+    @Option(help: "Data directory. By default .martlet if it exists, else /var/lib/martlet.")
+    var dataDir: String?
+
+    var directory: DataDirectory {
+        let isHost: Bool = !Files.exists(".martlet") && Files.exists(DataDirectory.hostDefault)
+        return DataDirectory(dataDir ?? (isHost ? DataDirectory.hostDefault : ".martlet"))
+    }
+
+    func connect() async throws -> StoreConnection {
+        try await StoreConnection(StoreConnectionOptions.parse(["--data-dir=\(directory.path)"]))
+    }
+
+    /// For reports, which must not wait long for a store that is down.
+    func impatientStore() async throws -> RemoteStore {
+        RemoteStore(
+            channel: try await connect().channel, timeoutMilliseconds: 5_000,
+            patienceMilliseconds: 2_000)
+    }
+}

@@ -1,0 +1,110 @@
+import ArgumentParser
+import Backup
+import Basics
+import Hosts
+
+/// The backup schedule of `martlet up` and of a joined server. The data directory remembers it.
+struct BackupFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            """
+            Time between backups, such as 1h; 0 takes none. (default: --snapshot-every, or 6h; \
+            `martlet up` takes none until it is given a --backup flag)
+            """, valueName: "duration"))
+    var backupEvery: String?
+
+    @Option(help: "Backups to keep here and on the remote. (default: --snapshot-keep)")
+    var backupKeep: Int?
+
+    @Option(help: "Directory for scheduled backups. (default: DATA-DIR/backups)")
+    var backupDir: String?
+
+    @Flag(inversion: .prefixedNo, help: "Include the local volumes of all nodes.")
+    var backupVolumes: Bool?
+
+    @OptionGroup var remote: BackupRemoteFlags
+
+    func validate() throws {
+        if let backupEvery, request.everySeconds == nil {
+            throw ValidationError(
+                "--backup-every is 0 or a time such as 30m, 6h or 1d, not \(backupEvery)")
+        }
+        if let backupKeep, backupKeep < 1 { throw ValidationError("--backup-keep is at least 1") }
+        if backupDir == "" { throw ValidationError("--backup-dir must name a directory") }
+    }
+
+    func validate(with external: ExternalStoreOptions) throws {
+        guard external.store != nil, !request.isEmpty else { return }
+        throw ValidationError("the --backup flags do not go with --store-endpoints")
+    }
+
+    var request: BackupSettings.Request {
+        var request: BackupSettings.Request = remote.request
+        request.everySeconds = backupEvery.flatMap { $0 == "0" ? 0 : SnapshotOptions.seconds($0) }
+        request.keep = backupKeep
+        request.folder = backupDir
+        request.hasVolumes = backupVolumes
+        return request
+    }
+}
+
+struct BackupRemoteFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Copy backups to this rclone folder, such as s3:bucket/cluster; `none` stops it.",
+            valueName: "remote"))
+    var backupRemote: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Public age or SSH key for which remote copies are encrypted; repeatable.",
+            valueName: "key"))
+    var backupRecipient: [String] = []
+
+    var request: BackupSettings.Request {
+        var request = BackupSettings.Request()
+        request.remote = backupRemote
+        request.recipients = backupRecipient
+        return request
+    }
+}
+
+/// The flags that start a cluster from a backup or a snapshot.
+struct RestoreFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            """
+            Start a new data directory from a backup, a snapshot, or a folder or rclone remote \
+            that holds some. A server also needs --cluster-init, and for a snapshot its saved keys.
+            """, valueName: "file"))
+    var restore: String?
+
+    @Option(help: "With --restore: the state at this time (UTC), such as 2026-11-22T20:47:39Z.")
+    var toTime: String?
+
+    @Option(
+        help: ArgumentHelp("With --restore: the key that decrypts the backup.", valueName: "file"))
+    var backupIdentity: String?
+
+    @Flag(help: "With --restore: leave out the backup's volumes.")
+    var withoutVolumes: Bool = false
+
+    func validate() throws {
+        if let toTime, WallTime(written: toTime) == nil {
+            throw ValidationError("--to-time is a time as 2026-11-22T20:47:39.5Z, not \(toTime)")
+        }
+        if restore == nil, toTime != nil || backupIdentity != nil || withoutVolumes {
+            throw ValidationError(
+                "--to-time, --backup-identity and --without-volumes need --restore")
+        }
+    }
+
+    var request: RestoreRequest? {
+        guard let restore else { return nil }
+        var request = RestoreRequest(source: restore)
+        request.time = toTime.flatMap { WallTime(written: $0) }
+        request.identityPath = backupIdentity
+        request.skipsVolumes = withoutVolumes
+        return request
+    }
+}

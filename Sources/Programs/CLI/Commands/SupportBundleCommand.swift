@@ -1,0 +1,34 @@
+import ArgumentParser
+import Hosts
+import Server
+import Supervisor
+
+/// `martlet support-bundle`
+struct SupportBundleCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "support-bundle", abstract: "Collect logs and state for a bug report.",
+        discussion: """
+            FILE is a gzipped tar archive. It has names and addresses, but no keys, tokens, \
+            Secrets, ConfigMaps, pod specs or pod logs. The cluster need not be running.
+            """)
+
+    @Argument(help: "Output file.") var file: String
+    @OptionGroup var place: AnyDirectoryFlags
+
+    func run() async throws {
+        try await reportingErrors {
+            var bundle = try SupportBundle(place.directory)
+            let certificates: String? = try? CertificateCommand.List.text(place.directory)
+            bundle.add("certificates.txt", (certificates ?? "pki cannot be read") + "\n")
+            do {
+                try await bundle.addState(of: try await place.impatientStore())
+            } catch {
+                let reason: String = CommandError(wrapping: error).message
+                bundle.add("errors.txt", reason + "\n")
+                print("note: the cluster's state is left out: \(reason)")
+            }
+            try bundle.save(to: file)
+            print("saved \(file)")
+        }
+    }
+}

@@ -1,0 +1,64 @@
+public import Basics
+import Keyspace
+
+/// Reads a backup from beginning to end. Every error names the file.
+public final class BackupReader {
+    public let header: BackupFile.Header
+    private let chunks: ChunkedReader
+    private var seen: Set<BackupFile.Member> = []
+    /// A chunk that was read ahead.
+    private var pending: Bytes?
+    private var isAtEnd: Bool = false
+
+    /// Bytes read so far, and the file's size.
+    public var progress: (done: UInt64, total: UInt64) { (chunks.offset, chunks.fileBytes) }
+
+    /// Reads and checks only the header.
+    public init(_ path: String) throws(BackupError) {
+        chunks = try keyspace { () throws(KeyspaceError) in
+            try ChunkedReader(path, BackupFile.kind)
+        }
+        guard let header = BackupFile.Header(fields: chunks.fields) else {
+            throw BackupError("\(path): the header is invalid")
+        }
+        self.header = header
+    }
+
+    /// Skips to the next member. Nil means that the whole file was read and is in order.
+    public func nextMember() throws(BackupError) -> BackupFile.Member? {
+        while !seen.isEmpty, try nextPiece() != nil {}
+        guard let chunk = try nextChunk() else {
+            let promised: [BackupFile.Member] =
+                [.snapshot, .setting("cluster.json")]
+                + header.volumeNodes.map { .volumes(node: $0) }
+            if let missing = promised.first(where: { !seen.contains($0) }) {
+                throw BackupError("\(chunks.path) lacks \(missing.name)")
+            }
+            return nil
+        }
+        guard chunk.first == BackupFile.nameTag,
+            let member = BackupFile.Member(name: String(decoding: chunk[1...], as: UTF8.self)),
+            seen.insert(member).inserted
+        else {
+            let name: String = Bytes(chunk.dropFirst().prefix(100)).readable
+            throw BackupError("\(chunks.path) holds an invalid or repeated member: \(name)")
+        }
+        return member
+    }
+
+    /// The next checked piece of the current member; nil at its end.
+    public func nextPiece() throws(BackupError) -> Bytes? {
+        guard let chunk = try nextChunk() else { return nil }
+        if chunk.first == BackupFile.dataTag { return Bytes(chunk[1...]) }
+        pending = chunk
+        return nil
+    }
+
+    private func nextChunk() throws(BackupError) -> Bytes? {
+        if let chunk = pending.take() { return chunk }
+        if isAtEnd { return nil }
+        let chunk: Bytes? = try keyspace { () throws(KeyspaceError) in try chunks.next() }
+        isAtEnd = chunk == nil
+        return chunk
+    }
+}

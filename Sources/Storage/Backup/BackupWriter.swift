@@ -1,0 +1,46 @@
+public import Basics
+import Keyspace
+
+extension BackupFile {
+    /// Gives a member's content piece by piece, and nil at its end.
+    public typealias Source = () throws -> Bytes?
+
+    /// Writes a backup whole and synced, or leaves `path` as it was. Holds one piece at a time.
+    ///
+    /// - Parameters:
+    ///   - leaving: bytes of the file system that are for others.
+    ///   - open: is called when a member's turn has come.
+    public static func save(
+        _ header: Header, members: [Member], to path: String, leaving: UInt64 = 0,
+        open: (Member) throws -> Source
+    ) throws(BackupError) {
+        for member in members where Member(name: member.name) == nil {
+            throw BackupError("a backup cannot hold a file named \(member.name)")
+        }
+        var writer = ChunkedWriter(kind)
+        var first: Bytes? = writer.header(header.fields)
+        var waiting: ArraySlice<Member> = members[...]
+        var source: Source?
+        var isEnded = false
+
+        func content() throws -> Bytes? {
+            if let piece = try source?() { return [dataTag] + piece }
+            source = nil
+            guard let member = waiting.popFirst() else { return nil }
+            source = try open(member)
+            return [nameTag] + member.name.utf8
+        }
+
+        try keyspace { () throws(KeyspaceError) in
+            try ChunkedFile.save(path, leaving: leaving) { () throws(KeyspaceError) in
+                if let frame = first.take() { return frame }
+                if isEnded { return nil }
+                let next: Bytes?
+                do { next = try content() } catch { throw KeyspaceError(.inputOutput, "\(error)") }
+                if let next { return try writer.chunk(next, entries: 0) }
+                isEnded = true
+                return writer.trailer()
+            }
+        }
+    }
+}

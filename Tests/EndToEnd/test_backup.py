@@ -1,0 +1,205 @@
+"""Backups of `martlet up`, and what else keeps a cluster going: metrics, bundles, manifests."""
+
+import datetime
+import json
+import os
+import pathlib
+import re
+import shutil
+import ssl
+import tarfile
+import tempfile
+import unittest
+import urllib.request
+
+from cluster import MARTLET, ROOT, Cluster, run, wait_for
+from prometheus import Metrics
+
+FLAGS = ["--disable", "proxy,dns,ingress"]
+
+
+def martlet(*arguments, check=True):
+    return run([MARTLET, *map(str, arguments)], check=check)
+
+
+def now():
+    return datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+
+
+class BackupTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="martlet-backup-"))
+        cls.addClassCleanup(shutil.rmtree, cls.folder)
+        cls.file, cls.key = cls.folder / "cluster.backup", cls.folder / "backup.key"
+        cls.remote, cls.manifests = cls.folder / "remote", cls.folder / "manifests"
+        cls.manifests.mkdir()
+        cls.recipient = run(["age-keygen", "-o", str(cls.key)]).err.split()[-1]
+        cls.data = cls.folder / "data"
+        cls.cluster = Cluster(cls.data, replicas=1, nodes=2, flags=[
+            *FLAGS, "--secrets-encryption", "--service-cidr=10.77.0.0/20", "--backup-every=2s",
+            "--backup-keep=2", f"--backup-remote={cls.remote}", f"--manifests={cls.manifests}",
+            f"--backup-recipient={cls.recipient}"])
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up()
+
+    def started(self, name, *flags):
+        """`martlet up` without --replicas and --nodes, and its output."""
+        cluster = Cluster(self.folder / name, replicas=None, nodes=None, flags=[*FLAGS, *flags])
+        self.addCleanup(cluster.close)
+        return cluster, cluster.up()
+
+    def refused(self, cause, file, *flags):
+        target = self.folder / "refused"
+        done = martlet("up", "--data-dir", target, "--restore", file, *flags, check=False)
+        self.assertEqual((done.code, len(done.err.splitlines())), (1, 1), done)
+        self.assertIn(cause, done.err)
+        self.assertEqual(os.listdir(target), ["lock"])
+
+    def test_0_save(self):
+        kubectl = self.cluster.kubectl
+        kubectl("create", "secret", "generic", "kept", "--from-literal=a=top-secret")
+        kubectl("create", "configmap", "early")
+        type(self).between = now()
+        kubectl("delete", "configmap", "early")
+        kubectl("create", "configmap", "late")
+        volume = self.data / "node-2/storage/pvc-1"
+        volume.mkdir(parents=True)
+        (volume / "rows").write_bytes(os.urandom(700_000))
+        (volume / "rows").chmod(0o640)
+        (volume / "link").symlink_to("/etc")
+        done = martlet("backup", "save", self.file, "--with-volumes", "--data-dir", self.data)
+        self.assertIn("with the volumes of node-2", done.out)
+        self.assertEqual(self.file.stat().st_mode & 0o777, 0o600)
+        self.assertIn("is in order", martlet("backup", "verify", self.file).out)
+        self.cluster.store("snapshot", "save", str(self.folder / "bare.snapshot"))
+
+    def test_1_the_schedule_is_bounded_and_encrypted(self):
+        first = wait_for("a remote copy", lambda: sorted(self.remote.glob("*.age"))[0])
+        wait_for("retention", lambda: not first.exists())
+        for folder, pattern in ((self.remote, "*.age"), (self.data / "backups", "*.backup")):
+            wait_for("two", lambda f=folder, p=pattern: len(list(f.glob(p))) == 2)
+        self.assertTrue(max(self.remote.glob("*.age")).read_bytes().startswith(b"age-encryption"))
+        listed = martlet("backup", "list", "--data-dir", self.data).out
+        for place in (self.file, self.remote, self.data / "backups"):
+            self.assertIn(str(place), listed)
+
+    def test_1_the_example_alerts_read_served_metrics(self):
+        tls = ssl.create_default_context(cafile=self.data / "pki/ca.crt")
+        tls.load_cert_chain(self.data / "pki/client.crt", self.data / "pki/client.key")
+        opener = urllib.request.build_opener(
+            urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=tls))
+
+        def scrape():
+            with opener.open(self.cluster.endpoint(1) + "/metrics") as response:
+                return Metrics(response.read().decode())
+        name = "martlet_backup_last_success_timestamp_seconds"
+        wait_for("an upload", lambda: scrape().value(name, target="remote") > 0)
+        metrics = scrape()
+        used = re.findall(r"\b(?:martlet|etcd)_\w+", (ROOT / "examples/alerts.yaml").read_text())
+        self.assertIn(name, used)
+        self.assertEqual(set(used) - set(metrics.types), set())
+        self.assertEqual(metrics.value("martlet_store_voters"), 1)
+        self.assertEqual(metrics.value("martlet_store_alarms"), 0)
+        text = run(["openssl", "x509", "-noout", "-enddate", "-in", f"{self.data}/pki/ca.crt"]).out
+        expiry = ssl.cert_time_to_seconds(text.strip().split("=")[1])
+        self.assertEqual(metrics.value(
+            "martlet_certificate_expiration_timestamp_seconds", file="pki/ca.crt"), expiry)
+        listed = martlet("certificate", "list", "--data-dir", self.data).out
+        day = datetime.datetime.fromtimestamp(expiry, datetime.UTC).date()
+        self.assertRegex(listed, rf"(?m)^pki/ca\.crt +{day}T.*CN=martlet-store-ca")
+        self.assertRegex(listed, r"(?m)^kubeconfig .* 36[45]d .*kubernetes-admin")
+
+    def test_1_a_support_bundle_has_no_secrets(self):
+        martlet("support-bundle", self.folder / "bundle.tgz", "--data-dir", self.data)
+        with tarfile.open(self.folder / "bundle.tgz") as archive:
+            files = {entry.name.split("/", 1)[1]: archive.extractfile(entry).read()
+                     for entry in archive if entry.isfile()}
+        self.assertIn(b"node-2", files["nodes.jsonl"])
+        self.assertIn(b"serves the Kubernetes API", files["logs/replica-1-server.log"])
+        self.assertEqual(json.loads(files["backup.json"])["remote"], "(hidden)")
+        for secret in (b"PRIVATE KEY", b"top-secret", b"dG9wLXNlY3JldA"):
+            self.assertNotIn(secret, b"".join(files.values()))
+
+    def test_1_manifests_are_applied_and_pruned(self):
+        def write(name, text):
+            (self.manifests / ".new").write_text(text)
+            (self.manifests / ".new").rename(self.manifests / name)
+
+        def values():
+            items = self.cluster.get_json("configmaps", "-n", "shop", "-l", "app")["items"]
+            return {item["metadata"]["name"]: item["data"]["v"] for item in items}
+
+        def config(name, value):
+            return json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "data": {"v": value},
+                               "metadata": {"name": name, "namespace": "shop",
+                                            "labels": {"app": "x"}}})
+        write("a.json", config("a", "1"))
+        write("b.json", config("b", "1"))
+        write("z.yaml", "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}")
+        wait_for("both", lambda: values() == {"a": "1", "b": "1"})
+        write("b.json", "{broken")
+        for value in ("2", "3"):
+            write("a.json", config("a", value))
+            wait_for("b stays", lambda value=value: values() == {"a": value, "b": "1"})
+        (self.manifests / "b.json").unlink()
+        wait_for("b is pruned", lambda: values() == {"a": "3"})
+
+    def test_2_bad_input_changes_nothing(self):
+        self.assertEqual(self.cluster.stop(), 0)
+        whole, bad = self.file.read_bytes(), self.folder / "bad"
+        changed = whole[:-999] + bytes([whole[-999] ^ 1]) + whole[-998:]
+        for cause, content in (("is cut off", whole[:-100_000]), ("checksum", changed)):
+            bad.write_bytes(content)
+            self.assertIn(cause, martlet("backup", "verify", bad, check=False).err)
+            self.refused(cause, bad)
+        other = self.folder / "other.key"
+        run(["age-keygen", "-o", str(other)])
+        self.refused("--backup-identity", self.remote)
+        self.refused("no identity matched", self.remote, "--backup-identity", other)
+        self.refused("history begins at", self.file, "--to-time", "2001-01-01T00:00:00Z")
+        self.refused("no log archive", self.file, "--to-time", "2201-01-01T00:00:00Z")
+        self.refused("need each other", self.file, "--backup-recipient=x", "--backup-remote=none")
+        before = sorted(os.listdir(self.data))
+        for target, cause in ((self.data, "does not overwrite"), (self.manifests, "is not empty")):
+            done = martlet("up", "--data-dir", target, "--restore", self.file, check=False)
+            self.assertIn(cause, done.err)
+        self.assertEqual(sorted(os.listdir(self.data)), before)
+
+    def test_3_a_stopped_cluster_comes_back_whole(self):
+        file = self.folder / "stopped.backup"
+        martlet("backup", "save", file, "--with-volumes", "--data-dir", self.data)
+        # What a killed restore leaves.
+        target = self.folder / "whole"
+        for name in ("restoring", "pki"):
+            (target / name).mkdir(parents=True)
+        (target / "restoring/added").write_text("pki")
+        self.assertIn("was interrupted", martlet("up", "--data-dir", target, check=False).err)
+        earlier = set(self.remote.glob("*.age"))
+        cluster, output = self.started("whole", "--restore", str(file))
+        self.assertIn("ready: 1 replica, 2 nodes", output)
+        self.assertEqual(cluster.get_json("secret", "kept")["data"], {"a": "dG9wLXNlY3JldA=="})
+        for name in ("pki/api-ca.key", "pki/service-account.key", "node-2/storage/pvc-1/rows"):
+            self.assertEqual((target / name).read_bytes(), (self.data / name).read_bytes())
+        self.assertEqual((target / "node-2/storage/pvc-1/rows").stat().st_mode & 0o777, 0o640)
+        self.assertEqual(os.readlink(target / "node-2/storage/pvc-1/link"), "/etc")
+        wait_for("backups go on, beside the old cluster's",
+                 lambda: set(self.remote.glob("*.age")) > earlier)
+        cluster.stop()
+        self.assertIn("ready: 1 replica, 2 nodes", self.started("whole")[1])
+
+    def test_3_to_a_time(self):
+        cluster, _ = self.started("then", "--restore", str(self.file), "--to-time", self.between,
+                                  "--nodes=0", "--backup-every=0")
+        names = cluster.kubectl("get", "configmaps", "-o", "name").out.split()
+        self.assertEqual({"configmap/early", "configmap/late"} & set(names), {"configmap/early"})
+
+    def test_3_a_bare_snapshot_names_what_it_lacks(self):
+        target = self.folder / "bare"
+        out = martlet("store", "snapshot", "restore", self.folder / "bare.snapshot", "--data-dir",
+                      target, "--replicas", "1").out
+        self.assertRegex(out, r"lacks the CAs.*service-account\.key.*secrets\.keys")
+        self.assertEqual(json.loads((target / "cluster.json").read_text())["nodes"],
+                         ["node-1", "node-2"])
+        self.assertEqual(json.loads((target / "network.json").read_text())["serviceCIDR"],
+                         "10.77.0.0/20")
