@@ -100,7 +100,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "FieldManagement": ["Objects"],
         "Journal": ["Documents", "Store"],
         "Pipeline": ["FieldManagement", "Identity", "Journal", "ObjectCache", "Streams"],
-        "Admission": ["Pipeline"],
+        "Admission": ["HostState", "Pipeline"],
         "DynamicAdmission": ["Admission", "RBAC"],
         "CustomResources": ["Pipeline"],
         "History": ["Pipeline"],
@@ -117,18 +117,16 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     "Kubernetes/PluginKit": [
         "ObjectCache": ["Kinds"],
         "HostState": ["Host", "Kinds", crypto],
-        "Reconciling": ["Admission", "CCrashGuard", "CustomResources", "Host"],
+        "Reconciling": ["CCrashGuard", "CustomResources", "DynamicAdmission"],
         "ViewRules": ["Reconciling"],
     ],
     "Plugins": [
-        "APIServer": [
-            "Audit", "CustomResources", "DynamicAdmission", "Fairness", "History", "HostState",
-        ],
-        "Controllers": ["HostState", "RBAC", "ViewRules"],
+        "APIServer": ["Audit", "CustomResources", "DynamicAdmission", "Fairness", "History"],
+        "Controllers": ["ViewRules"],
         "Scheduler": ["ViewRules"],
-        "ServiceProxy": ["HostState", "ViewRules"],
+        "ServiceProxy": ["ViewRules"],
         "ClusterDNS": ["CLDNS", "ViewRules"],
-        "Ingress": ["CCrypt", "PKI", "Reconciling"],
+        "Ingress": ["CCrypt", "Reconciling"],
         "Dashboard": ["Backup", "Pipeline"],
     ],
     "Plugins/NodeAgent": [
@@ -139,11 +137,11 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Volumes": ["PodRuntime", "Reconciling"],
         "CRI": ["PodRuntime"],
         "ProcessRuntime": ["Volumes"],
-        "NodeAgent": ["HostState", "Volumes"],
+        "NodeAgent": ["Volumes"],
     ],
     "Libraries": [
         "MartletStore": ["LocalStore"],
-        "MartletPlugin": ["DynamicAdmission", "Reconciling", "RemoteStore"],
+        "MartletPlugin": ["Reconciling", "RemoteStore"],
     ],
     "Programs": [
         "Supervisor": ["Documents", "ReplicaCore"],

@@ -1,9 +1,12 @@
 import Basics
 import Controllers
 import Documents
+import DynamicAdmission
 import Glibc
 import Host
 import Kinds
+import Logging
+import ObjectCache
 import Objects
 import Pipeline
 import Reconciling
@@ -54,7 +57,9 @@ private struct Fragile: Reconciler, ValidatingAdmission {
         var configuration = PluginHost.Configuration(
             plugin: "test", kinds: [.namespace, .configMap])
         configuration.environment.crashDirectory = directory
-        configuration.environment.admission.validators.append(self)
+        var pipeline = WritePipeline.standard(cache: ObjectCache(store: store), log: .silent)
+        pipeline.plugins.validators.append(self)
+        configuration.environment.pipeline = pipeline
         configuration.leaseSeconds = 1
         await PluginHost(
             store: store, configuration: configuration, seed: 1, reconcilers: { [self] }

@@ -55,7 +55,9 @@ struct ServiceTests {
             #expect(pods.allSatisfy { $0.spec["nodeName"] == "node-1" })
             let events = try await client.all(.event)
             #expect(events.contains { $0.json["reason"] == "ScalingReplicaSet" })
-            #expect(events.count { $0.json["reason"] == "SuccessfulCreate" } == 25)
+            let created = events.filter { $0.json["reason"] == "SuccessfulCreate" }
+            #expect(created.count == 10)
+            #expect(created.reduce(0) { $0 + ($1.json["count"]?.intValue ?? 0) } == 25)
             #expect(events.count { $0.json["reason"] == "Scheduled" } == 100)
 
             try await client.update(.deployment, "web") { json in

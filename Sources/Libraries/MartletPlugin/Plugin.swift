@@ -39,11 +39,13 @@ public enum Plugin {
             socketFolder: folder, isOnEtcd: CommandLine.arguments.contains("--on-etcd"))
         var configuration = PluginHost.Configuration(
             plugin: "plugin-" + name, kinds: Array(Set(kinds)))
+        configuration.fieldManager = name
         configuration.log = Logger(lines: {
             _ = unsafe write(STDERR_FILENO, $0 + "\n", $0.utf8.count + 1)
         })
-        configuration.environment = server.environment(
-            namesOnly: kinds.contains(.event) ? [] : [.event], log: configuration.log)
+        configuration.environment = try server.environment(
+            namesOnly: kinds.contains(.event) ? [] : [.event],
+            serviceRange: value("--service-cidr"), log: configuration.log)
         configuration.environment.crashDirectory = value("--crash-dir")
         let link: any Channel = try await ClientBootstrap(
             group: MultiThreadedEventLoopGroup.singleton

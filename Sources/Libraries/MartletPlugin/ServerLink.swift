@@ -1,3 +1,4 @@
+import Admission
 import Basics
 package import Documents
 import DynamicAdmission
@@ -9,6 +10,7 @@ import NIOCore
 import NIOPosix
 import ObjectCache
 package import Objects
+import Pipeline
 import Reconciling
 package import RemoteStore
 import Store
@@ -49,12 +51,15 @@ package struct ServerLink: Sendable {
     }
 
     package func environment(
-        namesOnly: [ResourceKind], log: Logger
-    ) -> PluginEnvironment {
+        namesOnly: [ResourceKind], serviceRange: String?, log: Logger
+    ) throws -> PluginEnvironment {
+        guard let services = serviceRange.map(ServiceAllocator.init(cidr:)) ?? .standard else {
+            throw Plugin.StartError(description: "\(serviceRange ?? "") is no range for Services")
+        }
         let cache = ObjectCache(store: store, namesOnly: namesOnly, log: log)
         var environment = PluginEnvironment()
-        environment.cache = cache
-        environment.admission = .forPlugins(cache: cache, backends: backends, log: log)
+        environment.pipeline = .standard(
+            cache: cache, services: services, backends: backends, log: log)
         environment.backends = backends
         return environment
     }

@@ -44,21 +44,23 @@ public struct ControllerService: Sendable {
     public func run() async {
         var host = PluginHost.Configuration(
             plugin: "controllers", kinds: Kinds.all.filter { $0.custom == nil })
+        // Tools that ignore the fields of controllers know them by this name.
+        host.fieldManager = "kube-controller-manager"
         host.namesOnly = [.event]
         host.pacesCostlyKeys = true
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
         host.log = configuration.log
-        let certificate = configuration.rootCertificatePEM
         await PluginHost(
             store: store, configuration: host, seed: .random(in: .min ... .max),
-            reconcilers: {
-                Self.reconcilers(rootCertificatePEM: certificate) + configuredReconcilers
-                    + identityReconcilers
-                    + StorageControllers.reconcilers(
-                        localStorage: configuration.providesLocalStorage)
-            }
+            reconcilers: { allReconcilers }
         ).run()
+    }
+
+    package var allReconcilers: [any Reconciler] {
+        Self.reconcilers(rootCertificatePEM: configuration.rootCertificatePEM)
+            + configuredReconcilers + identityReconcilers
+            + StorageControllers.reconcilers(localStorage: configuration.providesLocalStorage)
     }
 
     private var identityReconcilers: [any Reconciler] {

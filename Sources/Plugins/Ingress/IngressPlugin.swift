@@ -96,11 +96,23 @@ public struct IngressPlugin: Sendable {
                 }
             }
             tasks.addTask {
-                var writer = WarningWriter(store: store, hostName: options.hostName, log: log)
+                let source = EventSource(component: "martlet-ingress", host: options.hostName)
+                var writer = EventWriter(store: store, source: source)
+                var schedule = WarningSchedule()
                 for await _ in wakeUps {
                     if await status.write() { wake.yield() }
                     let warnings = await secrets.warnings + routeWarnings.withLock { $0 }
-                    await writer.report(warnings, now: .now())
+                    let due: [EventRecord] = schedule.takeDue(warnings, now: .now())
+                    do {
+                        try await writer.write(due)
+                    } catch {
+                        schedule.retry(due, now: .now())
+                        for one in due {
+                            log.warning(
+                                "Ingress \(one.regarding.name): \(one.message) (no Event: \(error))"
+                            )
+                        }
+                    }
                 }
             }
             tasks.addTask {

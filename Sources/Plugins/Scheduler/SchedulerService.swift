@@ -1,7 +1,7 @@
 import Basics
 import Kinds
 public import Logging
-import Objects
+public import Objects
 public import Reconciling
 public import Store
 
@@ -31,6 +31,7 @@ public struct SchedulerService: Sendable {
         guard let settings: SchedulerConfiguration = await readSettings() else { return }
         var host = PluginHost.Configuration(
             plugin: "scheduler", kinds: Scheduler.kinds)
+        host.fieldManager = "kube-scheduler"
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
         host.log = configuration.log
@@ -61,5 +62,11 @@ public struct SchedulerService: Sendable {
             try? await Task.sleep(for: .seconds(1))
         }
         return nil
+    }
+}
+
+extension Scheduler {
+    public func attribution(for kind: ResourceKind) -> Attribution {
+        .user("system:kube-scheduler")
     }
 }

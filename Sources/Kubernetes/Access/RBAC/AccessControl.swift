@@ -4,7 +4,6 @@ public import Identity
 import Kinds
 public import ObjectCache
 public import Objects
-public import Pipeline
 public import Tokens
 import Views
 
@@ -44,14 +43,6 @@ public struct AccessControl: Sendable {
             }
             throw error
         }
-    }
-
-    /// Adds the admission plugins that depend on the writer's permissions.
-    public func register(in chain: inout AdmissionChain) {
-        let certificates = CertificateAdmission(authorizer: authorizer)
-        chain.mutators.append(certificates)
-        chain.validators.append(certificates)
-        chain.validators.append(EscalationCheck(authorizer: authorizer))
     }
 
     /// Answers a create of one of `reviewKinds` with the same object and its status.

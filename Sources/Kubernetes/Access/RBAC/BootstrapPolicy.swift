@@ -1,10 +1,9 @@
 import Basics
 import Documents
-import Identity
 import Kinds
-public import ObjectCache
+import ObjectCache
 public import Objects
-import Pipeline
+public import Pipeline
 import Store
 import Views
 
@@ -19,12 +18,10 @@ public enum BootstrapPolicy {
     ]
 
     /// Writes what is missing in one commit. Other servers may do the same at the same time.
-    public static func install(_ cache: ObjectCache, withControllerRoles: Bool)
+    public static func install(_ pipeline: WritePipeline, withControllerRoles: Bool)
         async throws(APIError)
     {
-        // Without plugins, so that no user's policy can keep the server from starting.
-        let pipeline = WritePipeline(cache: cache, plugins: AdmissionChain())
-        let options = WriteOptions(user: .system("apiserver"), fieldManager: "martlet-apiserver")
+        let options: WriteOptions = .apiServer
         let defaults: [Object] =
             objects(bootstrapTable) + (withControllerRoles ? objects(controllerTable) : [])
         for _ in 0...defaults.count {

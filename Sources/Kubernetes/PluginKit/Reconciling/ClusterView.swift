@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import Kinds
 public import ObjectCache
 public import Objects
@@ -14,6 +14,9 @@ public import Store
 public struct ClusterView: Sendable {
     public private(set) var revision: Int64 = 0
     public private(set) var kinds: [ResourceKind] = []
+    /// The clock for silences and countdowns. It never jumps, and it stands still while the store
+    /// is unreachable. It starts again, as the reconcilers do, when a plugin starts leading.
+    public package(set) var uptime: MonotonicTime = MonotonicTime(nanoseconds: 0)
     private let namesOnly: [ResourceKind]
     private var tables: [ResourceKind: ObjectTable] = [:]
     /// Objects of any kind that have an owner.

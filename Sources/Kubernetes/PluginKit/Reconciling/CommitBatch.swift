@@ -53,6 +53,8 @@ public struct CommitBatch: Sendable {
             }
         }
         for mutation in plan.mutations { written.insert(BytesKey(mutation.key)) }
+        // Etcd refuses a transaction that writes one key twice. The next repeat brings the count.
+        let events = events.filter { written.insert(BytesKey($0.key)).inserted }
         byteCount += plan.byteCount
         members.append(
             Member(

@@ -13,6 +13,8 @@ public struct EventRecord: Sendable, Hashable {
     public var regarding: ObjectReference
     public var uid: String
     public var revision: Int64
+    /// The part of the object that is meant, such as `spec.containers{web}`.
+    public var fieldPath: String = ""
 
     public init(_ kind: Kind, _ reason: String, _ message: String, about object: Object) {
         self.kind = kind

@@ -152,6 +152,15 @@ public struct Plan: Sendable {
         requeue(afterMilliseconds: UInt64(delay / 1000) + 1)
     }
 
+    /// Whether `time` has come on the clock of `ClusterView.uptime`. If not, the key is reconciled
+    /// again then.
+    public mutating func isDue(_ time: MonotonicTime, uptime: MonotonicTime) -> Bool {
+        if time <= uptime { return true }
+        // The clock may be standing still just before the time.
+        requeue(afterMilliseconds: max(100, time.milliseconds(since: uptime) + 1))
+        return false
+    }
+
     public mutating func fail(_ message: String) {
         failure = failure ?? message
     }

@@ -26,15 +26,14 @@ struct PlanAdmission {
     }
 
     let pipeline: WritePipeline
-    let options: WriteOptions
+    /// For each kind that the plan writes.
+    let options: [ResourceKind: WriteOptions]
     /// The object of the reconciled key, if it has one.
     let owner: Object?
     let now: WallTime
 
     func admit(_ plan: Plan, callsWebhooks: Bool) async -> Outcome {
         var deadline: MonotonicTime?
-        var options: WriteOptions = self.options
-        options.keepsStoredVersion = true
         var outcome = Outcome(plan: plan)
         let session = AdmissionSession(cache: pipeline.cache, freshness: .cached)
         let ownKey: Bytes? = owner?.key
@@ -43,6 +42,9 @@ struct PlanAdmission {
         var bytes = 0
         for write in plan.writes {
             let key: Bytes = write.subject.key
+            guard let options: WriteOptions = options[write.subject.kind] else {
+                preconditionFailure("no identity for \(write.subject.kind.plural)")
+            }
             guard admitted.count < Self.writesMax, bytes < Self.bytesMax else {
                 omitted.insert(key)
                 outcome.plan.requeue(afterMilliseconds: 0)

@@ -1,14 +1,10 @@
-import Admission
-public import ObjectCache
 public import Pipeline
 public import Streams
 
 /// What the plugins of one process share.
 public struct PluginEnvironment: Sendable {
-    /// Must have the scope `registry`. Without it, each plugin has its own.
-    public var cache: ObjectCache?
-    /// Applied to the plugins' writes.
-    public var admission: AdmissionChain = .standard
+    /// Its cache must have the scope `registry`. Without it, each plugin has its own.
+    public var pipeline: WritePipeline?
     /// Reaches conversion webhooks.
     public var backends: BackendClient?
     /// Where crashes are recorded; nil for nowhere.

@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 import ObjectCache
 import Objects
 import Pipeline
@@ -42,8 +43,13 @@ extension PluginHost {
         context.rejections = attempt.first?.rejectedCreates ?? [:]
         let plan: Plan = reconcile(key, &context)
         if plan.isEmpty, attempt.first == nil { return plan }
+        var options: [ResourceKind: WriteOptions] = [:]
+        for write in plan.writes where options[write.subject.kind] == nil {
+            options[write.subject.kind] = writeOptions(key, write.subject.kind)
+            options[write.subject.kind]?.keepsStoredVersion = true
+        }
         let admission = PlanAdmission(
-            pipeline: pipeline, options: writeOptions(key), owner: context.view[key.reference],
+            pipeline: pipeline, options: options, owner: context.view[key.reference],
             now: context.now)
         let outcome: PlanAdmission.Outcome = await admission.admit(plan, callsWebhooks: false)
         // The plan of one object stays whole. Of any other, what needs no webhook goes first.
@@ -77,7 +83,7 @@ extension PluginHost {
             eventTasks.withLock({ $0 }) < Self.eventTasksMax
         else { return }
         eventTasks.withLock { $0 += 1 }
-        let options: WriteOptions = writeOptions(key)
+        let options: WriteOptions = writeOptions(key, .event)
         Task { [pipeline, eventTasks] in
             defer { eventTasks.withLock { $0 -= 1 } }
             let session = AdmissionSession(cache: pipeline.cache, freshness: .cached)

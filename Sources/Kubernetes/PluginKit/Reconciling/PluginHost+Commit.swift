@@ -1,5 +1,4 @@
 import Basics
-import Identity
 import Journal
 import Kinds
 import ObjectCache
@@ -45,8 +44,15 @@ extension PluginHost {
     private func journaled(_ batch: CommitBatch, _ term: Leadership.Term) -> CommitRequest {
         var entry: JournalEntry = JournalEntry(time: .now())
         for member in batch.members {
-            let author = JournalEntry.Author(writeOptions(member.key), isController: true)
-            entry.add(member.mutations, by: author)
+            var rest: ArraySlice<CommitRequest.Mutation> = member.mutations[...]
+            while let first: CommitRequest.Mutation = rest.first {
+                let kind = ResourceKind.parse(key: first.key)?.kind ?? member.key.reference.kind
+                let range: KeyRange = kind.prefix()
+                let count: Int = 1 + rest.dropFirst().prefix { range.contains($0.key) }.count
+                let author = JournalEntry.Author(writeOptions(member.key, kind), isController: true)
+                entry.add(Array(rest.prefix(count)), by: author)
+                rest = rest.dropFirst(count)
+            }
         }
         return entry.leading(batch.request(fence: leadership.fence(term)))
     }
@@ -111,18 +117,11 @@ extension PluginHost {
         return batch
     }
 
-    func writeOptions(_ key: WorkKey) -> WriteOptions {
-        // Tools that ignore the fields of controllers know them by upstream's manager names.
-        let isScheduler: Bool = configuration.plugin == "scheduler"
+    func writeOptions(_ key: WorkKey, _ kind: ResourceKind) -> WriteOptions {
+        let attribution: Attribution = reconcilers[key.reconciler].attribution(for: kind)
         var options = WriteOptions(
-            user: .system(reconcilers[key.reconciler].component),
-            fieldManager: isScheduler ? "kube-scheduler" : "kube-controller-manager")
-        // So do webhooks and policies, which often exempt system:masters.
-        options.reviewedUser =
-            isScheduler
-            ? UserInfo(name: "system:kube-scheduler", groups: [UserInfo.authenticatedGroup])
-            : UserInfo.serviceAccount(
-                namespace: "kube-system", name: reconcilers[key.reconciler].component)
+            trusted: attribution.user, fieldManager: configuration.fieldManager)
+        options.route = attribution.route
         return options
     }
 
@@ -131,15 +130,14 @@ extension PluginHost {
         of plan: Plan, _ key: WorkKey, _ context: inout ReconcileContext
     ) async -> [CommitRequest.Mutation] {
         guard let lease = eventLease?.id, !plan.events.isEmpty else { return [] }
-        let component = reconcilers[key.reconciler].component
-        let options: WriteOptions = writeOptions(key)
+        let source = EventSource(component: reconcilers[key.reconciler].component)
+        let options: WriteOptions = writeOptions(key, .event)
         let session = AdmissionSession(cache: cache, freshness: .cached)
         session.callsWebhooks = false
+        let events: [Object] = recorder.events(
+            for: plan.events, from: source, now: context.now, clock: .now(), using: &context.random)
         var mutations: [CommitRequest.Mutation] = []
-        for record in plan.events {
-            let event = recorder.event(
-                for: record, component: component, now: context.now,
-                suffix: hexadecimal(context.random.next()), uid: context.uid())
+        for event in events {
             do {
                 var write = try await pipeline.admit(
                     .create(event), options, session, now: context.now)
@@ -167,11 +165,5 @@ extension PluginHost {
         eventLease = (
             lease.id, now.advanced(milliseconds: UInt64(sharedSeconds) * 1000)
         )
-    }
-
-    private func hexadecimal(_ number: UInt64) -> String {
-        var writer = ByteWriter(reserving: 8)
-        writer.writeBigEndian(number)
-        return writer.bytes.hex
     }
 }

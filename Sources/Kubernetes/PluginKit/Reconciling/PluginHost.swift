@@ -1,5 +1,6 @@
 import Basics
 import CustomResources
+import DynamicAdmission
 import Kinds
 public import Logging
 import ObjectCache
@@ -16,6 +17,8 @@ public final class PluginHost {
     public struct Configuration: Sendable {
         /// Names the leadership key and the log lines.
         public var plugin: String
+        /// Owns the fields that the plugin writes.
+        public var fieldManager: String
         /// Kinds of the view. With CustomResourceDefinitions among them, it also holds their kinds.
         public var kinds: [ResourceKind]
         /// Kinds of which the view holds the names only.
@@ -33,6 +36,7 @@ public final class PluginHost {
 
         public init(plugin: String, kinds: [ResourceKind]) {
             self.plugin = plugin
+            fieldManager = plugin
             self.kinds = kinds
         }
     }
@@ -76,10 +80,13 @@ public final class PluginHost {
     ) {
         self.store = store
         self.configuration = configuration
-        cache =
-            configuration.environment.cache
-            ?? ObjectCache(store: store, namesOnly: configuration.namesOnly, log: configuration.log)
-        pipeline = WritePipeline(cache: cache, plugins: configuration.environment.admission)
+        pipeline =
+            configuration.environment.pipeline
+            ?? .standard(
+                cache: ObjectCache(
+                    store: store, namesOnly: configuration.namesOnly, log: configuration.log),
+                backends: configuration.environment.backends, log: configuration.log)
+        cache = pipeline.cache
         customKinds = CustomKindCatalog(
             cache: cache, backends: configuration.environment.backends, log: configuration.log)
         crashGuard = CrashGuard(
@@ -190,6 +197,7 @@ public final class PluginHost {
     private func catchUp(_ updates: CacheSubscription, _ renewal: LeaseRenewal) throws {
         try Task.checkCancellation()
         if renewal.isLost { throw LeadershipLost() }
+        view.uptime = renewal.uptime
         for update in updates.take() { observe(view.follow(update)) }
     }
 

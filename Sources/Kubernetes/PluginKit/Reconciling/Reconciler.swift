@@ -11,6 +11,9 @@ public protocol Reconciler: Sendable {
     /// Named as the source of its events.
     var component: String { get }
 
+    /// How its writes to objects of a kind appear; by default as the account named `component`.
+    func attribution(for kind: ResourceKind) -> Attribution
+
     /// Keys to look at when the view is filled, whether anything changed or not.
     var startKeys: [ObjectReference] { get }
 
@@ -33,6 +36,7 @@ public protocol Reconciler: Sendable {
 }
 
 extension Reconciler {
+    public func attribution(for kind: ResourceKind) -> Attribution { .account(component) }
     public var startKeys: [ObjectReference] { [] }
     public var indexes: [ResourceKind: [ObjectIndex]] { [:] }
     public var observedKinds: [ResourceKind]? { nil }

@@ -1,5 +1,5 @@
 import Admission
-public import Basics
+import Basics
 public import Documents
 import Kinds
 public import Logging
@@ -25,15 +25,6 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
         self.backends = backends
         self.log = log
         authorizer = ClusterAuthorizer(cache: cache)
-    }
-
-    /// The chain with webhooks and policies after its own plugins.
-    public func extending(_ base: AdmissionChain) -> AdmissionChain {
-        var chain: AdmissionChain = base
-        chain.mutators.append(self)
-        chain.validators.append(ParameterAccess(authorizer: authorizer))
-        chain.validators.append(self)
-        return chain
     }
 
     /// False if it is known that there are no webhooks or bound policies.
@@ -109,15 +100,5 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
         let configuration = Configuration(objects, version: version ?? 0, reusing: known)
         compiled.withLock { $0 = configuration }
         return configuration
-    }
-}
-
-extension AdmissionChain {
-    /// Everything that a plugin's writes must pass. `backends` reaches the webhooks.
-    public static func forPlugins(
-        cache: ObjectCache, backends: BackendClient,
-        log: Logger = .silent
-    ) -> AdmissionChain {
-        DynamicAdmission(cache: cache, backends: backends, log: log).extending(.standard)
     }
 }

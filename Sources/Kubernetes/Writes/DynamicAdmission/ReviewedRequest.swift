@@ -52,8 +52,7 @@ public struct ReviewedRequest: Sendable {
     init(_ write: AdmissionRequest) {
         let new = Object(kind: write.kind, json: write.object, revision: write.old?.revision ?? 0)
         self.init(
-            write.old == nil ? .create : .update, write.kind,
-            Self.finishesDefinition(write) ? .status : write.subresource,
+            write.old == nil ? .create : .update, write.kind, write.subresource,
             namespace: write.kind == .namespace ? write.name : write.namespace, name: write.name,
             body: .null, options: write.options)
         switch write.subresource {
@@ -74,16 +73,6 @@ public struct ReviewedRequest: Sendable {
             old = write.old?.wireJSON ?? .null
             if write.operation == .delete { operation = .delete } else { object = new.wireJSON }
         }
-    }
-
-    /// Kubernetes' controller removes its finalizer from a deleted definition through the status,
-    /// so rules for updates of definitions cannot hold up the deletion.
-    private static func finishesDefinition(_ write: AdmissionRequest) -> Bool {
-        guard write.kind == .customResourceDefinition, write.operation == .update,
-            let old: Object = write.old, old.isBeingDeleted
-        else { return false }
-        let controller: UserInfo = .serviceAccount(namespace: "kube-system", name: "crd-controller")
-        return write.options.reviewedUser?.name == controller.name
     }
 
     /// Carries mutations back to the write that this was made from.

@@ -16,6 +16,11 @@ public struct WriteOptions: Sendable {
     public var authorized: AccessRequest?
     /// For the server's own writes, which no webhook or policy may block.
     public var skipsDynamicAdmission: Bool = false
+    /// An update is not compared with the stored object. For the server's own settings only.
+    public var overridesImmutableFields: Bool = false
+    /// How `ObjectWrite.replace` is presented to admission. With `scale`, the change of the spec
+    /// is one of the scale. With `status`, changed annotations and finalizers go with the status.
+    public var route: Subresource = .none
     /// Who webhooks and policies see in place of `user`.
     public var reviewedUser: UserInfo?
     /// The built-in version that the client used, if it is not the stored one.
@@ -29,6 +34,24 @@ public struct WriteOptions: Sendable {
         self.user = user
         self.fieldManager = fieldManager
     }
+
+    /// For a plugin. It holds the store's credentials, so checks of permissions let it pass.
+    /// Webhooks and policies, which often exempt `system:masters`, see `user` as given.
+    public init(trusted user: UserInfo, fieldManager: String) {
+        self.init(user: user, fieldManager: fieldManager)
+        reviewedUser = user
+        if !user.isMaster { self.user.groups.append(UserInfo.mastersGroup) }
+    }
+
+    /// For a server's own writes.
+    public static func server(_ component: String, fieldManager: String) -> WriteOptions {
+        var options = WriteOptions(user: .system(component), fieldManager: fieldManager)
+        options.skipsDynamicAdmission = true
+        return options
+    }
+
+    public static let apiServer: WriteOptions = server(
+        "apiserver", fieldManager: "martlet-apiserver")
 }
 
 /// The outcome of a write.

@@ -30,9 +30,9 @@ extension WritePipeline {
     ) async throws(APIError) -> AdmittedWrite {
         switch try await versioned(write) {
         case .create(let object):
-            return try await admitCreate(object, options, session, now: now)
+            return try await hold(admitCreate(object, options, session, now: now), session)
         case .replace(let old, let json):
-            return try await admitReplace(old, json, options, session, now: now)
+            return try await hold(admitReplace(old, json, options, session, now: now), session)
         case .delete(let old, let decision):
             var request = try await reviewDelete(old, options, session)
             switch decision {
@@ -43,6 +43,14 @@ extension WritePipeline {
                 return try await AdmittedWrite.stored(request)
             }
         }
+    }
+
+    /// Keeps later writes of the batch from getting a Service's address and node ports too.
+    private func hold(
+        _ write: AdmittedWrite, _ session: AdmissionSession
+    ) async throws(APIError) -> AdmittedWrite {
+        if write.object.kind == .service { try await session.stage(write.object) }
+        return write
     }
 
     /// Keeps the UID, which other objects of the batch may refer to, and the initial status.
@@ -75,17 +83,21 @@ extension WritePipeline {
     ) async throws(APIError) -> AdmittedWrite {
         var current: Object = old
         var guards: [CommitRequest.Guard] = []
+        let route: Subresource = old.kind.hasSubresource(options.route) ? options.route : .none
+        let withStatus: [String] = route == .status ? ["annotations", "finalizers"] : []
         let parts: [Subresource] = [.binding, .finalize, .none, .approval, .status]
         for part in parts where part == Subresource.none || old.kind.hasSubresource(part) {
-            guard let next = Self.take(part, of: json, onto: current), next != current.json else {
-                continue
-            }
-            let step = try await reviewUpdate(current, next, part, options, session, now: now)
+            guard var next: JSON = Self.take(part, of: json, onto: current) else { continue }
+            Self.copyMetadata(withStatus, from: part == .status ? json : current.json, to: &next)
+            if next == current.json { continue }
+            let shown: Subresource = part == Subresource.none && route == .scale ? .scale : part
+            let step = try await reviewUpdate(current, next, shown, options, session, now: now)
             guards += step.guards
             if part == .status {
                 // Defaults that are newer than the object must not change the rest of it.
                 current.json["status"] = step.object["status"]
-                Self.copyMetadata(["managedFields"], from: step.object, to: &current.json)
+                Self.copyMetadata(
+                    ["managedFields"] + withStatus, from: step.object, to: &current.json)
             } else {
                 current.json = step.object
             }
@@ -121,6 +133,7 @@ extension WritePipeline {
         case .finalize:
             next.set(json.path("spec", "finalizers"), at: "spec", "finalizers")
         case .approval:
+            guard decisions(json) != decisions(next) else { return nil }
             next.set(json.path("status", "conditions"), at: "status", "conditions")
         case .status:
             next["status"] = json["status"]
@@ -131,6 +144,13 @@ extension WritePipeline {
             copyMetadata(kept + deletionFields, from: current.json, to: &next)
         }
         return next
+    }
+
+    /// The conditions of a CertificateSigningRequest that only its approval may change.
+    private static func decisions(_ json: JSON) -> [JSON] {
+        (json.path("status", "conditions")?.elements ?? []).filter {
+            $0["type"] == "Approved" || $0["type"] == "Denied"
+        }
     }
 
     private static func copyMetadata(_ keys: [String], from source: JSON, to target: inout JSON) {

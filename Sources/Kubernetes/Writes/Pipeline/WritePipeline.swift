@@ -13,7 +13,7 @@ import Store
 /// `create`, `update` and `delete` run them for one object; `admit` prepares part of a batch.
 public struct WritePipeline: Sendable {
     public let cache: ObjectCache
-    let plugins: AdmissionChain
+    package var plugins: AdmissionChain
     let authorizer: (any Authorizer)?
     let eventLeases = EventLeases()
     let contention = ContentionQueues()
@@ -56,6 +56,8 @@ public struct WritePipeline: Sendable {
         // A binding sets the node name, which the rules for updates forbid.
         if subresource != .binding {
             let part: Subresource = subresource == .scale ? .none : subresource
+            var old: Object = old
+            if options.overridesImmutableFields { old.json = json }
             request.object = try Strategy.beginUpdate(
                 old.kind, old: old, new: json, subresource: part, now: now)
             trackFields(&request, now: now)

@@ -1,3 +1,4 @@
+import Admission
 import Basics
 import Documents
 import DynamicAdmission
@@ -38,11 +39,7 @@ final class ResourceService: Sendable {
 
     /// Tries of a write that loses against other writers before the client is told.
     static let attemptsMax = 64
-    static let ownWrite: WriteOptions = {
-        var options = WriteOptions(user: .system("apiserver"), fieldManager: "martlet-apiserver")
-        options.skipsDynamicAdmission = true
-        return options
-    }()
+    static let ownWrite: WriteOptions = .apiServer
 
     // MARK: - The store, with the API's errors
 

@@ -70,8 +70,8 @@ public final class APIServer: Sendable {
     let flowControl: FlowControl = FlowControl()
     /// By `apis/GROUP/VERSION`.
     let aggregated: Locked<[String: AggregatedRoute]> = Locked([:])
-    /// For the writes of node agents.
-    public let nodePipeline: WritePipeline
+    /// Also for the other writers in this process.
+    public let pipeline: WritePipeline
 
     public init(store: any Store, cache: ObjectCache? = nil, options: Options = Options()) {
         let cache: ObjectCache = cache ?? ObjectCache(store: store, log: options.log)
@@ -83,17 +83,15 @@ public final class APIServer: Sendable {
         guard let allocator = ServiceAllocator(cidr: options.serviceRange) else {
             preconditionFailure("service range \(options.serviceRange) is not an IPv4 range")
         }
-        var plugins = AdmissionChain.standard
-        plugins.allocators.append(allocator)
         access = AccessControl(
             cache: cache, tokenKey: options.tokenKey, authenticators: options.authenticators)
-        access.register(in: &plugins)
         let extensions = DynamicAdmission(cache: cache, backends: backends, log: options.log)
-        plugins = extensions.extending(plugins)
-        nodePipeline = WritePipeline(cache: cache, plugins: extensions.extending(.standard))
+        pipeline = .standard(
+            cache: cache, services: allocator, authorizer: access.authorizer, extensions: extensions
+        )
         service = ResourceService(
             store: store, cache: cache, allocator: allocator,
-            pipeline: WritePipeline(cache: cache, plugins: plugins, authorizer: access.authorizer),
+            pipeline: pipeline,
             access: access, dynamicAdmission: extensions,
             metrics: metrics,
             tunnels: tunnels)

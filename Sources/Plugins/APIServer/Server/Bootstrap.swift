@@ -1,3 +1,4 @@
+import Admission
 import Basics
 import Documents
 import Kinds

@@ -1,7 +1,10 @@
+import Admission
 public import Basics
 import Documents
 import Kinds
+import ObjectCache
 import Objects
+import Pipeline
 import Store
 import Views
 
@@ -36,7 +39,7 @@ extension APIServer {
 /// Makes the stored objects agree with the network, also when no controller runs.
 ///
 /// They differ after an upgrade, after a restore into another directory, and when a port or the
-/// pod range has changed. Some of the fields are immutable, so these writes go to the store.
+/// pod range has changed. Some of the fields are immutable for everyone else.
 struct NetworkBootstrap: Sendable {
     private static let managedBy: String = "app.kubernetes.io/managed-by"
 
@@ -139,12 +142,15 @@ struct NetworkBootstrap: Sendable {
     /// Nil deletes the object. After a conflict the caller runs the whole bootstrap again.
     private func replace(_ old: Object, with json: JSON?) async throws(APIError) {
         guard json != old.json else { return }
-        let mutation: CommitRequest.Mutation =
-            json.map { .put(key: old.key, value: StoredValue.encode($0), lease: 0) }
-            ?? .delete(key: old.key)
-        let request = CommitRequest(
-            guards: [.modRevision(key: old.key, equals: old.revision)], mutations: [mutation])
-        guard case .committed = try await bootstrap.service.commit(request) else {
+        let pipeline: WritePipeline = bootstrap.service.pipeline
+        let session = AdmissionSession(cache: pipeline.cache, freshness: .local)
+        var options: WriteOptions = .apiServer
+        options.overridesImmutableFields = true
+        let write: AdmittedWrite = try await pipeline.admit(
+            json.map { .replace(old, with: $0) } ?? .delete(old, .remove), options, session,
+            now: .now())
+        guard write.mutation != nil else { return }
+        guard case .committed = try await pipeline.commit(staged: [write], options, session) else {
             throw .internalError("\(old.kind.kind) \(old.name) was changed by another writer")
         }
     }

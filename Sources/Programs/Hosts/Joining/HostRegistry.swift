@@ -13,8 +13,7 @@ struct HostRegistry: Sendable {
     static let revokedPrefix: Bytes = Bytes("/martlet/revoked-hosts/".utf8)
     private static let namePrefix: Bytes = Bytes("/martlet/hosts/".utf8)
     private static let rangePrefix: Bytes = Bytes("/martlet/pod-ranges/".utf8)
-    private static let system: WriteOptions = WriteOptions(
-        user: .system("martlet-join"), fieldManager: "martlet-join")
+    private static let system: WriteOptions = .server("martlet-join", fieldManager: "martlet-join")
 
     let pipeline: WritePipeline
     let clusterRange: IPNetwork
@@ -112,7 +111,9 @@ struct HostRegistry: Sendable {
         var labels: [String: String] = host.labels
         switch host.role {
         case .server: labels["node-role.kubernetes.io/control-plane"] = "true"
-        case .agent: options.user = .node(host.name)
+        case .agent:
+            options.user = .node(host.name)
+            options.skipsDynamicAdmission = false
         }
         let type: JSON = ["apiVersion": "v1", "kind": "Node"]
         var node = CoreV1.Node(type)

@@ -1,5 +1,4 @@
 import APIServer
-import Admission
 import Basics
 import EtcdAPI
 import HTTP
@@ -53,7 +52,7 @@ struct ControlPlane {
         options.agentHandler = { [api] peer, _ in
             var router = GRPCRouter()
             let user = UserInfo(name: peer.commonName, groups: peer.organizations)
-            if let client = GateClient(user), let pipeline = api.withLock({ $0 })?.nodePipeline {
+            if let client = GateClient(user), let pipeline = api.withLock({ $0 })?.pipeline {
                 EtcdAPI.register(on: &router, store: GatedStore(pipeline, for: client))
             }
             return router
@@ -61,8 +60,7 @@ struct ControlPlane {
         acceptDashboardSessions(&options)
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
-        let join: JoinService? = try await joinService(
-            WritePipeline(cache: cache, plugins: .standard))
+        let join: JoinService? = try await joinService(server.pipeline)
         let handler = VolumeTransfer.Relay(
             tunnels: server.tunnels, next: withDashboard(server, group))
         var limits: HTTPLimits = self.limits
@@ -81,7 +79,7 @@ struct ControlPlane {
             do {
                 try await server.bootstrap()
                 try await BootstrapPolicy.install(
-                    cache, withControllerRoles: !kubernetes.isEnabled(.controllers))
+                    server.pipeline, withControllerRoles: !kubernetes.isEnabled(.controllers))
                 break
             } catch {
                 if told != error.message {

@@ -108,6 +108,12 @@ struct PluginSupervisor: Sendable {
             directory.pluginsPath(replica) + (userPlugin.map { "-\($0 + 1)" } ?? "")
         if let userProgram {
             arguments = [userProgram, "--socket-folder", socket.folder, "--crash-dir", folder]
+            do {
+                let range: IPNetwork = try NetworkSettings.read(directory).serviceRange
+                arguments += ["--service-cidr", range.description]
+            } catch {
+                return "cannot start: \(error)"
+            }
         }
         if isOnEtcd { arguments.append("--on-etcd") }
         let allocator: AllocatorProfile = userProgram == nil ? .compact : .standard

@@ -48,8 +48,9 @@ package struct PluginsProcess: Sendable {
         try? Files.write(Bytes("500".utf8), to: "/proc/self/oom_score_adj")
         let server = try ServerLink(socketFolder: socketFolder, isOnEtcd: isOnEtcd)
         let leading: Locked<Int> = Locked(0)
-        var environment: PluginEnvironment = server.environment(
-            namesOnly: [.event], log: log)
+        var environment: PluginEnvironment = try server.environment(
+            namesOnly: [.event],
+            serviceRange: try NetworkSettings.read(directory).serviceRange.description, log: log)
         environment.crashDirectory = directory.pluginsPath(replica)
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
         let standby: Task<Void, any Error> = Task {

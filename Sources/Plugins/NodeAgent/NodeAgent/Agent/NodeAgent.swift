@@ -47,7 +47,7 @@ public final class NodeAgent: Sendable {
     let runtime: any ContainerRuntime
     let access: ObjectAccess
     let mailbox = Mailbox<AgentMessage>()
-    let events: EventRecorder
+    let events: AgentEvents
     let probes: ProbeRunner
     let facts: HostFacts
     let tokens: ServiceAccountTokens
@@ -69,7 +69,7 @@ public final class NodeAgent: Sendable {
         self.store = store
         self.runtime = runtime
         access = ObjectAccess(store: store, log: configuration.log)
-        events = EventRecorder(store: store, nodeName: configuration.nodeName)
+        events = AgentEvents(store: store, nodeName: configuration.nodeName)
         sampler = UsageSampler(runtime: runtime, nodeName: configuration.nodeName)
         probes = ProbeRunner(runtime: runtime, group: runtime.host.group)
         try? Files.makeDirectories(configuration.directory)

@@ -1,23 +1,29 @@
-import Basics
+package import Basics
 import Documents
 import HostState
 import Kinds
 import ObjectCache
-import Objects
-import Pipeline
+package import Objects
+package import Pipeline
 import Store
 import Views
 
 /// Gives Services their cluster addresses and node ports. Uniqueness holds by a guard of the same
 /// commit: no Service changed since the ones in use were read.
-struct ServiceAllocator: Allocator {
-    let range: IPNetwork
+package struct ServiceAllocator: Allocator {
+    /// For the default range.
+    package static let standard: ServiceAllocator = {
+        guard let allocator = ServiceAllocator(cidr: "10.96.0.0/16") else { preconditionFailure() }
+        return allocator
+    }()
+
+    package let range: IPNetwork
     private static let nodePorts: ClosedRange<Int64> = 30000...32767
     private static let apiOffset: Int64 = 1
     private static let dnsOffset: Int64 = 10
 
     /// `cidr` is IPv4, such as `10.96.0.0/16`; nil when it is not.
-    init?(cidr: String) {
+    package init?(cidr: String) {
         guard let range = IPNetwork(cidr), !range.base.isIPv6,
             (12...28).contains(range.prefixLength)
         else { return nil }
@@ -25,7 +31,7 @@ struct ServiceAllocator: Allocator {
     }
 
     /// The first address, which belongs to `default/kubernetes`.
-    var apiAddress: String { address(Self.apiOffset) }
+    package var apiAddress: String { address(Self.apiOffset) }
 
     private var offsets: ClosedRange<Int64> { 1...Int64(range.hostMask) - 1 }
 
@@ -33,9 +39,9 @@ struct ServiceAllocator: Allocator {
         range.address(at: UInt128(offset))?.description ?? ""
     }
 
-    func handles(_ request: AdmissionRequest) -> Bool { request.writes(.service) }
+    package func handles(_ request: AdmissionRequest) -> Bool { request.writes(.service) }
 
-    func allocate(_ request: inout AdmissionRequest, _ session: AdmissionSession)
+    package func allocate(_ request: inout AdmissionRequest, _ session: AdmissionSession)
         async throws(APIError)
     {
         var service = CoreV1.Service(request.object)

@@ -1,0 +1,56 @@
+import AgentCore
+import Basics
+import Documents
+import Host
+import Kinds
+import Objects
+import Reconciling
+import Store
+
+/// Queues the events of the node and its pods, so that nothing waits for their commit.
+final class AgentEvents: Sendable {
+    private let store: any Store
+    private let nodeName: String
+    /// Nil only wakes the reader.
+    private let mailbox = Mailbox<EventRecord?>(capacity: 4096)
+
+    init(store: any Store, nodeName: String) {
+        self.store = store
+        self.nodeName = nodeName
+    }
+
+    func record(_ event: PodEvent, pod: Object) {
+        var record = EventRecord(
+            event.isWarning ? .warning : .normal, event.reason, String(event.message.prefix(1024)),
+            about: pod)
+        if !event.container.isEmpty {
+            let list: String? = ["initContainers", "ephemeralContainers"].first { list in
+                (pod.spec[list]?.elements ?? []).contains { $0["name"] == .string(event.container) }
+            }
+            record.fieldPath = "spec.\(list ?? "containers"){\(event.container)}"
+        }
+        mailbox.post(record)
+    }
+
+    func warnAboutNode(_ reason: String, _ message: String) {
+        // `kubectl describe node` looks for the name as the uid.
+        let metadata: JSON = ["name": .string(nodeName), "uid": .string(nodeName)]
+        record(
+            PodEvent(reason, message, isWarning: true),
+            pod: Object(kind: .node, json: ["metadata": metadata]))
+    }
+
+    func run() async {
+        var writer = EventWriter(
+            store: store, source: EventSource(component: "kubelet", host: nodeName))
+        while !Task.isCancelled {
+            let batch: [EventRecord] = await mailbox.next().compactMap { $0 }
+            guard !Task.isCancelled else { return }
+            try? await writer.write(batch)
+        }
+    }
+
+    func stop() {
+        mailbox.post(nil)
+    }
+}
