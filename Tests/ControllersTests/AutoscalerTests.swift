@@ -119,6 +119,21 @@ struct AutoscalerTests {
         #expect(replicas == 5)
     }
 
+    @Test mutating func targetsThatSharePodsAreAmbiguous() {
+        var twin = Samples.deployment(replicas: 1)
+        twin.set("twin", at: "metadata", "name")
+        cluster.create(.replicaSet, twin)
+        let target: JSON = ["apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "twin"]
+        let spec: JSON = ["maxReplicas": 2, "scaleTargetRef": target]
+        cluster.create(.horizontalPodAutoscaler, ["metadata": ["name": "twin"], "spec": spec])
+        cluster.settle()
+        create([200, 200, 200, 200])
+        #expect(replicas == 4 && reason("ScalingActive") == "AmbiguousSelector")
+        cluster.delete(.horizontalPodAutoscaler, "twin")
+        run(seconds: 16)
+        #expect(reason("ScalingActive") != "AmbiguousSelector")
+    }
+
     @Test mutating func conditionsSayWhyNothingScales() {
         create([80, 80, 80, 80], name: "first")
         create([200, 200, 200, 200])

@@ -63,7 +63,7 @@ struct DaemonSetTests {
                 $0.status["conditions"]?[0]?["status"] == "True"
             }
             #expect(Set(ready.map { $0.spec["nodeName"] }).count >= (surges ? 4 : 2))
-            #expect(cluster.all(.pod).count <= (surges ? 6 : 4))
+            #expect(surges ? cluster.activePods.count <= 6 : cluster.all(.pod).count <= 4)
         }
         cluster.setSpec(.daemonSet, "web", "template", Samples.template(image: "broken"))
         run()
@@ -72,6 +72,18 @@ struct DaemonSetTests {
         run()
         #expect(cluster.images == Array(repeating: "web:2", count: 4))
         #expect(status.updatedNumberScheduled == 4 && status.numberAvailable == 4)
+    }
+
+    @Test mutating func aDrainingPodDoesNotHoldUpASurge() {
+        create(["updateStrategy": ["rollingUpdate": ["maxSurge": 1, "maxUnavailable": 0]]])
+        for pod in cluster.names(.pod) {
+            cluster.update(.pod, pod) { $0.set(["test/stuck"], at: "metadata", "finalizers") }
+        }
+        for image in ["web:2", "web:3"] {
+            cluster.setSpec(.daemonSet, "web", "template", Samples.template(image: image))
+            run()
+            #expect(cluster.images == Array(repeating: image, count: 4))
+        }
     }
 
     @Test mutating func repeatedFailuresBackOff() {

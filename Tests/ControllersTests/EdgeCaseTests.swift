@@ -29,6 +29,57 @@ import Testing
         #expect(cluster.all(.replicaSet).map(\.name) == [set.name])
     }
 
+    @Test func podsThatDoNotExistAreUnavailable() {
+        var cluster = TestCluster([DeploymentController()])
+        cluster.create(.deployment, Samples.deployment())
+        cluster.settle()
+        #expect(cluster.get(.deployment, "web")?.status["unavailableReplicas"] == 3)
+    }
+
+    @Test func aStaleDesiredSizeDoesNotStopARollout() {
+        var cluster = TestCluster.workloads()
+        cluster.create(.deployment, Samples.deployment(replicas: 1))
+        cluster.converge()
+        cluster.update(.replicaSet, cluster.names(.replicaSet)[0]) {
+            $0.set("2", at: "metadata", "annotations", "deployment.kubernetes.io/desired-replicas")
+        }
+        cluster.setSpec(.deployment, "web", "template", Samples.template(image: "web:2"))
+        cluster.converge()
+        #expect(cluster.images == ["web:2"])
+    }
+
+    @Test func anEmptySelectorIsANewTemplate() {
+        var cluster = TestCluster([DeploymentController()])
+        cluster.create(.deployment, Samples.deployment())
+        var term: JSON = ["topologyKey": "zone"]
+        for (index, key) in ["labelSelector", "namespaceSelector"].enumerated() {
+            cluster.settle()
+            term[key] = [:]
+            var template = Samples.template()
+            let rule: JSON = ["requiredDuringSchedulingIgnoredDuringExecution": [term]]
+            template.set(rule, at: "spec", "affinity", "podAntiAffinity")
+            cluster.setSpec(.deployment, "web", "template", template)
+            #expect(cluster.all(.replicaSet).count == index + 2)
+        }
+    }
+
+    @Test func failingPodsAreReplacedSlowlyButForEver() {
+        var cluster = TestCluster([ReplicaSetController()])
+        // Without nodes, this template allows eight pods.
+        var template = Samples.template()
+        let padding = JSON.string(String(repeating: "x", count: 2_000_000))
+        template.set([["name": "main", "image": "i", "args": [padding]]], at: "spec", "containers")
+        cluster.create(.replicaSet, Samples.replicaSet(replicas: 1, spec: ["template": template]))
+        cluster.settle()
+        for losses in 1...9 {
+            cluster.end(cluster.activePods.first, code: 1)
+            cluster.settle()
+            #expect(cluster.activePods.count == (losses < 5 ? 1 : 0))
+            if losses >= 5 { cluster.wait(seconds: (1 << Int64(losses - 5)) + 1) }
+        }
+        #expect(cluster.activePods.count == 1)
+    }
+
     @Test func tolerationSecondsEndForATaintWithoutATime() {
         var cluster = TestCluster([TaintEvictionController()])
         func add(_ name: String, seconds: Int64) {

@@ -108,6 +108,13 @@ struct JobTests {
         #expect(status.completedIndexes == "0,2" && status.failedIndexes == "1")
     }
 
+    @Test mutating func aPodHeldForItsIndexDoesNotKeepTheNamespace() {
+        create(["completionMode": "Indexed", "completions": 1, "backoffLimitPerIndex": 2])
+        cluster.delete(.namespace, "default", in: "")
+        cluster.converge()
+        #expect(cluster.all(.pod).isEmpty && cluster.all(.job).isEmpty)
+    }
+
     @Test mutating func aSuccessPolicyStopsTheRest() {
         let rule: JSON = ["succeededIndexes": "1-3", "succeededCount": 2]
         create([

@@ -126,6 +126,67 @@ struct NodeTests {
         #expect(taints("node-2", cluster) == ["unreachable:NoSchedule"])
     }
 
+    private func evacuated(_ cluster: TestCluster) -> [String] {
+        cluster.names(.node).filter { taints($0, cluster).contains("unreachable:NoExecute") }
+    }
+
+    @Test func aClockStepLosesNoNode() {
+        var cluster = cluster()
+        cluster.clockStepSeconds = 3600
+        cluster.update(.node, "node-1") { $0.set(["a": "b"], at: "metadata", "labels") }
+        cluster.settle()
+        #expect(ready("node-1", cluster) == "True")
+    }
+
+    @Test(arguments: ["topology.kubernetes.io/zone", "node.kubernetes.io/exclude-disruption", "x"])
+    func aLostZoneIsEvacuated(label: String) {
+        var cluster = cluster(nodes: 5)
+        let far = ["node-1", "node-2", "node-3"]
+        for name in far {
+            cluster.update(.node, name) { $0.set("far", at: "metadata", "labels", label) }
+        }
+        pass(60, silent: far, &cluster)
+        #expect(evacuated(cluster).count < 3)
+        pass(60, silent: far, &cluster)
+        #expect((evacuated(cluster) == far) == (label != "x"))
+    }
+
+    @Test func afterATotalLossNodesGetTimeToReturn() {
+        var cluster = cluster()
+        pass(100, silent: ["node-1", "node-2"], &cluster)
+        let now = JSON.string(cluster.now.rfc3339)
+        cluster.update(.node, "node-1", in: "", .status) {
+            $0["status"] = [
+                "conditions": [["type": "Ready", "status": "True", "lastHeartbeatTime": now]]
+            ]
+        }
+        pass(40, silent: ["node-2"], &cluster)
+        #expect(evacuated(cluster) == [])
+        pass(20, silent: ["node-2"], &cluster)
+        #expect(evacuated(cluster) == ["node-2"])
+    }
+
+    @Test func theFirstMatchingTolerationCountsFromWhenTheTaintWasSeen() {
+        var cluster = cluster()
+        let forever: JSON = ["key": "repair", "operator": "Exists", "effect": "NoExecute"]
+        let brief: JSON = ["operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 15]
+        for (name, tolerations) in [("stays", [forever, brief]), ("goes", [brief, forever])] {
+            var pod = Samples.pod(name)
+            pod.set("node-1", at: "spec", "nodeName")
+            pod.set(.array(tolerations), at: "spec", "tolerations")
+            cluster.create(.pod, pod)
+        }
+        pass(100, &cluster)
+        let taint: JSON = [
+            "key": "repair", "effect": "NoExecute", "timeAdded": "2020-01-01T00:00:00Z",
+        ]
+        cluster.setSpec(.node, "node-1", "taints", [taint])
+        pass(10, &cluster)
+        #expect(cluster.activePods.count == 2)
+        pass(10, &cluster)
+        #expect(cluster.activePods.map(\.name) == ["stays"])
+    }
+
     @Test func conditionsAndCordonsShowAsTaints() throws {
         var cluster = cluster()
         cluster.update(.node, "node-1", in: "") { $0.set(true, at: "spec", "unschedulable") }

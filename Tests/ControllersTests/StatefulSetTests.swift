@@ -91,6 +91,37 @@ struct StatefulSetTests {
         #expect(cluster.all(.persistentVolumeClaim).count == (deleted == "Delete" ? 0 : kept))
     }
 
+    @Test(arguments: ["web-0", "web-1"])
+    mutating func aStuckUpdateDoesNotSpread(deleted: String) {
+        create(["updateStrategy": ["type": "RollingUpdate"]])
+        cluster.converge()
+        set("template", Samples.template(image: "broken"))
+        cluster.converge()
+        cluster.delete(.pod, deleted)
+        cluster.converge()
+        #expect(cluster.images == ["web:1", "web:1", "broken"])
+    }
+
+    @Test mutating func aClaimKeepsTheControllerOfItsTemplate() {
+        let owner = cluster.create(.configMap, ["metadata": ["name": "operator"]])
+        let claim: JSON = [
+            "metadata": [
+                "name": "data", "ownerReferences": [OwnerReference(controller: owner).json],
+            ],
+            "spec": [
+                "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Mi"]],
+            ],
+        ]
+        let spec: JSON = [
+            "persistentVolumeClaimRetentionPolicy": ["whenDeleted": "Delete"],
+            "volumeClaimTemplates": [claim],
+        ]
+        cluster.create(.statefulSet, Samples.deployment(replicas: 1, spec: spec))
+        cluster.converge()
+        #expect(cluster.names(.pod) == ["web-0"])
+        #expect(cluster.all(.persistentVolumeClaim).map(\.controllerOwner?.uid) == [owner.uid])
+    }
+
     @Test mutating func waitsForATakenNameAndAdoptsItsOrphans() {
         cluster.create(.pod, Samples.pod("web-0"))
         create()

@@ -95,6 +95,7 @@ struct World {
     mutating func run(afterSeconds seconds: Int64 = 0) async throws {
         now = now.adding(seconds: seconds)
         let clock = MonotonicTime(nanoseconds: UInt64(now.microseconds) * 1000)
+        view.uptime = clock
         queue.advance(to: clock)
         for _ in 0..<100 {
             guard let key = queue.take() else { return }

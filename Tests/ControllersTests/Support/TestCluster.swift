@@ -18,6 +18,8 @@ struct TestCluster {
     var events: [String] = []
     /// Called with the cluster after every commit, for invariants that hold at every revision.
     var check: ((TestCluster) -> Void)?
+    /// Added to the wall clock that reconcilers see.
+    var clockStepSeconds: Int64 = 0
     private var seen: Int64 = 0
 
     init(_ reconcilers: [any Reconciler], namespaces: [String] = ["default"]) {
@@ -33,6 +35,8 @@ struct TestCluster {
             }
         }
     }
+
+    private var wallClock: WallTime { now.adding(seconds: clockStepSeconds) }
 
     private var monotonic: MonotonicTime {
         MonotonicTime(nanoseconds: UInt64(now.microseconds) * 1000)
@@ -137,10 +141,11 @@ struct TestCluster {
     private mutating func catchUp() {
         guard let batch = engine.batch(.all, from: seen + 1) else { return }
         seen = batch.revision
+        view.uptime = monotonic
         for change in view.apply(batch) {
             for index in reconcilers.indices where reconcilers[index].observes(change.kind) {
                 var dirty = DirtyKeys()
-                reconcilers[index].observe(change, in: view, now: now, dirty: &dirty)
+                reconcilers[index].observe(change, in: view, now: wallClock, dirty: &dirty)
                 for key in dirty.keys { queue.add(WorkKey(reconciler: index, reference: key)) }
             }
         }
@@ -151,7 +156,8 @@ struct TestCluster {
     mutating func step() -> Bool {
         queue.advance(to: monotonic)
         guard let key = queue.take() else { return false }
-        var context = ReconcileContext(view: view, now: now, random: random)
+        view.uptime = monotonic
+        var context = ReconcileContext(view: view, now: wallClock, random: random)
         let plan = reconcilers[key.reconciler].reconcile(key.reference, &context)
         random = context.random
         if let delay = plan.requeueAfterMilliseconds {

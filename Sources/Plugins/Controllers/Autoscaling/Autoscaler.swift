@@ -31,6 +31,8 @@ package struct Autoscaler: Reconciler {
 
     package let component: String = "horizontal-pod-autoscaler"
     private let metrics: Metrics
+    /// The latest selector of each autoscaler's target, by namespace and name.
+    private var selectors: [String: [String: LabelSelector]] = [:]
     private var states: [ObjectReference: State] = [:]
 
     package init(metrics: @escaping Metrics) { self.metrics = metrics }
@@ -49,6 +51,10 @@ package struct Autoscaler: Reconciler {
         guard change.kind == .horizontalPodAutoscaler else { return }
         let key: ObjectReference = change.reference
         if change.old?.uid != change.new?.uid { states[key] = nil }
+        if change.isDeletion {
+            selectors[key.namespace]?[key.name] = nil
+            if selectors[key.namespace]?.isEmpty == true { selectors[key.namespace] = nil }
+        }
         if change.old?.spec != change.new?.spec { states[key]?.evaluated = nil }
         if let planned: ScalingHistory.Entry = states[key]?.planned,
             change.new?.status.time("lastScaleTime")?.seconds == planned.time.seconds
@@ -72,7 +78,12 @@ package struct Autoscaler: Reconciler {
                 return nil
             }
             var round = ScalingRound(work.owner, history: state.history, now: now)
-            guard let change: Int64 = round.run(&work, metrics: { metrics(key, $0) }) else {
+            let result: Int64? = round.run(
+                &work, selectors: &selectors[key.namespace, default: [:]]
+            ) {
+                metrics(key, $0)
+            }
+            guard let change: Int64 = result else {
                 work.requeue(at: WallTime(microseconds: now.microseconds + Self.pollMicroseconds))
                 return nil
             }

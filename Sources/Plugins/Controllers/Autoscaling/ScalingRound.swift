@@ -21,10 +21,14 @@ struct ScalingRound {
     }
 
     /// Returns the planned change in replicas, or nil while `metrics` has no result yet.
+    /// `selectors` holds those of the namespace's autoscalers; this one's is brought up to date.
     mutating func run(
-        _ work: inout WorkloadPlan, metrics: (String) -> Result<JSON, MetricError>?
+        _ work: inout WorkloadPlan, selectors: inout [String: LabelSelector],
+        metrics: (String) -> Result<JSON, MetricError>?
     ) -> Int64? {
+        selectors[work.owner.name] = nil
         guard let target: ScaleTarget = findTarget(&work) else { return 0 }
+        selectors[work.owner.name] = target.selector
         let current: Int64 = target.replicas
         status.currentReplicas = current
         status.desiredReplicas = current
@@ -42,8 +46,9 @@ struct ScalingRound {
                 fail("ScalingActive", "InvalidSelector", message, &work)
                 return 0
             }
-            guard let list = metrics(selector.description) else { return nil }
             let pods: [Object] = work.view.pods(in: work.owner.namespace, matching: selector)
+            guard isAlone(with: pods, selectors, &work) else { return 0 }
+            guard let list = metrics(selector.description) else { return nil }
             guard let recommended: Int64 = recommend(current, pods, list, &work) else { return 0 }
             desired = limit(recommended, current: current)
         }
@@ -83,6 +88,19 @@ struct ScalingRound {
             return false
         }
         return true
+    }
+
+    private mutating func isAlone(
+        with pods: [Object], _ selectors: [String: LabelSelector], _ work: inout WorkloadPlan
+    ) -> Bool {
+        let (name, labels) = (work.owner.name, Set(pods.map { $0.metadata["labels"] }))
+        let others: [String: LabelSelector] = selectors.filter { other, selector in
+            other != name && labels.contains { selector.matches(labels: $0) }
+        }
+        guard let other: String = others.keys.min() else { return true }
+        let message: String = "the target of autoscaler \(other) selects some of the same pods"
+        fail("ScalingActive", "AmbiguousSelector", message, &work)
+        return false
     }
 
     /// The highest recommendation. A metric that cannot be read prevents scaling down.

@@ -30,7 +30,7 @@ struct PodBudget {
         refusal =
             allowed < wanted
             ? "a workload is limited to \(limit) pods, \(backlog) more than the nodes can hold; "
-                + "add nodes, scale down or delete its finished pods" : nil
+                + "add nodes or scale down" : nil
     }
 
     private static func capacity(of node: Object) -> Int {

@@ -19,10 +19,17 @@ struct DaemonRollout {
         deleteSurplus(surges: surge > 0, &work)
         var targets: [String] = roster.nodes { $0.placement == .wanted && $0.podCount == 0 }
         if surge > 0 {
+            // An old pod that is still terminating holds up nothing.
+            let hash: String = roster.template.hash
             let busy: Int64 = countWanted { slot in
-                slot.podCount > 1 || slot.active.contains { $0.isUpdated && !$0.isAvailable }
+                guard let new = slot.active.first(where: \.isUpdated) else {
+                    return !slot.active.isEmpty && slot.revisions.contains(hash)
+                }
+                return !new.isAvailable
             }
-            targets += outdated(spare: surge - busy) { $0.placement == .wanted && $0.podCount == 1 }
+            targets += outdated(spare: surge - busy) {
+                $0.placement == .wanted && !$0.hasEnded && !$0.revisions.contains(hash)
+            }
         } else if isRolling {
             let limit = Share.scaled(rolling.maxUnavailable ?? 1, of: total, roundingUp: true)
             let spare: Int64 = max(1, limit) - countWanted { !$0.isServed }

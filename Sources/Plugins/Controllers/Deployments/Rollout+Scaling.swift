@@ -61,6 +61,14 @@ extension Rollout {
     // MARK: The Deployment's size changed, or it is paused
 
     mutating func scale() {
+        resize()
+        // Even a set of unchanged size must remember the new totals, or the scaling never ends.
+        for index in sets.indices where sets[index].isActive {
+            sets[index].setReplicaAnnotations(desired: limits.replicas, max: limits.maxTotal)
+        }
+    }
+
+    private mutating func resize() {
         if let index = activeOrLatest() {
             _ = scaleSet(index, to: limits.replicas)
             return
@@ -112,10 +120,7 @@ extension Rollout {
             }
             if !sizes.isEmpty { sizes[0] = max(0, sizes[0] + toAdd - added) }
         }
-        for (position, index) in order.enumerated() where !scaleSet(index, to: sizes[position]) {
-            // Even a set of unchanged size must remember the new totals, or this never ends.
-            sets[index].setReplicaAnnotations(desired: limits.replicas, max: limits.maxTotal)
-        }
+        for (index, size) in zip(order, sizes) { _ = scaleSet(index, to: size) }
     }
 
     private func proportion(of set: ReplicaSetState, toAdd: Int64, added: Int64) -> Int64 {

@@ -44,7 +44,7 @@ extension Rollout {
         status.setCount("updatedReplicas", newSet?.actual ?? 0)
         status.setCount("readyReplicas", sum { $0.ready })
         status.setCount("availableReplicas", available)
-        status.setCount("unavailableReplicas", max(0, total - available))
+        status.setCount("unavailableReplicas", max(0, sum { $0.replicas } - available))
         status["terminatingReplicas"] = .integer(sum { $0.terminating })
         changed.status = status
         if available >= limits.minAvailable {

@@ -9,6 +9,11 @@ import Objects
 /// does not change with the order of keys serves, because ReplicaSets are found by comparing
 /// templates and the hash is a name only.
 enum TemplateHash {
+    /// Members that say something even when empty: a volume's type, or "select everything".
+    private static let telling: Set<String> = [
+        "emptyDir", "downwardAPI", "projected", "labelSelector", "namespaceSelector", "selector",
+    ]
+
     static func name(_ template: JSON, collisions: Int64?) -> String {
         var hash: UInt32 = 2_166_136_261
         mix(template, &hash)
@@ -64,8 +69,10 @@ enum TemplateHash {
         case .object(let object):
             var rest = JSONObject()
             for member in object {
-                // A volume's `emptyDir: {}` says something; an empty map elsewhere does not.
-                let value = member.key == "emptyDir" ? member.value : pruned(member.value)
+                var value: JSON? = pruned(member.value)
+                if value == nil, member.value.objectValue != nil, telling.contains(member.key) {
+                    value = [:]
+                }
                 if let value { rest[member.key] = value }
             }
             return rest.isEmpty ? nil : .object(rest)

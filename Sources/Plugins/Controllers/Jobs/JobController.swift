@@ -10,7 +10,7 @@ import Views
 struct JobController: Reconciler {
     let component: String = "job-controller"
 
-    var observedKinds: [ResourceKind]? { [.job, .pod] }
+    var observedKinds: [ResourceKind]? { [.job, .pod, .namespace] }
 
     var indexes: [ResourceKind: [ObjectIndex]] { ClusterView.adoptionIndexes(.job) }
 
@@ -19,6 +19,11 @@ struct JobController: Reconciler {
     ) {
         if change.kind == .job { dirty.mark(change.reference) }
         if change.kind == .pod { dirty.markOwners(.job, of: change, in: view) }
+        if change.kind == .namespace, change.new?.isBeingDeleted == true,
+            change.old?.isBeingDeleted != true
+        {
+            for job in view.all(.job, in: change.latest.name) { dirty.mark(job) }
+        }
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
@@ -34,7 +39,10 @@ struct JobController: Reconciler {
     private func advance(_ pods: [Object], _ work: inout WorkloadPlan) -> BatchV1.JobStatus {
         let job = BatchV1.Job(work.owner)
         let verdict = work.owner.jobCondition([JobVerdict.failure, JobVerdict.success])
-        let ledger = JobLedger(job, pods: pods, isDecided: verdict != nil)
+        // No replacement can be created there, so no failed pod may wait for one.
+        let isClosing =
+            work.view.object(.namespace, "", work.owner.namespace)?.isBeingDeleted == true
+        let ledger = JobLedger(job, pods: pods, isDecided: verdict != nil || isClosing)
         var workers = JobWorkers(ledger, pods: pods)
         var status = BatchV1.JobStatus(work.owner.status)
         let isCounted: Bool = ledger.settle(&status, &work)

@@ -7,30 +7,21 @@ public import Reconciling
 /// Tells dead nodes by their silence, and marks nodes with the taints of their conditions.
 ///
 /// A node speaks by renewing its Lease or its status. What counts is when this process saw the
-/// change, so that clocks of nodes need not agree.
+/// change on the view's `uptime`, so that neither wall clocks nor an outage of the store matter.
 public struct NodeLifecycleController: Reconciler {
-    /// How the share of unready nodes limits evictions.
-    private enum Pace {
-        case normal, slow
-        /// No further node is tainted.
-        case paused
-        /// Existing taints are removed too.
-        case withdrawn
-    }
-
     /// Silence after which a node counts as lost.
     public static let graceSeconds: Int64 = 50
     static let leaseNamespace = "kube-node-lease"
-    /// At most one node in this time gets the taint that drives its pods away.
-    static let evictionPauseSeconds: Int64 = 10
-    /// Above this many nodes a mostly sick cluster still evicts, slowly.
-    static let largeClusterNodes = 50
-    static let unhealthyShare = 0.55
+    /// In each zone, at most one node in this time gets the taint that drives its pods away.
+    private static let evictionPauseMilliseconds: UInt64 = 10_000
 
     public let component = "node-controller"
-    private var lastSeen: [String: WallTime] = [:]
-    private var lastEviction: WallTime?
-    private var nodeCount: Int = 0
+    private var lastSeen: [String: MonotonicTime] = [:]
+    /// By zone.
+    private var lastEviction: [String: MonotonicTime] = [:]
+    /// When nodes may be tainted that were lost together with all others.
+    private var notBefore: [String: MonotonicTime] = [:]
+    private var health: ZoneHealth = ZoneHealth()
     private var unready: Set<String> = []
 
     public init() {}
@@ -45,23 +36,32 @@ public struct NodeLifecycleController: Reconciler {
             guard reference.namespace == Self.leaseNamespace, change.new != nil else { return }
             let node = ObjectReference(.node, namespace: "", name: reference.name)
             // A lease renewed in time changes nothing but the time.
-            let wasKnown = lastSeen.updateValue(now, forKey: reference.name) != nil
+            let wasKnown = lastSeen.updateValue(view.uptime, forKey: reference.name) != nil
             if !wasKnown || change.old == nil { dirty.mark(node) }
             return
         }
         guard change.kind == .node else { return }
-        let before: Pace = pace
-        nodeCount += (change.new == nil ? 0 : 1) - (change.old == nil ? 0 : 1)
+        let zones: [String] = [change.old, change.new].compactMap { $0.map(ZoneHealth.zone) }
+        let before: [ZoneHealth.Pace] = zones.map(health.pace)
+        let wasEverythingLost: Bool = health.isEverythingLost
+        health.count(change.old, by: -1)
+        health.count(change.new, by: 1)
         if let node: Object = change.new, Self.readiness(of: node) != "True" {
             unready.insert(reference.name)
         } else {
             unready.remove(reference.name)
         }
-        if pace != before {
+        if zones.map(health.pace) != before {
             for name in unready.sorted() {
                 dirty.mark(ObjectReference(.node, namespace: "", name: name))
             }
         }
+        if wasEverythingLost, !health.isEverythingLost, change.old != nil {
+            // The first node is back. The others get their time to follow.
+            let grace = UInt64(Self.graceSeconds) * 1000
+            for name in unready { notBefore[name] = view.uptime.advanced(milliseconds: grace) }
+        }
+        if !unready.contains(reference.name) { notBefore[reference.name] = nil }
         guard let node = change.new else {
             lastSeen[reference.name] = nil
             return
@@ -69,18 +69,9 @@ public struct NodeLifecycleController: Reconciler {
         if lastSeen[reference.name] == nil
             || Self.heartbeat(of: node) != change.old.flatMap(Self.heartbeat)
         {
-            lastSeen[reference.name] = now
+            lastSeen[reference.name] = view.uptime
         }
         dirty.mark(node)
-    }
-
-    private var pace: Pace {
-        let lost: Int = unready.count
-        if lost == nodeCount { return .withdrawn }
-        guard lost > 2, Double(lost) >= Double(nodeCount) * Self.unhealthyShare else {
-            return .normal
-        }
-        return nodeCount > Self.largeClusterNodes ? .slow : .paused
     }
 
     private static func heartbeat(of node: Object) -> JSON? {
@@ -97,15 +88,11 @@ public struct NodeLifecycleController: Reconciler {
         var plan = Plan()
         guard let node = context.view[key] else { return plan }
         let now = context.now
-        let seen = lastSeen[node.name] ?? now
+        let seen: MonotonicTime = lastSeen[node.name] ?? context.view.uptime
         lastSeen[node.name] = seen
         var changed = node
-        let deadline = seen.adding(seconds: Self.graceSeconds)
-        if deadline <= now {
-            declareUnknown(&changed, now: now)
-        } else {
-            plan.requeue(at: deadline, now: now)
-        }
+        let deadline = seen.advanced(milliseconds: UInt64(Self.graceSeconds) * 1000)
+        if plan.isDue(deadline, uptime: context.view.uptime) { declareUnknown(&changed, now: now) }
         let readiness = Self.readiness(of: changed)
         updateTaints(&changed, readiness, context, &plan)
         let wasReady = Self.readiness(of: node) == "True"
@@ -185,7 +172,9 @@ public struct NodeLifecycleController: Reconciler {
         let isMarked =
             taints.has(NodeTaint.notReady, "NoExecute")
             || taints.has(NodeTaint.unreachable, "NoExecute")
-        if readiness == "True" || !mayEvict(isMarked, context, &plan) {
+        // A node that has never reported is not lost before its grace period ends.
+        let isWell: Bool = readiness == "True" || status.condition("Ready") == nil
+        if isWell || !mayEvict(node, isMarked, context.view.uptime, &plan) {
             taints.set(evicted, "NoExecute", false, now: now)
             taints.set(other, "NoExecute", false, now: now)
         } else {
@@ -197,17 +186,21 @@ public struct NodeLifecycleController: Reconciler {
 
     /// Not when all nodes are lost, for then more likely we are; and not many at a time.
     private mutating func mayEvict(
-        _ isMarked: Bool, _ context: ReconcileContext, _ plan: inout Plan
+        _ node: Object, _ isMarked: Bool, _ uptime: MonotonicTime, _ plan: inout Plan
     ) -> Bool {
+        let zone: String = ZoneHealth.zone(of: node)
+        let pace: ZoneHealth.Pace = health.pace(in: zone)
         if pace == .withdrawn { return false }
         if isMarked { return true }
         if pace == .paused { return false }
-        let pause: Int64 = Self.evictionPauseSeconds * (pace == .slow ? 10 : 1)
-        if let last = lastEviction, last.adding(seconds: pause) > context.now {
-            plan.requeue(at: last.adding(seconds: pause), now: context.now)
+        if let time = notBefore[node.name], !plan.isDue(time, uptime: uptime) { return false }
+        let pause: UInt64 = Self.evictionPauseMilliseconds * (pace == .slow ? 10 : 1)
+        if let next: MonotonicTime = lastEviction[zone]?.advanced(milliseconds: pause),
+            !plan.isDue(next, uptime: uptime)
+        {
             return false
         }
-        lastEviction = context.now
+        lastEviction[zone] = uptime
         return true
     }
 }

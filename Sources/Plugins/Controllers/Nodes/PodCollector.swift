@@ -13,7 +13,7 @@ public struct PodCollector: Reconciler {
 
     public let component = "pod-garbage-collector"
     /// When nodes that pods name were found missing.
-    private var missingSince: [String: WallTime] = [:]
+    private var missingSince: [String: MonotonicTime] = [:]
 
     public init() {}
 
@@ -25,7 +25,7 @@ public struct PodCollector: Reconciler {
         switch change.kind {
         case .node:
             if change.isDeletion {
-                missingSince[change.reference.name] = now
+                missingSince[change.reference.name] = view.uptime
                 for pod in view.pods(onNode: change.reference.name) { dirty.mark(pod) }
             } else {
                 missingSince[change.reference.name] = nil
@@ -62,13 +62,10 @@ public struct PodCollector: Reconciler {
             }
             return plan
         }
-        let since = missingSince[pod.podNode] ?? context.now
+        let since = missingSince[pod.podNode] ?? context.view.uptime
         missingSince[pod.podNode] = since
-        let due = since.adding(seconds: Self.quarantineSeconds)
-        guard due <= context.now else {
-            plan.requeue(at: due, now: context.now)
-            return plan
-        }
+        let due = since.advanced(milliseconds: UInt64(Self.quarantineSeconds) * 1000)
+        guard plan.isDue(due, uptime: context.view.uptime) else { return plan }
         let condition = Condition(
             type: "DisruptionTarget", status: "True", reason: "DeletionByPodGC",
             message: "PodGC: node no longer exists")

@@ -8,8 +8,10 @@ public import Reconciling
 /// Deletes pods from nodes whose NoExecute taints they do not tolerate, or no longer.
 public struct TaintEvictionController: Reconciler {
     public let component = "taint-eviction-controller"
-    /// When each node's taints were first seen. `kubectl taint` sets no `timeAdded`.
-    private var firstSeen: [String: [JSON: WallTime]] = [:]
+    /// When each node's taints were first seen. `timeAdded` would count an outage too.
+    private var firstSeen: [String: [String: MonotonicTime]] = [:]
+    /// When pods came to a node that was already tainted. They get their whole time too.
+    private var arrivals: [ObjectReference: MonotonicTime] = [:]
 
     public init() {}
 
@@ -21,9 +23,9 @@ public struct TaintEvictionController: Reconciler {
         switch change.kind {
         case .node:
             let name = change.reference.name
-            var seen: [JSON: WallTime] = [:]
+            var seen: [String: MonotonicTime] = [:]
             for taint in change.new.map(Self.taints) ?? [] {
-                seen[taint] = firstSeen[name]?[taint] ?? now
+                seen[Self.identity(taint)] = firstSeen[name]?[Self.identity(taint)] ?? view.uptime
             }
             firstSeen[name] = seen.isEmpty ? nil : seen
             guard let node = change.new,
@@ -32,14 +34,24 @@ public struct TaintEvictionController: Reconciler {
             else { return }
             for pod in view.pods(onNode: node.name) { dirty.mark(pod) }
         case .pod:
+            if !arrivals.isEmpty, change.isDeletion { arrivals[change.reference] = nil }
             guard !firstSeen.isEmpty, let pod = change.new, firstSeen[pod.podNode] != nil,
                 pod.podIsActive,
-                change.old?.podNode != pod.podNode
+                change.old?.podNode != pod.podNode || change.old?.uid != pod.uid
                     || change.old?.spec["tolerations"] != pod.spec["tolerations"]
             else { return }
+            if change.old?.podNode != pod.podNode || change.old?.uid != pod.uid {
+                arrivals[change.reference] = view.uptime
+            }
             dirty.mark(pod)
         default: break
         }
+    }
+
+    /// A node that alternates between not ready and unreachable keeps its countdown.
+    private static func identity(_ taint: JSON) -> String {
+        let key: String = taint["key"]?.stringValue ?? ""
+        return key == NodeTaint.notReady ? NodeTaint.unreachable : key
     }
 
     private static func taints(of node: Object) -> [JSON] {
@@ -56,13 +68,11 @@ public struct TaintEvictionController: Reconciler {
             let node = context.view.object(.node, "", pod.podNode)
         else { return plan }
         let taints = Self.taints(of: node)
-        guard !taints.isEmpty,
-            let due = evictionTime(of: pod, taints: taints, now: context.now)
+        let uptime: MonotonicTime = context.view.uptime
+        guard let due: MonotonicTime = evictionTime(of: pod, taints: taints, uptime: uptime),
+            plan.isDue(due, uptime: uptime)
         else { return plan }
-        guard due <= context.now else {
-            plan.requeue(at: due, now: context.now)
-            return plan
-        }
+        plan.require(node)
         plan.record(
             EventRecord(
                 .normal, "TaintManagerEviction",
@@ -79,20 +89,20 @@ public struct TaintEvictionController: Reconciler {
     }
 
     /// When the pod must go; nil if it tolerates every taint for good.
-    private func evictionTime(of pod: Object, taints: [JSON], now: WallTime) -> WallTime? {
-        let tolerations = pod.spec["tolerations"]?.elements ?? []
-        // A pod that arrives on a tainted node gets its whole time too.
-        let arrival =
-            pod.status.condition("PodScheduled")?.time("lastTransitionTime")
-            ?? pod.creationTimestamp
-        var due: WallTime?
+    /// For each taint, the first toleration that matches counts.
+    private func evictionTime(of pod: Object, taints: [JSON], uptime: MonotonicTime)
+        -> MonotonicTime?
+    {
+        let tolerations: [JSON] = pod.spec["tolerations"]?.elements ?? []
+        var due: MonotonicTime?
         for taint in taints {
-            let matching = tolerations.filter { Toleration.tolerates($0, taint) }
-            let added = taint.time("timeAdded") ?? firstSeen[pod.podNode]?[taint] ?? now
-            if matching.isEmpty { return min(due ?? now, now) }
-            let seconds = matching.compactMap { $0["tolerationSeconds"]?.intValue }.min()
-            guard let seconds else { continue }
-            let time = max(added, arrival ?? added).adding(seconds: max(0, seconds))
+            guard let match = tolerations.first(where: { Toleration.tolerates($0, taint) }) else {
+                return uptime
+            }
+            guard let seconds: Int64 = match["tolerationSeconds"]?.intValue else { continue }
+            let added: MonotonicTime = firstSeen[pod.podNode]?[Self.identity(taint)] ?? uptime
+            let time: MonotonicTime = max(added, arrivals[ObjectReference(pod)] ?? added)
+                .advanced(milliseconds: UInt64(clamping: seconds).saturatingMultiply(1000))
             due = min(due ?? time, time)
         }
         return due

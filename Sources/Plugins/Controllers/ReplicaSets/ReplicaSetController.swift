@@ -25,6 +25,7 @@ public struct ReplicaSetController: Reconciler {
     private var censuses: [Owner: PodCensus] = [:]
     /// The active pods, by name, of each set that has taken part in a scale-down.
     private var ranks: [Owner: [String: DeletionOrder.Rank]] = [:]
+    private var backoffs: [Owner: ReplacementBackoff] = [:]
 
     public init() { self.init(.replicaSet, component: "replicaset-controller") }
 
@@ -41,6 +42,11 @@ public struct ReplicaSetController: Reconciler {
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         if change.kind == kind, change.new != nil { dirty.mark(change.reference) }
+        if change.kind == kind, !backoffs.isEmpty, let old: Object = change.old,
+            old.uid != change.new?.uid || old.spec != change.new?.spec
+        {
+            backoffs[Owner(namespace: old.namespace, uid: old.uid)] = nil
+        }
         guard change.kind == .pod else { return }
         let (old, new) = (member(change.old), member(change.new))
         if let old, !ranks.isEmpty { ranks[old.owner]?[change.latest.name] = nil }
@@ -48,6 +54,11 @@ public struct ReplicaSetController: Reconciler {
             ranks[new.owner]?[pod.name] = DeletionOrder.Rank(pod)
         }
         if let old, let new, old == new { return }
+        if let old, old.entry.isActive, let pod: Object = change.new, !pod.isBeingDeleted,
+            new == nil || pod.podHasEnded, view.object(uid: old.owner.uid) != nil
+        {
+            backoffs[old.owner, default: ReplacementBackoff()].notePodLost(now: view.uptime)
+        }
         if let new { censuses[new.owner, default: PodCensus()].add(new.entry) }
         if let old {
             censuses[old.owner]?.add(old.entry, -1)
@@ -90,9 +101,9 @@ public struct ReplicaSetController: Reconciler {
         var failure: Condition?
         var deleted: Set<ObjectReference> = []
         let wanted = set.isBeingDeleted ? pods.active : Int(set.spec["replicas"]?.intValue ?? 1)
-        if pods.active < wanted {
+        if pods.active < wanted, mayCreate(for: set, wanted: wanted, context.view, &plan) {
             let budget = PodBudget(
-                template: set.spec["template"] ?? [:], existing: pods.total,
+                template: set.spec["template"] ?? [:], existing: pods.active + pods.terminating,
                 wanted: wanted - pods.active, view: context.view)
             let made: [Object] = create(budget.allowed, for: set, &context, &plan, &failure)
             if let first: Object = made.first { pods.add(PodCensus.Entry(first), made.count) }
@@ -119,6 +130,18 @@ public struct ReplicaSetController: Reconciler {
             plan.update(set, to: changed)
         }
         return plan
+    }
+
+    private mutating func mayCreate(
+        for set: Object, wanted: Int, _ view: ClusterView, _ plan: inout Plan
+    ) -> Bool {
+        let owner = Owner(namespace: set.namespace, uid: set.uid)
+        guard let next: MonotonicTime = backoffs[owner]?.nextCreation(replicas: wanted) else {
+            return true
+        }
+        guard plan.isDue(next, uptime: view.uptime) else { return false }
+        backoffs[owner]?.lastCreation = view.uptime
+        return true
     }
 
     private func report(_ refusal: String, for set: Object, _ plan: inout Plan) -> Condition {

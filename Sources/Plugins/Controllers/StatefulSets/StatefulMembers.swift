@@ -75,7 +75,10 @@ struct StatefulMembers {
             claim.metadata.name = name
             claim.metadata.namespace = set.namespace
             claim.metadata.labels.merge(spec.selector.matchLabels) { $1 }
-            if deletesClaimsWithSet {
+            let isControlled = claim.metadata.ownerReferences.contains {
+                OwnerReference($0.json).isController
+            }
+            if deletesClaimsWithSet, !isControlled {
                 claim.metadata.ownerReferences.append(.init(OwnerReference(controller: set).json))
             }
             if work.create(.persistentVolumeClaim, claim.json) == nil { return false }

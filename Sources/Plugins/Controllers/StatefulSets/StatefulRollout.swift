@@ -73,12 +73,26 @@ struct StatefulRollout {
         }
     }
 
+    /// The lowest ordinal whose missing pod is created from the latest revision. Without
+    /// `rollingUpdate` settings, those that the rollout has not reached keep the current one.
+    private var frontier: Int64 {
+        let strategy: AppsV1.StatefulSetUpdateStrategy = members.spec.updateStrategy
+        guard strategy.type == "RollingUpdate", !strategy.rollingUpdate.exists else {
+            return partition
+        }
+        return ascending.last { ordinal, pod in
+            members.ordinals.contains(ordinal)
+                && !(Self.runs(pod, history.latest) && available.contains(pod.uid))
+        }?.key ?? partition
+    }
+
     /// Returns whether every ordinal has an available pod.
     private func scaleUp(_ work: inout WorkloadPlan) -> Bool {
         let present: Int = pods.keys.count { members.ordinals.contains($0) }
         var allowed: Int = work.allowedPods(
             existing: pods.count, wanted: members.ordinals.count - present)
         var isFilled: Bool = true
+        let frontier: Int64 = frontier
         for ordinal in members.ordinals {
             if let pod: Object = pods[ordinal] {
                 if available.contains(pod.uid) { continue }
@@ -86,7 +100,7 @@ struct StatefulRollout {
                 guard allowed > 0 else { return false }
                 allowed -= 1
                 if members.createClaims(ordinal, &work) {
-                    let revision: Object = ordinal < partition ? current : history.latest
+                    let revision: Object = ordinal < frontier ? current : history.latest
                     _ = work.create(.pod, members.pod(ordinal, revision: revision))
                 }
             }

@@ -238,6 +238,11 @@ struct NodeReporter: Sendable {
             } catch {
                 return false
             }
+            if let node: Object = state.value.object {
+                var owner = OwnerReference(controller: node)
+                (owner.isController, owner.blocksOwnerDeletion) = (false, false)
+                lease.ownerReferences = [owner]
+            }
             lease.json.set(.string(nodeName), at: "spec", "holderIdentity")
             lease.json.set(.integer(Self.leaseSeconds), at: "spec", "leaseDurationSeconds")
             lease.json.set(.string(WallTime.now().rfc3339Micro), at: "spec", "renewTime")
