@@ -7,7 +7,7 @@ import socket
 import unittest
 
 from cluster import wait_for
-from hosts import Lan
+from hosts import SWITCH, Lan
 from network import HOST
 
 NETWORKING = "networking.k8s.io/v1"
@@ -31,9 +31,12 @@ class NetworkGuards(unittest.TestCase):
         cls.addClassCleanup(cls.ssh.close)
         cls.ssh.bind(("", 22))
         cls.ssh.listen()
+        cls.agent.run("sh", "-c", "iptables -P FORWARD DROP;"
+                      " ip address add 192.0.2.102/24 dev eth0")
         cls.server.start("server", "--cluster-init", "--runtime", "process",
                          "--ingress-tls-port", "30443").ready()
-        cls.agent.join("agent", cls.server, "--runtime", "process").ready()
+        cls.agent.join("agent", cls.server, "--runtime", "process", "--node-ip", cls.agent.address,
+                       "--nodeport-addresses", "192.0.2.96/28").ready()
         cls.web = cls.server.pod("web", "agent", restartPolicy="Never")
 
     def expose(self, name, port, **spec):
@@ -49,10 +52,19 @@ class NetworkGuards(unittest.TestCase):
         points = self.server.get("service", name)["status"]["loadBalancer"].get("ingress", [])
         return [point["ip"] for point in points]
 
-    def reach(self, pod, address):
-        script = f"import socket; socket.create_connection(('{address}', 8080), 1)"
+    def reach(self, pod, address, port=8080):
+        script = f"import socket; socket.create_connection(('{address}', {port}), 1)"
         return self.server.kubectl("exec", pod, "--", "/usr/bin/python3", "-c", script,
                                    check=False).code == 0
+
+    def test_0_services_fit_a_host_with_docker_and_two_addresses(self):
+        spec = self.expose("local", 5000, type="LoadBalancer",
+                           externalTrafficPolicy="Local")["spec"]
+        HOST.wait("web", "192.0.2.102", spec["ports"][0]["nodePort"])
+        self.assertEqual(HOST.wait("web", self.agent.address, 5000)[1], SWITCH)
+        wait_for("the server's rule", lambda: "5000/loadbalancer" in self.server.run(
+            "nft", "list", "ruleset").out)
+        self.assertEqual(self.server.ask(self.agent.address, 5000)[0], "web")
 
     def test_1_no_service_takes_a_port_of_a_host(self):
         self.expose("http", 80, type="LoadBalancer")
@@ -91,7 +103,8 @@ class NetworkGuards(unittest.TestCase):
         os.kill(network, signal.SIGSTOP)
         try:
             self.server.create("NetworkPolicy", "jail", {
-                **selecting("slow"), "policyTypes": ["Ingress", "Egress"]}, NETWORKING)
+                **selecting("slow"), "policyTypes": ["Ingress", "Egress"],
+                "egress": [{"ports": [{"port": 6443}]}]}, NETWORKING)
             address = self.server.pod("slow", "agent")
             self.assertEqual(self.agent.ask(address, 8080), ["refused"])
             self.assertEqual(self.server.get("pod", "slow")["status"]["phase"], "Pending")
@@ -99,6 +112,7 @@ class NetworkGuards(unittest.TestCase):
             os.kill(network, signal.SIGCONT)
         self.agent.wait("slow", address, 8080)
         self.assertEqual([self.reach("slow", self.web), self.reach("web", self.web)], [False, True])
+        self.assertTrue(self.reach("slow", "10.96.0.1", 443))
 
         # A stopped agent keeps the pod's processes alive after the object has gone.
         agent = int((self.agent.data / "agent.pid").read_text())

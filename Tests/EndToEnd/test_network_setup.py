@@ -1,5 +1,6 @@
 """Address ranges, clusters side by side, and hosts on which parts of the network cannot run."""
 
+import json
 import os
 import shutil
 import socket
@@ -72,12 +73,26 @@ class NetworkSetup(unittest.TestCase):
         self.assertNotRegex(rules, r"dnat to \d")
         self.assertEqual(HOST.ask("172.21.0.1", 53) + HOST.ask("127.0.0.1", 8080), ["refused"] * 2)
 
+    def test_another_load_balancer_can_replace_the_built_in_one(self):
+        cluster = self.cluster()
+        cluster.flags.append("--disable=load-balancer")
+        cluster.up()
+        cluster.service("web", {"app": "web"}, type="LoadBalancer")
+        status = {"status": {"loadBalancer": {"ingress": [{"ip": "10.244.0.99"}]}}}
+        cluster.kubectl("patch", "service", "web", "--subresource=status", "--type=merge", "-p",
+                        json.dumps(status))
+        cluster.pod("a")
+        HOST.wait("a", "10.244.0.99")
+        [point] = cluster.get_json("service", "web")["status"]["loadBalancer"]["ingress"]
+        self.assertEqual(point["ip"], "10.244.0.99")
+
     def test_bad_flags_are_named(self):
         cluster = self.cluster()
         for flag, value in [
                 ("--service-cidr", "10.0.0.0/30"), ("--service-cidr", "fd00::/16"),
                 ("--cluster-cidr", "127.0.0.0/16"), ("--cluster-cidr", "pods"),
-                ("--proxy-mode", "ebpf"), ("--dns-upstream", "name"), ("--ingress-port", "70000")]:
+                ("--proxy-mode", "ebpf"), ("--dns-upstream", "name"), ("--ingress-port", "70000"),
+                ("--nodeport-addresses", "10.0.0.1")]:
             self.assertRegex(self.refusal(cluster, flag, value), f"{flag}.* {value}")
         self.assertFalse(os.path.exists(cluster.directory))
         self.assertIn("overlaps the Service range", self.refusal(

@@ -10,6 +10,7 @@ public enum HostCleanup {
         try await PolicyEnforcer(table: table, host: host, directories: [:], warn: { _ in })
             .remove()
         try await HostGuard(table: table, host: host).remove()
+        try await ForwardPolicy(table: table, host: host).remove()
         let ip = try HostProgram("ip", package: "iproute2")
         let range: IPNetwork = host.clusterRange
         // Listing fails on a host that has no routing table.

@@ -1,5 +1,6 @@
 public import Basics
 import Host
+import NIOCore
 
 /// The interface that carries the cluster's host address and the route to its Services.
 ///
@@ -39,6 +40,14 @@ public struct HostInterface: Sendable {
             else { return nil }
             return Route(interface: String(fields[0]), destination: range)
         }
+    }
+
+    /// The host's addresses in these ranges, except on loopback and the clusters' interfaces.
+    public static func addresses(in ranges: [IPNetwork]) -> [IPAddress] {
+        let devices: [NIONetworkDevice] = (try? System.enumerateDevices()) ?? []
+        return devices.filter { !$0.name.hasPrefix(HostTopology.interfacePrefix) }
+            .compactMap { $0.address?.ipAddress.flatMap(IPAddress.init(routable:)) }
+            .filter { address in ranges.contains { $0.contains(address) } }
     }
 
     /// Creates the interface, turns on forwarding, and records in `host` what the kernel allows.

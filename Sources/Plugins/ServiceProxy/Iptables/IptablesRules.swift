@@ -44,6 +44,9 @@ struct IptablesRules {
         for rule in route.sourceRules {
             body += rules(rule.action, of: route).map { "-s \(rule.source) \($0)" }
         }
+        if let action = route.hostAction {
+            body += ([mark] + rules(action, of: route)).map { "-m addrtype --src-type LOCAL " + $0 }
+        }
         body += rules(route.action, of: route)
         if let allowed = route.allowedSources {
             let inner: String = name(route.name + "/allowed")

@@ -55,6 +55,9 @@ struct NftablesObjects {
         for rule in route.sourceRules {
             body += rules(rule.action, of: route).map { "ip saddr \(rule.source) \($0)" }
         }
+        if let action = route.hostAction {
+            body += ([mark] + rules(action, of: route)).map { "fib saddr type local " + $0 }
+        }
         if host.usesIPVS, case .forward = route.action, VirtualServers.serves(route, host) {
             return body + ["accept"]
         }

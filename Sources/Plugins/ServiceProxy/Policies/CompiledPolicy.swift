@@ -44,8 +44,11 @@ struct CompiledPolicy {
     private(set) var criteria: [PodGroup.Criterion] = []
     private let namespace: String
     private let warning: EventRecord
+    private let apiRelay: AddressPort?
 
-    init(_ object: Object) {
+    /// An egress rule for the API's usual port also covers `apiRelay`.
+    init(_ object: Object, apiRelay: AddressPort?) {
+        self.apiRelay = apiRelay
         let policy = NetworkingV1.NetworkPolicy(object)
         let spec: NetworkingV1.NetworkPolicySpec = policy.spec
         let rules: [Direction: [Rule]] = [
@@ -160,6 +163,11 @@ struct CompiledPolicy {
             {
                 numbers[transport, default: []].append(UInt64(first)...UInt64(last))
             }
+        }
+        if direction == .egress, let apiRelay,
+            numbers[.tcp]?.contains(where: { $0.contains(6443) }) == true
+        {
+            matches.append("ip daddr \(apiRelay.address) tcp dport \(apiRelay.port) ")
         }
         for transport: TransportProtocol in [.tcp, .udp, .sctp] {
             guard let set = Self.set(numbers[transport] ?? [], { String($0) }) else { continue }

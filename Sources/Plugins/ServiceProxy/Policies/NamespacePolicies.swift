@@ -17,8 +17,8 @@ struct NamespacePolicies {
 
     var isEmpty: Bool { policies.isEmpty }
 
-    mutating func apply(_ change: Change) {
-        policies[change.latest.name] = change.new.map(CompiledPolicy.init)
+    mutating func apply(_ change: Change, apiRelay: AddressPort?) {
+        policies[change.latest.name] = change.new.map { CompiledPolicy($0, apiRelay: apiRelay) }
         ranked = nil
     }
 

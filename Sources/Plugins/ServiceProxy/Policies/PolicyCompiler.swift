@@ -13,6 +13,7 @@ package struct PolicyCompiler {
 
     /// By namespace, as of the last `compile`.
     package private(set) var objects: [String: PolicyObjects] = [:]
+    private let apiRelay: AddressPort?
     private var book: AddressBook
     private var policies: [String: NamespacePolicies] = [:]
     private var labels: PodGroup.NamespaceLabels = [:]
@@ -21,7 +22,10 @@ package struct PolicyCompiler {
     private var relabelled: Set<String> = []
     private var outdated: Set<String> = []
 
-    package init(nodes: [String]) { book = AddressBook(nodes: nodes) }
+    package init(nodes: [String], apiRelay: AddressPort? = nil) {
+        book = AddressBook(nodes: nodes)
+        self.apiRelay = apiRelay
+    }
 
     package var hasPolicies: Bool { !policies.isEmpty }
     /// The policies that are over a limit.
@@ -47,7 +51,8 @@ package struct PolicyCompiler {
                 if labels[change.latest.name] != new { relabelled.insert(change.latest.name) }
                 labels[change.latest.name] = new
             } else if change.old?.spec != change.new?.spec || change.old?.uid != change.new?.uid {
-                policies[change.latest.namespace, default: NamespacePolicies()].apply(change)
+                policies[change.latest.namespace, default: NamespacePolicies()].apply(
+                    change, apiRelay: apiRelay)
                 outdated.insert(change.latest.namespace)
             }
         }

@@ -61,7 +61,8 @@ public final class PolicyEnforcer: Sendable {
         var agents = AgentFiles(directories, wakeup: wakeup)
         var inputs = Inputs()
         inputs.subscribe(to: [.networkPolicy], cache, wakeup)
-        var compiler = PolicyCompiler(nodes: script.host.nodes.map(\.name))
+        var compiler = PolicyCompiler(
+            nodes: script.host.nodes.map(\.name), apiRelay: script.host.apiRelay)
         var table = PolicyTable(script)
         var nextCheck: MonotonicTime = .now()
         var failure: ProxyError?

@@ -1,4 +1,5 @@
 import Basics
+import ViewRules
 import Views
 
 /// The endpoints of one Service port, and which of them each traffic policy selects.
@@ -17,7 +18,8 @@ struct PortEndpoints {
 
     static func index(_ slices: [DiscoveryV1.EndpointSlice]) -> Index {
         var index: Index = [:]
-        for slice in slices where slice.addressType == "IPv4" {
+        for slice in slices
+        where slice.addressType == "IPv4" && slice.metadata.labels[ServiceLabels.headless] == nil {
             var seen: Set<String> = []
             for port in slice.ports {
                 let key: String = key(port.protocol, port.name ?? "")

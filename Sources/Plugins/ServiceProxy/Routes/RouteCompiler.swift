@@ -104,6 +104,7 @@ public struct RouteCompiler {
                 route.sourceRules = [
                     ServiceRoute.SourceRule(source: host.clusterRange, action: base.action)
                 ]
+                route.hostAction = base.action
             }
             routes.append(route)
         }
@@ -123,6 +124,10 @@ public struct RouteCompiler {
     private var entrances: [Entrance] {
         var all: [Entrance] = host.nodes.map { ($0.address, [$0]) }
         if let address = host.externalAddress { all.append((address, host.nodes)) }
+        for address in host.nodePortAddresses where !all.contains(where: { $0.address == address })
+        {
+            all.append((address, host.nodes))
+        }
         return all
     }
 

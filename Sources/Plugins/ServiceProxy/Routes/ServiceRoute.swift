@@ -72,6 +72,8 @@ public struct ServiceRoute: Sendable, Hashable {
     public var masquerade: Masquerade
     /// The first one that matches the client replaces `action`.
     public var sourceRules: [SourceRule] = []
+    /// For the host's own packets, which are masqueraded. One of `sourceRules` has the same action.
+    public var hostAction: Action?
     public var action: Action
     public var affinitySeconds: Int64?
 

@@ -20,6 +20,13 @@ struct NetworkFlags: ParsableArguments {
             valueName: "address[:port]"))
     var dnsUpstream: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Also open node ports on the host's addresses in these IPv4 ranges, or only on the"
+                + " node's with `primary`. By default on all in iptables mode, else `primary`.",
+            valueName: "cidr,..."))
+    var nodeportAddresses: String?
+
     @Option(help: "Ingress HTTP port. By default 8080 on loopback, or 80 on a joined host.")
     var ingressPort: Int?
 
@@ -42,6 +49,10 @@ struct NetworkFlags: ParsableArguments {
         do { try parsed.proxyMode?.checkHost() } catch {
             throw ValidationError("--proxy-mode \(proxyMode ?? ""): \(error)")
         }
+        if let nodeportAddresses, parsed.nodePortRanges == nil {
+            throw ValidationError(
+                "--nodeport-addresses \(nodeportAddresses) is not `primary` or IPv4 ranges")
+        }
         for text in dnsUpstream where DNSUpstream(text) == nil {
             throw ValidationError("--dns-upstream \(text) is not an IP address with optional port")
         }
@@ -58,6 +69,7 @@ struct NetworkFlags: ParsableArguments {
         options.serviceRange = serviceCidr.flatMap(NetworkOptions.serviceRange)
         options.clusterRange = clusterCidr.flatMap(NetworkOptions.clusterRange)
         options.proxyMode = proxyMode.flatMap(ProxyMode.init)
+        options.nodePortRanges = nodeportAddresses.flatMap(NetworkOptions.nodePortRanges)
         options.dnsUpstreams = dnsUpstream.compactMap(DNSUpstream.init)
         options.ingressPort = ingressPort
         options.ingressTLSPort = ingressTlsPort
@@ -67,6 +79,7 @@ struct NetworkFlags: ParsableArguments {
     /// The same flags for a child process, which reads the rest from the data directory.
     var arguments: [String] {
         let ports: [String] = options.ingressPortFlags.map { "\($0)=\($1)" }
-        return ports + dnsUpstream.map { "--dns-upstream=\($0)" }
+        let nodePorts: [String] = nodeportAddresses.map { ["--nodeport-addresses=\($0)"] } ?? []
+        return ports + nodePorts + dnsUpstream.map { "--dns-upstream=\($0)" }
     }
 }

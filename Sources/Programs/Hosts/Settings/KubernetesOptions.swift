@@ -4,6 +4,7 @@ package struct KubernetesOptions: Sendable {
     package enum Component: String, Sendable, CaseIterable {
         case scheduler, controllers, proxy, dns, ingress, dashboard
         case networkPolicy = "network-policy"
+        case loadBalancer = "load-balancer"
         case localStorage = "local-storage"
     }
 

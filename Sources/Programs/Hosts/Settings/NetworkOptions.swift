@@ -8,6 +8,8 @@ package struct NetworkOptions: Sendable {
     package var serviceRange: IPNetwork?
     package var clusterRange: IPNetwork?
     package var proxyMode: ProxyMode?
+    /// Where the host has further addresses with node ports.
+    package var nodePortRanges: [IPNetwork]?
     package var dnsUpstreams: [DNSUpstream] = []
     package var ingressPort: Int?
     package var ingressTLSPort: Int?
@@ -25,6 +27,16 @@ package struct NetworkOptions: Sendable {
     }
 
     package static func clusterRange(_ text: String) -> IPNetwork? { range(text, 8...23) }
+
+    /// Parses `--nodeport-addresses`; nil if it is not valid.
+    package static func nodePortRanges(_ text: String) -> [IPNetwork]? {
+        if text == "primary" { return [] }
+        let parts: [Substring] = text.split(separator: ",", omittingEmptySubsequences: false)
+        let ranges: [IPNetwork] = parts.compactMap { IPNetwork(String($0)) }.filter {
+            !$0.base.isIPv6
+        }
+        return ranges.count == parts.count ? ranges : nil
+    }
 
     private static func range(_ text: String, _ lengths: ClosedRange<Int>) -> IPNetwork? {
         let unusable: [String] = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"]

@@ -13,6 +13,7 @@ struct HostNetwork: Sendable {
     private(set) var policies: PolicyEnforcer?
     private(set) var dns: DNSPlugin?
     private(set) var hostGuard: HostGuard?
+    private(set) var forwarding: ForwardPolicy?
     private var interface: HostInterface?
     private var backend: (any ProxyBackend)?
     private var relay: (any Channel)?
@@ -34,7 +35,12 @@ struct HostNetwork: Sendable {
             process.warn("the Service proxy and cluster DNS are off: \(error)")
             return
         }
+        let everywhere: [IPNetwork?] =
+            settings.proxyMode == .iptables ? [IPNetwork("0.0.0.0/0")] : []
+        host.nodePortAddresses = HostInterface.addresses(
+            in: process.kubernetes.network.nodePortRanges ?? everywhere.compactMap { $0 })
         await startProxy(settings, host)
+        await openForwarding(settings, host)
         await startRelay(settings, group)
         if process.kubernetes.isEnabled(.dns) { await startDNS(settings, group) }
     }
@@ -47,9 +53,23 @@ struct HostNetwork: Sendable {
         if let policies, !policies.hasPods {
             do { try await policies.remove() } catch { process.log.warning("\(error)") }
         }
+        do { try await forwarding?.remove() } catch { process.log.warning("\(error)") }
         do { try await hostGuard?.remove() } catch { process.log.warning("\(error)") }
         do { try await backend?.remove() } catch { process.log.warning("\(error)") }
         do { try await interface?.remove() } catch { process.log.warning("\(error)") }
+    }
+
+    private mutating func openForwarding(_ settings: NetworkSettings, _ host: HostTopology) async {
+        let policy = ForwardPolicy(table: settings.tableName, host: host)
+        forwarding = policy
+        do { try await policy.open() } catch {
+            process.warn("the host's FORWARD policy drops the pods' packets: \(error)")
+        }
+        for table in await policy.otherTables() {
+            process.warn(
+                "the nftables table \(table) drops forwarded packets by default; pods reach"
+                    + " nothing unless it accepts those from and to \(host.clusterRange)")
+        }
     }
 
     private mutating func startPolicies(_ settings: NetworkSettings, _ host: HostTopology) {

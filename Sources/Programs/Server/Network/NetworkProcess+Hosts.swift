@@ -22,6 +22,7 @@ extension NetworkProcess {
         topology.nodes = [.init(name: joined.identity.name, address: address, podRange: range)]
         topology.externalAddress = nil
         topology.sourceAddress = address
+        topology.apiRelay = AddressPort(settings.hostAddress, HostSettings.relayPort)
         topology.hasForeignPodInterfaces =
             joined.podNetwork == .cni || (try? RuntimeSettings.read(directory))?.kind == .cri
         return topology

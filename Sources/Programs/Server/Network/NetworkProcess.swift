@@ -60,6 +60,7 @@ package struct NetworkProcess: Sendable {
             await withTaskGroup(of: Void.self) { tasks in
                 tasks.addTask { await network.policies?.run(cache: cache) }
                 tasks.addTask { await network.hostGuard?.keep { serverPorts } }
+                tasks.addTask { await network.forwarding?.keep() }
                 tasks.addTask { await kept?.run() }
                 tasks.addTask {
                     let name: String = joined?.identity.name ?? hostName()

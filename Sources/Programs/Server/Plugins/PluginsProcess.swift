@@ -84,6 +84,7 @@ package struct PluginsProcess: Sendable {
         }
         controllers.servesLoadBalancers =
             NetworkSettings.hasHostAddress && kubernetes.isEnabled(.proxy)
+            && kubernetes.isEnabled(.loadBalancer)
         controllers.providesLocalStorage = kubernetes.isEnabled(.localStorage)
         var scheduler = SchedulerService.Configuration()
         scheduler.environment = environment

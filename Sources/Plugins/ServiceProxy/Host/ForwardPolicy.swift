@@ -1,0 +1,78 @@
+import Basics
+
+/// Lets the cluster's packets through a host that drops forwarded ones by default, as Docker and
+/// many firewalls arrange.
+///
+/// The rules go at the end of iptables' FORWARD chain, so they replace only its policy.
+public struct ForwardPolicy: Sendable {
+    private let comment: String
+    private let host: HostTopology
+
+    public init(table: String, host: HostTopology) {
+        comment = table
+        self.host = host
+    }
+
+    /// Adds the missing rules if the policy is DROP. Does nothing on a host without iptables.
+    public func open() async throws(ProxyError) {
+        guard let (iptables, lines) = await listing(), lines.contains("-P FORWARD DROP") else {
+            return
+        }
+        let mark: String = NftablesObjects.masqueradeMark
+        let matches: [String] = [
+            "-s \(host.clusterRange)", "-d \(host.clusterRange)", "-m mark --mark \(mark)/\(mark)",
+            "-m conntrack --ctstate RELATED,ESTABLISHED",
+        ]
+        for match in matches where !lines.contains(where: { isOwn($0) && $0.contains(match) }) {
+            let rule: String = "-w -A FORWARD \(match) -m comment --comment \(comment) -j ACCEPT"
+            try await iptables.run(rule.split(separator: " ").map(String.init))
+        }
+    }
+
+    /// Calls `open` every few seconds, because Docker may start later, until the task is cancelled.
+    public func keep() async {
+        while (try? await Task.sleep(for: .seconds(5))) != nil { try? await open() }
+    }
+
+    /// The nftables tables that drop forwarded packets by default, and that `open` cannot change.
+    public func otherTables() async -> [String] {
+        let chains: String? = try? await HostProgram("nft", package: "nftables").run([
+            "list", "chains",
+        ])
+        let isHandled: Bool = await listing()?.lines.contains("-P FORWARD DROP") == true
+        var table: String = ""
+        var found: Set<String> = []
+        for line in (chains ?? "").split(separator: "\n") {
+            if line.hasPrefix("table ") {
+                table = line.split(separator: " ").dropFirst().prefix(2).joined(separator: " ")
+            } else if line.contains("hook forward"), line.contains("policy drop"),
+                !table.hasPrefix("ip6 "), !(isHandled && table == "ip filter")
+            {
+                found.insert(table)
+            }
+        }
+        return found.sorted()
+    }
+
+    /// Removes the rules that `open` has added.
+    public func remove() async throws(ProxyError) {
+        guard let (iptables, lines) = await listing() else { return }
+        for line in lines where isOwn(line) {
+            let words: [String] = line.dropFirst(2).split(separator: " ").map {
+                $0.filter { $0 != "\"" }
+            }
+            try await iptables.run(["-w", "-D"] + words)
+        }
+    }
+
+    private func isOwn(_ line: Substring) -> Bool {
+        line.split { $0 == " " || $0 == "\"" }.contains { $0 == comment }
+    }
+
+    private func listing() async -> (iptables: HostProgram, lines: [Substring])? {
+        guard let iptables = try? HostProgram("iptables", package: "iptables"),
+            let text = try? await iptables.run(["-w", "-S", "FORWARD"])
+        else { return nil }
+        return (iptables, text.split(separator: "\n"))
+    }
+}
