@@ -108,6 +108,36 @@ struct StorageTests {
         #expect(cluster.all(.pod).map { $0.spec["nodeName"] } == ["n1", "n2", "n1", "n1"])
     }
 
+    @Test func `A local volume counts as used once a pod has started with it`() {
+        var cluster = TestCluster.storage(local: true)
+        cluster.addClaim("data")
+        cluster.addUser("a", of: "data")
+        cluster.wait(seconds: 1)
+        let key = "martlet.io/volume-use"
+        #expect(cluster.all(.persistentVolume).map { $0.annotation(key) } == ["unused"])
+        cluster.update(.pod, "a") {
+            $0.set([["name": "c", "containerID": "x://1"]], at: "status", "containerStatuses")
+        }
+        cluster.settle()
+        #expect(cluster.all(.persistentVolume).map { $0.annotation(key) } == ["used"])
+    }
+
+    @Test func `A deleted local volume waits for its agent while the node exists`() throws {
+        var cluster = TestCluster.storage(local: true)
+        cluster.addClaim("data")
+        cluster.addUser("a", of: "data")
+        cluster.wait(seconds: 1)
+        let volume = try #require(cluster.all(.persistentVolume).first)
+        cluster.delete(.persistentVolume, volume.name, in: "")
+        cluster.delete(.pod, "a", grace: 0)
+        cluster.delete(.persistentVolumeClaim, "data")
+        cluster.settle()
+        #expect(cluster.storagePhases(.persistentVolume) == ["Released"])
+        cluster.delete(.node, volume.annotation(VolumeRules.selectedNode) ?? "", in: "")
+        cluster.settle()
+        #expect(cluster.all(.persistentVolume).isEmpty)
+    }
+
     @Test func `A ReadWriteOncePod claim serves one pod at a time`() {
         var cluster = TestCluster.storage(local: true)
         cluster.addClaim("solo", ["accessModes": ["ReadWriteOncePod"]])

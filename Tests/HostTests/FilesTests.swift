@@ -14,6 +14,26 @@ import Testing
         #expect(error?.description.hasSuffix("File name too long") == true)
     }
 
+    @Test func `Removal handles any depth and any name, and follows no link`() throws {
+        let root = String(try Subprocess.runBlocking("mktemp", ["-d"]).outputText.dropLast())
+        defer { Files.remove(root) }
+        let script = """
+            import os, sys
+            os.chdir(sys.argv[1])
+            os.makedirs("outside/keep")
+            for _ in range(3000):
+                os.mkdir("deep")
+                os.chdir("deep")
+            os.makedirs(b"\\xff/\\xfe")
+            os.chmod(b"\\xff", 0o500)
+            os.symlink(sys.argv[1] + "/outside", "link")
+            """
+        try #require(try Subprocess.runBlocking("python3", ["-c", script, root]).status == 0)
+        Files.remove(root + "/deep")
+        #expect(Files.list(root) == ["outside"])
+        #expect(Files.list(root + "/outside") == ["keep"])
+    }
+
     @Test(.enabled(if: (try? Subprocess.runBlocking("id", ["-u"]))?.outputText == "0\n"))
     func `Removal stops at a mount point`() throws {
         let root = String(try Subprocess.runBlocking("mktemp", ["-d"]).outputText.dropLast())

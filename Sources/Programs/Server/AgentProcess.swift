@@ -59,6 +59,9 @@ package struct AgentProcess {
         configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, channel: channel)
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
+        if let seconds = kubernetes.volumeTrashSeconds {
+            configuration.volumeTrashSeconds = seconds
+        }
         configuration.log = log
         let agent = NodeAgent(configuration, store: store, runtime: runtime)
         await withTaskGroup(of: Void.self) { tasks in

@@ -184,20 +184,6 @@ public enum Files {
         return names.sorted()
     }
 
-    /// Removes the file, or the directory with everything in it; symbolic links are not followed.
-    public static func remove(_ path: String) {
-        var status = stat()
-        guard unsafe lstat(path, &status) == 0 else { return }
-        if status.st_mode & S_IFMT == S_IFDIR {
-            // EBUSY marks a mount point, whose contents belong to another file system.
-            if unsafe rmdir(path) == 0 || errno == EBUSY { return }
-            for name in list(path) { remove(path + "/" + name) }
-            unsafe rmdir(path)
-        } else {
-            unsafe unlink(path)
-        }
-    }
-
     public static func setMode(_ path: String, _ mode: mode_t) {
         unsafe chmod(path, mode)
     }

@@ -47,8 +47,10 @@ extension GateClient {
         return old.map { .replace($0, with: new.json) } ?? .create(new)
     }
 
-    /// The write that a delete stands for; nil if it is not allowed. Finalizers still apply.
+    /// The write that a delete stands for; nil if it is not allowed. Finalizers still apply,
+    /// except the one with which a volume waits for its agent.
     func delete(_ old: Object, now: WallTime) throws(APIError) -> ObjectWrite? {
+        var freed: Object = old
         if old.kind == .pod {
             guard old.isBeingDeleted || StaticPod.mirrored(by: old) != nil,
                 CoreV1.Pod(old).spec.nodeName == host
@@ -60,11 +62,15 @@ extension GateClient {
                 volume.status.phase == "Released",
                 volume.spec.persistentVolumeReclaimPolicy == "Delete"
             else { return nil }
+            freed.finalizers.removeAll { $0 == "kubernetes.io/pv-protection" }
         }
         var options = DeleteOptions()
         options.gracePeriodSeconds = 0
-        return .delete(
-            old, try Strategy.prepareDelete(old.kind, old: old, options: options, now: now))
+        let decision = try Strategy.prepareDelete(old.kind, old: freed, options: options, now: now)
+        if case .unchanged = decision, freed.finalizers != old.finalizers {
+            return .delete(old, .update(freed.json))
+        }
+        return .delete(old, decision)
     }
 
     func isSource(of object: Object) -> Bool {

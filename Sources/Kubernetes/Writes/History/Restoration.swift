@@ -42,7 +42,9 @@ struct Restoration {
         for original in objects {
             var object: Object = try await original.presented(as: original.kind)
             try await findOwners(of: &object)
-            if object.kind == .persistentVolumeClaim { try await reattachVolume(&object) }
+            if object.kind == .persistentVolumeClaim {
+                try await reattachVolume(&object, at: revision)
+            }
             clearRuntimeState(&object)
             object.metadata = renamed(object.metadata)
             if object.json["spec"] != nil { object.spec = renamed(object.spec) }
@@ -177,7 +179,9 @@ struct Restoration {
         object.ownerReferences = kept
     }
 
-    private mutating func reattachVolume(_ claim: inout Object) async throws(APIError) {
+    private mutating func reattachVolume(
+        _ claim: inout Object, at revision: Int64
+    ) async throws(APIError) {
         let volumeName: String = CoreV1.PersistentVolumeClaim(claim).spec.volumeName
         let bindingKeys: [String] = [
             "pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller",
@@ -186,6 +190,7 @@ struct Restoration {
         let wasBound: Bool = CoreV1.PersistentVolumeClaim(claim).status.phase != "Pending"
         for key in bindingKeys { claim.setAnnotation(key, nil) }
         let name = ObjectName(.persistentVolume, namespace: "", name: volumeName)
+        if wasBound, try await recoverLocalVolume(name, of: claim, at: revision) { return }
         guard wasBound, let volume = try await past.object(name, at: past.newest),
             !volume.isBeingDeleted, CoreV1.PersistentVolume(volume).spec.claimRef.uid == claim.uid,
             CoreV1.PersistentVolume(volume).spec.persistentVolumeReclaimPolicy == "Retain"
@@ -206,6 +211,43 @@ struct Restoration {
         notes.append("\(ObjectName(claim)) is bound again to the retained \(name)")
     }
 
+    /// Writes a local volume with the policy Delete again, for its node to take the directory out
+    /// of the trash. False if the volume is of another kind or cannot be written.
+    private mutating func recoverLocalVolume(
+        _ name: ObjectName, of claim: Object, at revision: Int64
+    ) async throws(APIError) -> Bool {
+        let current: Object? = try await past.object(name, at: past.newest)
+        let earlier: Object? = try await past.object(name, at: revision)
+        guard var volume: Object = current ?? earlier, Self.goesToTrash(volume),
+            case let holder = CoreV1.PersistentVolume(volume).spec.claimRef,
+            holder.namespace == claim.namespace, holder.name == claim.name,
+            holder.uid == claim.uid || holder.uid.isEmpty
+        else { return false }
+        let access = name.access(current == nil ? "create" : "update")
+        guard current?.isBeingDeleted != true,
+            try await request.authorizer.allows(request.user, access)
+        else {
+            notes.append("an administrator can get \(name) back from its node's trash with undo")
+            return false
+        }
+        // Reserved by name, it is not released again before the claim exists.
+        volume.spec.set(nil, at: "claimRef", "uid")
+        if current == nil {
+            volume.metadata["uid"] = .string(StagedCommit.newUID())
+            volume.metadata["managedFields"] = nil
+        }
+        writes.append((volume, current))
+        notes.append("\(ObjectName(claim)) is bound again to \(name); \(Self.trashNote)")
+        return true
+    }
+
+    private static let trashNote: String = "its data returns if it is still in the node's trash"
+
+    private static func goesToTrash(_ volume: Object) -> Bool {
+        volume.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path"
+            && CoreV1.PersistentVolume(volume).spec.persistentVolumeReclaimPolicy == "Delete"
+    }
+
     private mutating func clearRuntimeState(_ object: inout Object) {
         let name = ObjectName(object)
         let managers: [JSON] = (object.metadata["managedFields"]?.elements ?? []).filter {
@@ -224,7 +266,8 @@ struct Restoration {
             notes.append("\(name) runs again from the start")
         } else if object.kind == .persistentVolume {
             object.spec.set(nil, at: "claimRef", "uid")
-            notes.append("\(name): data that was deleted with the volume cannot be restored")
+            let lost: String = "data that was deleted with the volume cannot be restored"
+            notes.append("\(name): \(Self.goesToTrash(object) ? Self.trashNote : lost)")
         } else if object.kind == .serviceAccount {
             notes.append("service account tokens issued before the deletion stay invalid")
         } else if object.kind == .secret,

@@ -87,6 +87,7 @@ struct LocalProvisioner: Reconciler {
         volume.metadata.name = name
         volume.metadata.annotations = [
             VolumeLifecycle.provisionedBy: storage.provisioner, VolumeRules.selectedNode: node,
+            VolumeLifecycle.use: "unused",
         ]
         volume.spec.capacity["storage"] = claim.spec.resources.requests["storage"]
         volume.spec.accessModes = claim.spec.accessModes

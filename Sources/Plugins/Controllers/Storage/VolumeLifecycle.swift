@@ -11,21 +11,47 @@ import Views
 /// A released volume is deleted by whoever provisioned it.
 struct VolumeLifecycle: Reconciler {
     static let provisionedBy: String = "pv.kubernetes.io/provisioned-by"
+    /// On a local volume: `unused` until a pod has started with it, then `used`. Its agent creates
+    /// a missing directory only before that.
+    static let use: String = "martlet.io/volume-use"
 
     let component: String = "volume-lifecycle-controller"
 
     var indexes: [ResourceKind: [ObjectIndex]] { [.persistentVolume: [VolumeRules.volumeIndex]] }
 
-    var observedKinds: [ResourceKind]? { [.persistentVolume, .persistentVolumeClaim] }
+    var observedKinds: [ResourceKind]? {
+        [.persistentVolume, .persistentVolumeClaim, .pod, .node]
+    }
 
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
-        if change.kind == .persistentVolume { dirty.mark(change.reference) }
-        guard change.kind == .persistentVolumeClaim else { return }
-        let key: String = "\(change.latest.namespace)/\(change.latest.name)"
-        for volume in view.all(.persistentVolume, index: VolumeRules.volumeIndex, key: key) {
-            dirty.mark(volume)
+        var claims: [String] = []
+        switch change.kind {
+        case .persistentVolume: dirty.mark(change.reference)
+        case .persistentVolumeClaim: claims = [change.latest.name]
+        case .pod where view.count(.persistentVolume) > 0:
+            guard let pod: Object = change.new else { return }
+            claims = VolumeRules.claims(of: pod).map(\.name)
+            if claims.isEmpty || !Self.hasStarted(pod) { return }
+        case .node where change.new == nil:
+            for volume in view.all(.persistentVolume) where volume.isBeingDeleted {
+                dirty.mark(volume)
+            }
+        default: break
+        }
+        for name in claims {
+            let key: String = "\(change.latest.namespace)/\(name)"
+            for volume in view.all(.persistentVolume, index: VolumeRules.volumeIndex, key: key) {
+                dirty.mark(volume)
+            }
+        }
+    }
+
+    private static func hasStarted(_ pod: Object) -> Bool {
+        let status: CoreV1.PodStatus = CoreV1.Pod(pod).status
+        return (status.initContainerStatuses + status.containerStatuses).contains {
+            !$0.containerID.isEmpty
         }
     }
 
@@ -56,7 +82,19 @@ struct VolumeLifecycle: Reconciler {
             }
         }
         let isBound: Bool = volume.status.phase == "Bound"
-        volume.metadata.protect(with: "kubernetes.io/pv-protection", isInUse: isBound)
+        let isLocal: Bool = object.annotation(Self.provisionedBy) == VolumeRules.localProvisioner
+        if isLocal, isBound, object.annotation(Self.use) != "used", let claim,
+            ClaimProtection.users(of: claim, in: context.view).contains(where: Self.hasStarted)
+        {
+            volume.metadata.annotations[Self.use] = "used"
+        }
+        // The agent has to see the volume to delete its directory, and then takes the finalizer.
+        let node: String = object.annotation(VolumeRules.selectedNode) ?? ""
+        let awaitsAgent: Bool =
+            isLocal && isDisposable && volume.status.phase == "Released"
+            && context.view.object(.node, "", node) != nil
+        volume.metadata.protect(
+            with: "kubernetes.io/pv-protection", isInUse: isBound || awaitsAgent)
         plan.update(object, to: volume.json)
         return plan
     }

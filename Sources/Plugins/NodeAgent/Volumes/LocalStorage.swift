@@ -3,10 +3,8 @@ import Basics
 import Documents
 import Host
 import Kinds
-package import Logging
 package import Objects
 package import PodRuntime
-import Reconciling
 import Views
 
 /// The directory behind a PersistentVolumeClaim.
@@ -21,7 +19,7 @@ package struct ClaimedVolume: Sendable {
     var origin: Origin
 }
 
-/// Finds the directories of a pod's claims, and deletes those of released, provisioned volumes.
+/// Finds the directories of a pod's claims, and creates those of new, provisioned volumes.
 package struct LocalStorage: Sendable {
     /// On the Node: where the provisioner places its volumes.
     package static let pathAnnotation: String = "martlet.io/local-storage-path"
@@ -38,6 +36,8 @@ package struct LocalStorage: Sendable {
 
     package var directory: String { host.directory + "/storage" }
 
+    var folder: StorageFolder { StorageFolder(path: directory) }
+
     /// By the volume's name in the pod.
     package func claims(of pod: Object) async throws(RuntimeError) -> [String: ClaimedVolume] {
         var result: [String: ClaimedVolume] = [:]
@@ -51,7 +51,7 @@ package struct LocalStorage: Sendable {
             guard !isEphemeral || claim.controllerOwner?.uid == pod.uid else {
                 throw failure(claim, "was not created for this pod")
             }
-            result[volume.name] = try await locate(claim)
+            result[volume.name] = try await locate(claim, for: pod)
         }
         return result
     }
@@ -60,7 +60,9 @@ package struct LocalStorage: Sendable {
         RuntimeError("FailedMount", "\(object.kind.kind) \"\(object.name)\" \(problem)")
     }
 
-    private func locate(_ claim: Object) async throws(RuntimeError) -> ClaimedVolume {
+    private func locate(_ claim: Object, for pod: Object) async throws(RuntimeError)
+        -> ClaimedVolume
+    {
         let name: String = CoreV1.PersistentVolumeClaim(claim).spec.volumeName
         guard !name.isEmpty else { throw failure(claim, "is not bound") }
         let volume: Object = try await access.require(.persistentVolume, namespace: "", name: name)
@@ -69,12 +71,12 @@ package struct LocalStorage: Sendable {
         guard spec.volumeMode != "Block", spec.mountOptions.isEmpty else {
             throw failure(volume, "has volumeMode Block or mountOptions, which are not supported")
         }
-        if let node = Self.provisionedNode(volume) {
-            guard node == nodeName else { throw failure(volume, "is on the node \(node)") }
-            // Not the stored path: the data directory may have moved.
-            return ClaimedVolume(path: directory + "/" + name, origin: .provisioned)
+        if let node = Self.provisionedNode(volume), node != nodeName {
+            throw failure(volume, "is on the node \(node)")
         }
-        if spec.local.exists { return ClaimedVolume(path: spec.local.path, origin: .local) }
+        if spec.local.exists {
+            return try await host.blocking("FailedMount") { try open(volume, for: pod) }
+        }
         guard spec.hostPath.exists else {
             throw failure(volume, "is neither hostPath nor local; no other source is supported")
         }
@@ -82,44 +84,62 @@ package struct LocalStorage: Sendable {
             path: spec.hostPath.path, origin: .hostPath(type: spec.hostPath.type ?? ""))
     }
 
-    private static func provisionedNode(_ volume: Object) -> String? {
-        guard volume.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path",
-            !volume.name.isEmpty, !volume.name.hasPrefix("."), !volume.name.contains("/")
-        else { return nil }
-        return volume.annotation("volume.kubernetes.io/selected-node")
-    }
-
-    /// Runs until the task is cancelled.
-    package func reclaim(log: Logger) async {
-        let follower = ViewFollower(store: access.store, kinds: [.persistentVolume], log: log)
-        await follower.run { _, changes in
-            for volume in changes.compactMap(\.new) where isReclaimable(volume) {
-                while !Task.isCancelled, let problem = await delete(volume.key) {
-                    log.warning("cannot delete the volume \(volume.name): \(problem)")
-                    try? await Task.sleep(for: .seconds(5))
-                }
+    /// Blocking.
+    private func open(_ volume: Object, for pod: Object) throws -> ClaimedVolume {
+        let path: String = findDirectory(of: volume)
+        guard Self.provisionedNode(volume) != nil, folder.directory(of: volume) != nil else {
+            return ClaimedVolume(path: path, origin: folder.holds(path) ? .provisioned : .local)
+        }
+        if !Files.isDirectory(path) {
+            guard Self.isUnused(volume, before: pod) else {
+                throw failure(
+                    volume,
+                    "has lost its directory \(path); put the data back, or create the directory "
+                        + "to start with an empty volume")
             }
+            try Files.makeDirectories(directory)
+            // It appears with its mode, also if the agent is killed here.
+            let fresh: String = "\(directory)/.new-\(pod.uid)"
+            try Files.makeDirectories(fresh)
+            Files.setMode(fresh, 0o777)
+            defer { Files.remove(fresh) }
+            if !Files.isDirectory(path) { try Files.rename(fresh, to: path) }
+            try Files.sync(directory: directory)
         }
+        return ClaimedVolume(path: path, origin: .provisioned)
     }
 
-    private func isReclaimable(_ object: Object) -> Bool {
-        let volume = CoreV1.PersistentVolume(object)
-        return Self.provisionedNode(object) == nodeName && volume.status.phase == "Released"
-            && volume.spec.persistentVolumeReclaimPolicy == "Delete" && volume.spec.claimRef.exists
+    /// Where a volume's directory belongs. One that is in the trash is moved back. Blocking.
+    func findDirectory(of volume: Object) -> String {
+        let spec: CoreV1.PersistentVolumeSpec = CoreV1.PersistentVolume(volume).spec
+        guard Self.provisionedNode(volume) != nil, let path = folder.directory(of: volume) else {
+            return spec.local.exists ? spec.local.path : spec.hostPath.path
+        }
+        if !Files.exists(path) { _ = folder.trash.restore(path) }
+        return path
     }
 
-    /// Returns a failure that is worth another try.
-    private func delete(_ key: Bytes) async -> String? {
-        do {
-            // The view may be behind a change of the reclaim policy.
-            guard let volume = try await access.get(key), isReclaimable(volume) else { return nil }
-            let path: String = directory + "/" + volume.name
-            try await host.blocking { Files.remove(path) }
-            if Files.exists(path) { return "\(path) cannot be removed" }
-            if case .failed(let error) = await access.delete(volume) { throw error }
+    /// Whether the volume is provisioned on this node, or could name the directory of one that is.
+    func mayBeHere(_ volume: Object) -> Bool {
+        if let node = Self.provisionedNode(volume) { return node == nodeName }
+        let spec: CoreV1.PersistentVolumeSpec = CoreV1.PersistentVolume(volume).spec
+        return [spec.local.path, spec.hostPath.path].contains { $0.pathParts.contains("storage") }
+    }
+
+    /// Whether no pod has had the volume yet, so that a missing directory means no loss.
+    static func isUnused(_ volume: Object, before pod: Object) -> Bool {
+        let status: CoreV1.PodStatus = CoreV1.Pod(pod).status
+        let containers = status.containerStatuses + status.initContainerStatuses
+        guard containers.allSatisfy(\.containerID.isEmpty) else { return false }
+        if let use = volume.annotation("martlet.io/volume-use") { return use == "unused" }
+        // An earlier release provisioned it, for a pod that existed then.
+        return pod.creationTimestamp?.seconds ?? 0 <= volume.creationTimestamp?.seconds ?? 0
+    }
+
+    static func provisionedNode(_ volume: Object) -> String? {
+        guard volume.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path" else {
             return nil
-        } catch {
-            return "\(error)"
         }
+        return volume.annotation("volume.kubernetes.io/selected-node")
     }
 }

@@ -89,33 +89,20 @@ package struct VolumeDirectory: Sendable {
         if let first { throw first }
     }
 
-    /// A claim is a symbolic link in the pod's directory, so that its data outlives the pod.
     private func link(_ volume: ClaimedVolume, as name: String, group: UInt32?, policy: String?)
         throws
     {
         var group: UInt32? = group
         let target: String
         switch volume.origin {
-        case .provisioned:
-            if !Files.isDirectory(volume.path) {
-                try Files.makeDirectories(volume.path)
-                Files.setMode(volume.path, 0o777)
-            }
-            target = Files.resolved(volume.path) ?? volume.path
+        case .provisioned: target = Files.resolved(volume.path) ?? volume.path
         case .local: target = try check(volume.path, type: "Directory")
         case .hostPath(let type):
             let isNew: Bool = type.isEmpty && !Files.exists(volume.path)
             target = try check(volume.path, type: isNew ? "DirectoryOrCreate" : type)
             group = nil
         }
-        guard Files.linkTarget(root + "/" + name) != target else { return }
-        if let group, policy != "OnRootMismatch" || VolumeTree.Entry(target)?.status.st_gid != group
-        {
-            VolumeTree.share(target, with: group, isReadOnly: false)
-        }
-        try Files.makeDirectories(root, mode: 0o755)
-        unsafe unlink(root + "/" + name)
-        try Files.symbolicLink(root + "/" + name, to: target)
+        try attach(target, as: name, group: group, policy: policy)
     }
 
     private func makeEmpty(_ name: String, _ source: JSON, group: UInt32?, memoryBytes: Int64)

@@ -37,6 +37,7 @@ struct KubernetesFlags: ParsableArguments {
         options.schedulerFile = scheduler.path
         options.pluginPaths = process.plugin
         options.historyRetentionSeconds = retention.seconds
+        options.volumeTrashSeconds = retention.trashSeconds
         options.arguments = arguments
         options.network = network.options
         options.kubeletArguments = node.kubeletArg

@@ -10,18 +10,39 @@ struct RetentionFlags: ParsableArguments {
             """, valueName: "duration"))
     var historyRetention: String?
 
-    var seconds: UInt64? {
-        guard let text: String = historyRetention else { return nil }
+    @Option(
+        help: ArgumentHelp(
+            """
+            How long a node keeps the data of a deleted local volume for undo, unless its disk \
+            fills; 0 removes it at once. (default: as --history-retention)
+            """, valueName: "duration"))
+    var volumeTrashRetention: String?
+
+    var seconds: UInt64? { historyRetention.flatMap(Self.seconds) }
+
+    var trashSeconds: UInt64? {
+        volumeTrashRetention.flatMap(Self.seconds) ?? seconds.map { $0 == 0 ? .max : $0 }
+    }
+
+    private static func seconds(_ text: String) -> UInt64? {
         if ["0", "0s", "0m", "0h", "0d"].contains(text) { return 0 }
         return SnapshotOptions.seconds(text) ?? AutoCompaction.seconds(text)
     }
 
-    var arguments: [String] { historyRetention.map { ["--history-retention=\($0)"] } ?? [] }
+    private var given: [(flag: String, text: String)] {
+        [
+            ("--history-retention", historyRetention),
+            ("--volume-trash-retention", volumeTrashRetention),
+        ].compactMap { flag, text in text.map { (flag, $0) } }
+    }
+
+    var arguments: [String] { given.map { "\($0.flag)=\($0.text)" } }
 
     func validate() throws {
-        guard let text: String = historyRetention, seconds == nil else { return }
-        throw ValidationError(
-            "--history-retention: \"\(text)\" is not 0 or a duration such as 90m, 24h or 7d")
+        for (flag, text) in given where Self.seconds(text) == nil {
+            throw ValidationError(
+                "\(flag): \"\(text)\" is not 0 or a duration such as 90m, 24h or 7d")
+        }
     }
 
     func validate(with external: ExternalStoreOptions) throws {

@@ -14,6 +14,8 @@ package struct KubernetesOptions: Sendable {
     package var pluginPaths: [String] = []
     /// Nil for the default; 0 keeps all history.
     package var historyRetentionSeconds: UInt64?
+    /// Nil for the default; 0 removes a deleted volume's data at once.
+    package var volumeTrashSeconds: UInt64?
     package var schedulerFile: String?
     package var schedulerMetricsPort: Int?
     package var proxyMetricsPort: Int?

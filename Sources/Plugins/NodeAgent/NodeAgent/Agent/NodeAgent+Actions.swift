@@ -86,7 +86,7 @@ extension NodeAgent {
             allocatable: facts.allocatable)
     }
 
-    private func volumeDirectory(_ uid: String) -> VolumeDirectory {
+    func volumeDirectory(_ uid: String) -> VolumeDirectory {
         VolumeDirectory(
             root: runtime.volumeDirectory(sandbox: uid), isolation: runtime.host.isolation,
             hiddenPaths: runtime.host.hiddenPaths)

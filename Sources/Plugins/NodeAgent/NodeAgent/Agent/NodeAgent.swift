@@ -33,6 +33,8 @@ public final class NodeAgent: Sendable {
         /// For ServiceAccount tokens.
         public var api: APIClient?
         public var settings: NodeSettings = NodeSettings()
+        /// How long the directory of a deleted volume stays in the trash.
+        public var volumeTrashSeconds: UInt64 = 86_400
         public var log: Logger = .silent
 
         public init(nodeName: String, directory: String, hiddenPaths: [String]) {
@@ -52,6 +54,7 @@ public final class NodeAgent: Sendable {
     let facts: HostFacts
     let tokens: ServiceAccountTokens
     let storage: LocalStorage
+    let reclaimer: VolumeReclaimer
     let crashGuard: CrashGuard
     /// The pods that have ended and hold nothing that an eviction could free.
     let releasedPods: Watched<Set<String>> = Watched([])
@@ -87,6 +90,8 @@ public final class NodeAgent: Sendable {
             return try await api.post(path, body)
         }
         storage = LocalStorage(access: access, host: runtime.host, nodeName: configuration.nodeName)
+        reclaimer = VolumeReclaimer(
+            storage, retentionSeconds: configuration.volumeTrashSeconds, log: configuration.log)
         crashGuard = CrashGuard(
             directory: configuration.directory, name: "agent", log: configuration.log)
     }
@@ -119,7 +124,7 @@ public final class NodeAgent: Sendable {
                 group.addTask { await self.periodically { try await self.enforceStorageLimits() } }
                 group.addTask { await self.events.run() }
                 group.addTask { await self.runtime.monitor() }
-                group.addTask { await self.storage.reclaim(log: self.configuration.log) }
+                group.addTask { await self.reclaimVolumes() }
                 await loop(&group)
                 group.cancelAll()
                 events.stop()

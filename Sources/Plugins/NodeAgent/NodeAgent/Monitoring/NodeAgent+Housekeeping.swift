@@ -6,6 +6,7 @@ import PodRules
 import PodRuntime
 import Resources
 import Views
+import Volumes
 
 extension NodeAgent {
     /// Calls `step` once in each housekeeping interval, until the task is cancelled.
@@ -36,11 +37,21 @@ extension NodeAgent {
         }
     }
 
+    func reclaimVolumes() async {
+        await reclaimer.run { [events] volume, message in
+            events.record(PodEvent("VolumeFailedDelete", message, isWarning: true), pod: volume)
+        }
+    }
+
     /// Keeps the pressure conditions. A shortage costs garbage first, then one pod at a time.
     func relievePressure() async {
         var monitor = PressureMonitor(configuration.settings)
         await periodically {
-            let node: NodeUsage = try await sampler.supplies()
+            var node: NodeUsage = try await sampler.supplies()
+            // A shortage that the trash can end sets no condition.
+            if monitor.isDiskShort(node), await reclaimer.emptyTrash() {
+                node = try await sampler.supplies()
+            }
             let shortage: Shortage? = monitor.observe(node, now: .now())
             let conditions: Set<String> = monitor.conditions
             for condition in conditions.subtracting(nodeState.value.pressures) {
@@ -85,6 +96,8 @@ extension NodeAgent {
     /// Frees the volumes of a pod that has ended, and of an evicted pod also the containers.
     func release(_ uid: String, isEvicted: Bool) async {
         defer { releasedPods.update { _ = $0.insert(uid) } }
+        let volumes: VolumeDirectory = volumeDirectory(uid)
+        try? await runtime.host.blocking { volumes.unlinkClaims() }
         guard isEvicted || runtime.host.isolation == .containers, !Task.isCancelled else { return }
         for container in await runtime.listContainers(sandbox: uid) where isEvicted {
             await runtime.removeContainer(container.id)

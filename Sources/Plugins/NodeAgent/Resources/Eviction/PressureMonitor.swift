@@ -78,6 +78,13 @@ public struct PressureMonitor: Sendable {
     /// The Node's pressure conditions that are true.
     public var conditions: Set<String> { Set(lastCrossed.keys) }
 
+    /// Whether a hard or soft threshold of a disk is crossed, for however short a time.
+    public func isDiskShort(_ node: NodeUsage) -> Bool {
+        [settings.hardThresholds, settings.softThresholds].joined().contains { signal, threshold in
+            signal.isDisk && threshold.isCrossed(by: signal.supply(of: node))
+        }
+    }
+
     public mutating func observe(_ node: NodeUsage, now: MonotonicTime) -> Shortage? {
         let transition: UInt64 = settings.transitionMilliseconds
         lastCrossed = lastCrossed.filter { now.milliseconds(since: $0.value) < transition }

@@ -1,0 +1,43 @@
+import Basics
+import Glibc
+import Host
+
+/// A claim is a symbolic link in the pod's directory, so that its data outlives the pod.
+extension VolumeDirectory {
+    /// Pods that start together take turns with a volume, so that only the first one changes it.
+    private static let turns: [Locked<Void>] = (0..<64).map { _ in Locked(()) }
+
+    /// Ends the pod's use of its claims.
+    package func unlinkClaims() {
+        for name in Files.list(root) where Files.linkTarget(root + "/" + name) != nil {
+            Files.remove(root + "/" + name)
+        }
+    }
+
+    /// Links the directory as a volume. It gets the `group` only if no other pod uses it.
+    func attach(_ target: String, as name: String, group: UInt32?, policy: String?)
+        throws(FileError)
+    {
+        guard Files.linkTarget(root + "/" + name) != target else { return }
+        let turn: Locked<Void> = Self.turns[Int(target.hashValue.magnitude % 64)]
+        try turn.withLock { _ throws(FileError) in
+            let isShared: Bool =
+                policy == "OnRootMismatch" && VolumeTree.Entry(target)?.status.st_gid == group
+            if let group, !isShared, !isLinked(target) {
+                VolumeTree.share(target, with: group, isReadOnly: false)
+            }
+            try Files.makeDirectories(root, mode: 0o755)
+            unsafe unlink(root + "/" + name)
+            try Files.symbolicLink(root + "/" + name, to: target)
+        }
+    }
+
+    /// Whether another pod of the node has the directory as a volume.
+    private func isLinked(_ target: String) -> Bool {
+        let pods: String = Files.folder(of: Files.folder(of: root))
+        return Files.list(pods).map { "\(pods)/\($0)/volumes" }.contains { volumes in
+            volumes != root
+                && Files.list(volumes).contains { Files.linkTarget(volumes + "/" + $0) == target }
+        }
+    }
+}

@@ -1,0 +1,161 @@
+import AgentCore
+import Basics
+import Host
+import Kinds
+package import Logging
+package import Objects
+import PodRuntime
+import Reconciling
+import Views
+
+/// Moves the directories of released volumes to the trash, brings back those of volumes that
+/// exist again, and empties the trash.
+package final class VolumeReclaimer: Sendable {
+    /// Records a warning event about a volume.
+    package typealias Warn = @Sendable (_ volume: Object, _ message: String) -> Void
+
+    private struct Known: Sendable {
+        /// The volumes that are provisioned on this node or name a directory, by name.
+        var volumes: [String: Object] = [:]
+        /// Counts the changes; 0 until the volumes are known.
+        var version: Int = 0
+    }
+
+    private static let retryMilliseconds: UInt64 = 5_000
+
+    private let storage: LocalStorage
+    private let retentionSeconds: Int64
+    private let log: Logger
+    private let known: Watched<Known> = Watched(Known())
+    private let sweeps: Watched<Int> = Watched(0)
+    private let reportedStuck: Locked<Set<String>> = Locked([])
+
+    package init(_ storage: LocalStorage, retentionSeconds: UInt64, log: Logger) {
+        self.storage = storage
+        self.retentionSeconds = Int64(clamping: retentionSeconds)
+        self.log = log
+    }
+
+    /// Runs until the task is cancelled.
+    package func run(warn: @escaping Warn) async {
+        await withDiscardingTaskGroup { group in
+            group.addTask { await self.follow() }
+            group.addTask { await self.sweepAfterChanges(warn) }
+            group.addTask { await self.expire() }
+        }
+    }
+
+    /// Removes everything in the trash, whatever its age. Returns whether there was anything.
+    package func emptyTrash() async -> Bool {
+        let wasDue: Bool = await purge(through: .max)
+        if wasDue { log.warning("emptied the volume trash: the disk is nearly full") }
+        return wasDue
+    }
+
+    private func follow() async {
+        let follower = ViewFollower(
+            store: storage.access.store, kinds: [.persistentVolume], log: log)
+        await follower.run { [storage] _, changes in
+            known.update { known in
+                for change in changes {
+                    let isRelevant: Bool = change.new.map(storage.mayBeHere) ?? false
+                    known.volumes[change.latest.name] = isRelevant ? change.new : nil
+                }
+                known.version += 1
+            }
+        }
+    }
+
+    private func sweepAfterChanges(_ warn: Warn) async {
+        var failures: [String: String] = [:]
+        var seen: Int = 0
+        while !Task.isCancelled {
+            if failures.isEmpty {
+                await known.wait { [seen] in $0.version != seen }
+            } else {
+                await known.wait(milliseconds: Self.retryMilliseconds) { [seen] in
+                    $0.version != seen
+                }
+            }
+            let current: Known = known.value
+            guard !Task.isCancelled else { return }
+            seen = current.version
+            let kept: Set<String> = await keep(current.volumes.values.filter { !isReclaimable($0) })
+            let earlier: [String: String] = failures
+            failures = [:]
+            for volume in current.volumes.values where isReclaimable(volume) {
+                guard let problem = await reclaim(volume, sparing: kept, warn) else { continue }
+                failures[volume.uid] = problem
+                guard earlier[volume.uid] != problem else { continue }
+                log.warning("cannot delete the volume \(volume.name): \(problem)")
+                warn(volume, problem)
+            }
+            sweeps.update { $0 += 1 }
+        }
+    }
+
+    /// Takes the volumes' directories out of the trash, and returns where they are.
+    private func keep(_ volumes: [Object]) async -> Set<String> {
+        let paths: Set<String>? = try? await storage.host.blocking { [storage] in
+            Set(volumes.map(storage.findDirectory).compactMap(Files.resolved))
+        }
+        return paths ?? []
+    }
+
+    private func isReclaimable(_ object: Object) -> Bool {
+        let volume = CoreV1.PersistentVolume(object)
+        return LocalStorage.provisionedNode(object) == storage.nodeName
+            && volume.status.phase == "Released"
+            && volume.spec.persistentVolumeReclaimPolicy == "Delete" && volume.spec.claimRef.exists
+    }
+
+    /// Returns a failure that is worth another try.
+    private func reclaim(_ seen: Object, sparing kept: Set<String>, _ warn: Warn) async -> String? {
+        do {
+            // The view may be behind a change of the reclaim policy.
+            guard let volume = try await storage.access.get(seen.key), isReclaimable(volume) else {
+                return nil
+            }
+            let folder: StorageFolder = storage.folder
+            let reason: String? = try await storage.host.blocking {
+                guard let path = folder.directory(of: volume) else {
+                    return "is outside \(folder.path)"
+                }
+                if kept.contains(Files.resolved(path) ?? "") { return "belongs to another volume" }
+                try folder.trash.add(path, at: WallTime.now().seconds)
+                return nil
+            }
+            if let reason { warn(volume, "The volume's directory \(reason); the data is kept") }
+            if case .failed(let error) = await storage.access.delete(volume) { throw error }
+            return nil
+        } catch {
+            return (error as? RuntimeError)?.message ?? "\(error)"
+        }
+    }
+
+    /// Apart from the sweeps, which must not wait for the removal of a large directory.
+    private func expire() async {
+        // The first sweep takes out what belongs to a volume again.
+        await sweeps.wait { $0 > 0 }
+        let pause = UInt64(min(max(retentionSeconds / 10, 1), 60)) * 1_000
+        while !Task.isCancelled {
+            _ = await purge(through: WallTime.now().seconds.saturatingSubtract(retentionSeconds))
+            try? await Task.sleep(for: .milliseconds(pause))
+        }
+    }
+
+    private func purge(through seconds: Int64) async -> Bool {
+        let trash: VolumeTrash = storage.folder.trash
+        guard
+            let result = try? await storage.host.blocking(
+                "Error",
+                {
+                    trash.purge(through: seconds)
+                })
+        else { return false }
+        for path in result.stuck where reportedStuck.withLock({ $0.insert(path).inserted }) {
+            log.warning("cannot remove \(path); is a file in it immutable or a mount point?")
+        }
+        return result.wasDue
+    }
+}

@@ -1,0 +1,57 @@
+import Glibc
+import Host
+
+/// Holds the directories of deleted volumes as `SECONDS/NAME`, by the time of their deletion.
+/// Every step is one rename, so a volume is either whole or cannot come back. Blocking.
+struct VolumeTrash: Sendable {
+    let path: String
+
+    /// What is in here is partly removed.
+    private var doomed: String { path + "/removing" }
+
+    /// Oldest first.
+    private var times: [Int64] { Files.list(path).compactMap { Int64($0) }.sorted() }
+
+    /// Moves a directory in. On a disk that has no room even for that, it is removed instead.
+    func add(_ directory: String, at seconds: Int64) throws(FileError) {
+        guard Files.exists(directory), let name = directory.pathParts.last else { return }
+        do {
+            try Files.makeDirectories("\(path)/\(seconds)")
+            try Files.rename(directory, to: "\(path)/\(seconds)/\(name)")
+        } catch {
+            guard error.code == ENOSPC || error.code == EDQUOT else { throw error }
+            Files.remove(directory)
+            if Files.exists(directory) { throw error }
+        }
+        try Files.sync(directory: Files.folder(of: directory))
+    }
+
+    /// Moves the newest directory of that name back. False if there is none.
+    func restore(_ directory: String) -> Bool {
+        guard let name = directory.pathParts.last else { return false }
+        return times.reversed().contains {
+            (try? Files.rename("\(path)/\($0)/\(name)", to: directory)) != nil
+        }
+    }
+
+    /// Removes what was deleted at or before `seconds`, and what an earlier call left.
+    /// Returns whether anything was due, and the paths that could not be removed.
+    func purge(through seconds: Int64) -> (wasDue: Bool, stuck: [String]) {
+        let due: [Int64] = times.filter { $0 <= seconds }
+        var stuck: [String] = []
+        for time in due {
+            let folder: String = "\(path)/\(time)"
+            do {
+                try Files.makeDirectories(doomed)
+                try Files.rename(folder, to: "\(doomed)/\(time)-\(UInt32.random(in: 0...(.max)))")
+            } catch {
+                // A full disk may have no room for another directory.
+                Files.remove(folder)
+                if Files.exists(folder) { stuck.append(folder) }
+            }
+        }
+        let wasDue: Bool = due.count > stuck.count
+        for name in Files.list(doomed) { Files.remove(doomed + "/" + name) }
+        return (wasDue, stuck + Files.list(doomed).map { doomed + "/" + $0 })
+    }
+}
