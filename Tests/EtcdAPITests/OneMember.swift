@@ -50,6 +50,10 @@ struct OneMember: StoreAdmin {
         revision: Int64, _ done: @escaping @Sendable (Result<RevisionHash, StoreError>) -> Void
     ) { done(store.keyspace.hash(atRevision: revision)) }
 
+    func defragment(_ done: @escaping @Sendable (Result<Void, StoreError>) -> Void) {
+        done(.success(()))
+    }
+
     func scrub(_ done: @escaping @Sendable (Result<String, StoreError>) -> Void) {
         done(.success("nothing to read"))
     }

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import EtcdMessages
 import HTTP
+import LocalStore
 import Store
 
 /// `etcdserverpb.Cluster` and `etcdserverpb.Maintenance`, as far as they are built.
@@ -9,6 +10,8 @@ struct ClusterService: Sendable {
     let store: any Store
     let access: AccessControl
     let headers: HeaderSource
+    /// Nil for a store without a file of its own.
+    let admin: (any StoreAdmin)?
 
     func register(on router: inout GRPCRouter) {
         router.unary("/etcdserverpb.Cluster/MemberList") { message, context, reply in
@@ -25,17 +28,25 @@ struct ClusterService: Sendable {
         router.unary("/etcdserverpb.Maintenance/Alarm") { message, context, reply in
             alarm(message, context, reply)
         }
-        // Freed space is used again by itself, so there is nothing to do.
         router.unary(empty: "/etcdserverpb.Maintenance/Defragment", rootOf: access) { _, reply in
+            defragment(reply)
+        }
+        router.unary("/etcdserverpb.Maintenance/Downgrade", rootOf: access) { message, _, reply in
+            reply(DowngradeRequest.refusal(of: message))
+        }
+    }
+
+    private func defragment(_ reply: GRPCReply) {
+        let finish: @Sendable (Result<Void, StoreError>) -> Void = { outcome in
+            if case .failure(let error) = outcome { return reply(GRPCStatus(error)) }
             store.status { result in
                 reply(result) {
                     HeaderOnlyResponse(header: HeaderSource.header($0)).protobufBytes
                 }
             }
         }
-        router.unary("/etcdserverpb.Maintenance/Downgrade", rootOf: access) { message, _, reply in
-            reply(DowngradeRequest.refusal(of: message))
-        }
+        guard let admin else { return finish(.success(())) }
+        admin.defragment(finish)
     }
 
     private func members(_ message: Bytes, _ reply: GRPCReply) {

@@ -21,7 +21,7 @@ public enum EtcdAPI {
 
     private static func register(
         on router: inout GRPCRouter, _ access: AccessControl, _ headers: HeaderSource,
-        _ limits: RequestLimits, _ progressMilliseconds: UInt64
+        _ limits: RequestLimits, _ progressMilliseconds: UInt64, admin: (any StoreAdmin)? = nil
     ) {
         let store = access.whole
         KVService(access: access, headers: headers, limits: limits).register(on: &router)
@@ -30,7 +30,8 @@ public enum EtcdAPI {
             progressInterval: .milliseconds(Int64(clamping: progressMilliseconds))
         ).register(on: &router)
         LeaseService(store: store, access: access, headers: headers).register(on: &router)
-        ClusterService(store: store, access: access, headers: headers).register(on: &router)
+        ClusterService(store: store, access: access, headers: headers, admin: admin)
+            .register(on: &router)
         LockService(store: store, access: access, headers: headers).register(on: &router)
         ElectionService(store: store, access: access, headers: headers, limits: limits)
             .register(on: &router)
@@ -60,7 +61,7 @@ public enum EtcdAPI {
             metrics: counts.grpc, gate: gate, requestBytesMax: limits.bytesMax)
         let access = AccessControl(store, auth, authOptions)
         let headers = HeaderSource(store)
-        register(on: &router, access, headers, limits, progressMilliseconds)
+        register(on: &router, access, headers, limits, progressMilliseconds, admin: admin)
         if let admin {
             AdminService.register(on: &router, admin: admin, access)
             MemberService(store: store, access: access, admin: admin).register(on: &router)

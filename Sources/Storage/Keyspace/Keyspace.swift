@@ -67,6 +67,8 @@ public final class Keyspace: Sendable {
     let compactionWaiters: CompactionWaiters
     let pageCounts = PageCounts()
     let stored: Locked<StoredState>
+    /// Not nil during a defragmentation. Whoever changes the file holds the lock.
+    let backlog: Monitor<Backlog?> = Monitor(nil)
     let currentAuth: Locked<AuthSnapshot>
     private let damageNote: DamageNote
     let crashCount: CrashCount?

@@ -34,6 +34,9 @@ public protocol StoreAdmin: Sendable {
 
     /// Reads everything that the replica has on disk, and checks it; answers what was read.
     func scrub(_ done: @escaping @Sendable (Result<String, StoreError>) -> Void)
+
+    /// Gives the free pages of the replica's keyspace file back to the file system.
+    func defragment(_ done: @escaping @Sendable (Result<Void, StoreError>) -> Void)
 }
 
 /// What a snapshot is written as.

@@ -15,7 +15,7 @@ public final class Replica: Sendable {
     private let logWriter: LogWriter
     let transport: PeerTransport
     private let readers: WorkerPool
-    private let scrubber: ScrubService
+    let scrubber: ScrubService
     private let lock: DirectoryLock
 
     private init(

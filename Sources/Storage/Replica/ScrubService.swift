@@ -22,6 +22,7 @@ final class ScrubService: @unchecked Sendable {
 
     private enum Request: Sendable {
         case now(Answer)
+        case other(@Sendable () -> Void)
         case stop
     }
 
@@ -55,14 +56,20 @@ final class ScrubService: @unchecked Sendable {
         if !mailbox.send(.now(done)) { done(.failure(.tooManyRequests)) }
     }
 
+    /// Runs work between two steps, during which the file may be replaced. False if too much waits.
+    func between(_ work: @escaping @Sendable () -> Void) -> Bool { mailbox.send(.other(work)) }
+
     private func run() {
         var batch: [Request] = []
         var schedule = ScrubSchedule(seconds: settings.scrubSeconds, now: .now())
         while true {
             mailbox.take(into: &batch, until: schedule.next)
             for request in batch {
-                guard case .now(let done) = request else { return }
-                done(scrubAll())
+                switch request {
+                case .now(let done): done(scrubAll())
+                case .other(let work): work()
+                case .stop: return
+                }
             }
             let isLate = schedule.turn(
                 shared.keyspace.withLock({ $0 }), now: MonotonicTime.now,

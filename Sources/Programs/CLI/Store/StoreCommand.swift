@@ -13,7 +13,7 @@ struct StoreCommand: ParsableCommand {
             StoreGet.self, StorePut.self, StoreDelete.self, StoreWatch.self, StoreCompact.self,
             StoreStatusCommand.self, StoreMember.self, StoreTransferLeader.self, StoreSnapshot.self,
             StoreRecover.self, StoreImport.self, StoreExport.self,
-            StoreScrub.self, StoreAlarm.self,
+            StoreScrub.self, StoreDefrag.self, StoreAlarm.self,
         ])
 }
 

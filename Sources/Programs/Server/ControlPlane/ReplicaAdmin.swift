@@ -54,6 +54,10 @@ struct ReplicaAdmin: StoreAdmin {
         }
     }
 
+    func defragment(_ done: @escaping @Sendable (Result<Void, StoreError>) -> Void) {
+        replica.defragment(done)
+    }
+
     func changeMembers(
         _ request: MemberRequest, _ done: @escaping @Sendable (Result<UInt64, StoreError>) -> Void
     ) {

@@ -69,6 +69,16 @@ extension Keyspace {
         loadsPrevious: Bool, _ batch: [AppliedEntry] = [],
         _ body: (inout Applier) throws(KeyspaceError) -> Void
     ) throws(KeyspaceError) {
+        try backlog.withLock { backlog throws(KeyspaceError) in
+            try commit(loadsPrevious: loadsPrevious, batch, body)
+            backlog?.add(batch)
+        }
+    }
+
+    private func commit(
+        loadsPrevious: Bool, _ batch: [AppliedEntry],
+        _ body: (inout Applier) throws(KeyspaceError) -> Void
+    ) throws(KeyspaceError) {
         guard let environment = readers.environment else {
             throw KeyspaceError(.inputOutput, "the keyspace is closed")
         }

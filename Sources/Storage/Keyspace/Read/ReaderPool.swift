@@ -8,7 +8,12 @@ final class ReaderPool: Sendable {
     private final class Reader: @unchecked Sendable {
         // Sendable because one thread at a time holds it, as MDB_NOTLS allows.
         private(set) var transaction: ReadTransaction
-        init(_ transaction: consuming ReadTransaction) { self.transaction = transaction }
+        let file: ObjectIdentifier
+
+        init(_ environment: Environment) throws(LMDBError) {
+            transaction = try environment.beginRead()
+            file = ObjectIdentifier(environment)
+        }
 
         /// Lets go of the file, now and not when nobody knows the reader any more.
         func end() { transaction.end() }
@@ -87,6 +92,19 @@ final class ReaderPool: Sendable {
         pool.wait { $0.busy == 0 && $0.streams.isEmpty ? () : nil }
     }
 
+    /// Lets later reads see another file with the same tables, if `move` succeeds. Reads and
+    /// snapshots that run finish on the old one. Throws after `close`, without calling `move`.
+    func replace(
+        by environment: Environment, _ move: () throws(KeyspaceError) -> Void
+    ) throws(KeyspaceError) {
+        try pool.withLock { pool throws(KeyspaceError) in
+            guard pool.environment != nil else { throw .closed }
+            try move()
+            pool.environment = environment
+            pool.idle.removeAll()
+        }
+    }
+
     /// A snapshot with a read transaction of its own. It counts until it says `streamEnded`:
     /// whoever lets go of a file that was opened anew takes the new readers' slots with it.
     func stream(
@@ -158,7 +176,7 @@ final class ReaderPool: Sendable {
             case .use(let reader):
                 try reader.transaction.renew()
                 return reader
-            case .make(let environment): return Reader(try environment.beginRead())
+            case .make(let environment): return try Reader(environment)
             }
         } catch {
             finish(nil)
@@ -177,7 +195,7 @@ final class ReaderPool: Sendable {
                 // Before it counts as done: once all are, the file may be opened anew, and what
                 // lets go of it then would take the new readers' slots with it.
                 reader?.end()
-            } else if let reader {
+            } else if let reader, reader.file == pool.environment.map(ObjectIdentifier.init) {
                 pool.idle.append(reader)
             }
             pool.busy -= 1

@@ -1,0 +1,43 @@
+import ArgumentParser
+import Basics
+import HTTP
+import Supervisor
+
+struct StoreDefrag: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "defrag", abstract: "Give the replicas' free pages back to the file system.",
+        discussion: """
+            One replica after the other copies its keyspace file while it goes on serving. Each \
+            needs free disk space for the data that it holds. Compact first to free old revisions.
+            """)
+
+    @OptionGroup var connection: StoreConnectionOptions
+
+    func run() async throws {
+        try await reportingErrors {
+            let connection = try await StoreConnection(connection)
+            var failures = 0
+            for (index, endpoint) in connection.endpoints.enumerated() {
+                let failure: GRPCStatus? = await defragment(connection.channel(to: endpoint))
+                print("replica-\(index + 1): \(failure?.message ?? "defragmented")")
+                if failure != nil { failures += 1 }
+            }
+            if failures > 0 {
+                throw CommandError(
+                    "\(failures) of \(connection.endpoints.count) are not defragmented")
+            }
+        }
+    }
+
+    private func defragment(_ channel: GRPCChannel) async -> GRPCStatus? {
+        await withCheckedContinuation { continuation in
+            let path: String = "/etcdserverpb.Maintenance/Defragment"
+            channel.unary(path, [], timeoutMilliseconds: 3_600_000) { result in
+                guard case .failure(let status) = result else {
+                    return continuation.resume(returning: nil)
+                }
+                continuation.resume(returning: status)
+            }
+        }
+    }
+}

@@ -1,0 +1,44 @@
+import Keyspace
+import ReplicaCore
+
+extension Replica {
+    /// Gives the free pages of the keyspace file back to the file system, while the replica serves.
+    /// It first waits for a compaction that is under way.
+    public func defragment(_ done: @escaping Completion<Void>) {
+        guard let keyspace else { return done(.failure(.noLeader)) }
+        keyspace.whenRemoved(to: keyspace.compactRevision) { result in
+            guard case .success = result else { return done(result) }
+            if !self.scrubber.between({ done(self.rewrite(keyspace)) }) {
+                done(.failure(.tooManyRequests))
+            }
+        }
+    }
+
+    private func rewrite(_ keyspace: Keyspace) -> Result<Void, StoreError> {
+        let directory = ReplicaDirectory(configuration.directory)
+        let before = keyspace.fileUsage()
+        // Any file that is written to has some free pages.
+        guard before.bytes - before.bytesInUse > max(256 << 10, before.bytes / 100) else {
+            return .success(())
+        }
+        if let disk = FileSystem.space(of: directory.path) {
+            let limits = SpaceLimits(totalBytes: disk.totalBytes)
+            let needed = UInt64(clamping: before.bytesInUse) + 2 * limits.lastBytes
+            guard disk.freeBytes >= needed else {
+                let message: String =
+                    "martlet: defragmenting needs \(needed >> 20 + 1) MiB on the file system of "
+                    + "\(directory.path), and \(disk.freeBytes >> 20) MiB are free"
+                return .failure(StoreError(.noSpace, message))
+            }
+        }
+        do {
+            try keyspace.defragment(in: directory.keyspaceInMaking)
+        } catch {
+            let code: StoreError.Code = error.code == .noSpace ? .noSpace : .unavailable
+            return .failure(StoreError(code, "martlet: not defragmented: \(error.message)"))
+        }
+        configuration.settings.notice(
+            "defragmented the keyspace from \(before.bytes) to \(keyspace.fileUsage().bytes) bytes")
+        return .success(())
+    }
+}
