@@ -26,7 +26,11 @@ struct HealthPages: Sendable {
             guard case .success(let status) = result else {
                 return tell(stream, failure: "STATUS ERROR")
             }
-            for alarm in status.raised {
+            // Another member's full disk does not count while this one takes writes.
+            for alarm in status.raised
+            where alarm.kind != .noSpace || alarm.memberID == status.memberID
+                || status.writeRefusal != nil
+            {
                 let name = alarm.kind == .noSpace ? "NOSPACE" : "CORRUPT"
                 if !excluded.contains(name) { return tell(stream, failure: "ALARM \(name)") }
             }

@@ -159,6 +159,16 @@ package struct Supervisor {
                 throw CommandError(children[index].lastWords ?? what, exitCode: final.rawValue)
             }
             sayOnce("\(what); stays stopped; its log: \(log)", of: index)
+            // Whoever runs the supervisor must see that this host has no replica left.
+            let replicas: [ChildProcess] = children.filter { child in
+                if case .server = child.role { true } else { false }
+            }
+            if case .server = children[index].role,
+                replicas.allSatisfy({ if case .final = $0.state { true } else { false } })
+            {
+                throw CommandError(
+                    "every replica has stopped for good; \(what)", exitCode: final.rawValue)
+            }
         }
         let anyAlive = children.contains { child in
             if case .final = child.state { false } else { child.role != .network }

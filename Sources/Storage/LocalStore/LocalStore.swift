@@ -234,6 +234,7 @@ public struct LocalStore: Store {
         status.raised = now.alarms.map {
             AlarmChange(isRaised: true, memberID: $0.memberID, kind: $0.kind)
         }
+        status.alarms = now.writeRefusal.map { [$0.message] } ?? []
         status.isDivergent = now.isDivergent
         status.quotaBytes = Int64(clamping: replica.quotaBytes)
         if let keyspace = replica.keyspace {

@@ -11,8 +11,8 @@ extension ReplicaCore {
         }
         var writes = newWrites
         newWrites = []
-        guard divergence == nil else {
-            // What they answer would come from the wrong state.
+        guard divergence == nil, !space.isAside else {
+            // What they answer would come from the wrong state, or never.
             for write in writes { write.done(.failure(.noLeader)) }
             return
         }
@@ -72,7 +72,7 @@ extension ReplicaCore {
         guard !newReads.isEmpty else { return }
         let batch = newReads
         newReads = []
-        guard raft != nil, isStateKnown else {
+        guard raft != nil, isStateKnown, !space.isAside else {
             for read in batch { read.done(.failure(.noLeader)) }
             return
         }
@@ -84,7 +84,7 @@ extension ReplicaCore {
         let questions = newQuestions
         newQuestions = []
         for var question in questions {
-            guard let raft else {
+            guard let raft, !space.isAside else {
                 question.done(.failure(.noLeader))
                 continue
             }
@@ -203,6 +203,7 @@ extension ReplicaCore {
 
     func take(_ answers: [PeerAnswer]) {
         for answer in answers {
+            if space.isAside { noteProbe(answer) }
             guard let (asked, what) = asked.take(answer.number) else { continue }
             switch (answer.body, what) {
             case (.proposed(let index, let term), .write(let write)):

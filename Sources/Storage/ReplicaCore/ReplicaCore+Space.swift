@@ -9,11 +9,18 @@ struct SpaceWatch {
     /// The log keeps nothing that only an archive needs.
     var isLow = false
     var shrinkAtTick: UInt64 = 0
+    /// The replica takes no part in Raft until it has space.
+    var isAside = false
+    /// The earliest time to step aside.
+    var asideFrom = MonotonicTime(nanoseconds: 0)
+    var remindAt = MonotonicTime(nanoseconds: 0)
+    /// Another member has said that writes are refused.
+    var isProbeRefused = false
 }
 
-/// The space alarm, as in etcd: raised through the log by the member that runs out of space, and
-/// then every member refuses what needs room. Reads, deletes, compaction and the end of leases go
-/// on. It is cleared by the member that raised it, once there is space again.
+/// The space alarm: raised through the log by the member that runs out of space, and cleared by it
+/// once there is space again. When the members with space are no quorum, all refuse what needs
+/// room. Reads, deletes, compaction and the end of leases go on.
 extension ReplicaCore {
     func watchSpace() {
         // Whoever fills the last of a disk is quick.
@@ -26,13 +33,19 @@ extension ReplicaCore {
         let isRaised = cluster.alarms.contains(
             ClusterAlarm(memberID: memberID, kind: .noSpace))
         space.isLow = disk.freeBytes < limits.enough
+        if !isRaised { considerSteppingAside(isCritical: false, hasRoom: true, canCatchUp: true) }
         guard isRaised || space.isLow || limits.quota > 0 else { return }
         let usage = keyspace.fileUsage()
         let used = UInt64(max(0, usage.bytesInUse))
         let reusable = UInt64(max(0, usage.bytes - usage.bytesInUse))
         let isDiskShort = limits.isShort(disk, reusable: reusable)
-        let isShort =
-            isDiskShort || limits.isOverQuota(used) || isMapShort(usage.bytes, isRaised: isRaised)
+        let isMapShort = isMapShort(usage.bytes, isRaised: isRaised)
+        let isShort = isDiskShort || limits.isOverQuota(used) || isMapShort
+        // Not for the quota: what gets the replica below it are the deletions in the log.
+        considerSteppingAside(
+            isCritical: disk.freeBytes < limits.bareMin || isMapShort,
+            hasRoom: limits.isEnough(disk, reusable: reusable) && !isMapShort,
+            canCatchUp: disk.freeBytes > limits.lastBytes && !isMapShort)
         if isDiskShort { shrinkLog(limits, disk, used: used) }
         let isEnough = limits.isEnough(disk, reusable: reusable) && limits.isWithinQuota(used)
         if isShort != isRaised, isShort || isEnough {
@@ -72,7 +85,7 @@ extension ReplicaCore {
 
     private func changeAlarm(_ isRaised: Bool, _ why: String) {
         let isAsked = space.isAsked
-        guard raft?.leader != 0, !isAsked.withLock({ $0 }) else { return }
+        guard raft?.leader != 0, !space.isAside, !isAsked.withLock({ $0 }) else { return }
         isAsked.withLock { $0 = true }
         settings.notice(
             isRaised
@@ -103,6 +116,6 @@ extension ReplicaCore {
             return nil
         }
         if cluster.isCorrupt, command.isOfClients { return .corrupt }
-        return cluster.isOutOfSpace && command.needsRoom ? .noSpace : nil
+        return refusesGrowth && command.needsRoom && !settings.isEssential(command) ? .noSpace : nil
     }
 }

@@ -203,6 +203,7 @@ public final class ReplicaCore {
         case .write(let write): newWrites.append(write)
         case .read(let read): newReads.append(read)
         case .question(let question): newQuestions.append(question)
+        case .messages where space.isAside: break
         case .messages(let messages):
             for message in messages where message.to == memberID { raft?.step(message) }
             if let index = raft?.forgottenIndex { throw .forgot(index, settings.directory) }
@@ -253,7 +254,7 @@ public final class ReplicaCore {
 
     private func tick() throws(ReplicaFailure) {
         ticks += 1
-        raft?.tick()
+        if !space.isAside { raft?.tick() }
         campaignIfFirst()
         expireLeases()
         advanceMembers()
@@ -318,7 +319,7 @@ public final class ReplicaCore {
         status.isWaitingForReplacement = memberID == 0
         withRaft { raft in
             status.role = raft.role
-            status.leaderID = raft.leader
+            status.leaderID = space.isAside ? 0 : raft.leader
             status.term = raft.term
             status.commitIndex = raft.commitIndex
             status.appliedIndex = raft.appliedIndex
@@ -328,6 +329,7 @@ public final class ReplicaCore {
         status.learners = cluster.membership.learners
         status.logBytes = snapshots.logBytes
         status.alarms = cluster.alarms
+        status.writeRefusal = writeRefusal
         status.isDivergent = divergence != nil
         environment.publish(status)
     }

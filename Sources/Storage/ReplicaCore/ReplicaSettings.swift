@@ -49,6 +49,8 @@ public struct ReplicaSettings: Sendable {
     /// Bytes of the keyspace that raise the space alarm, as etcd's `--quota-backend-bytes`; 0: as
     /// much as the disk has.
     public var quotaBytes: UInt64 = 0
+    /// Whether a command that needs room is taken all the same while the cluster is out of space.
+    public var isEssential: @Sendable (Command) -> Bool = { _ in false }
     /// Makes the file layer of the log in a directory; tests put failing ones here.
     public var makeLogFiles: @Sendable (String) -> any LogFiles = {
         DirectoryLogFiles(path: $0)

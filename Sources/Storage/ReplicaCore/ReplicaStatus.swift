@@ -1,3 +1,4 @@
+public import Keyspace
 public import Raft
 
 /// Where a replica stands, for status reports; as of its last batch of work.
@@ -15,6 +16,8 @@ public struct ReplicaStatus: Sendable, Hashable {
     public var learners: [UInt64] = []
     public var logBytes: UInt64 = 0
     public var alarms: [ClusterAlarm] = []
+    /// Set while an alarm keeps this replica's clients from writing.
+    public var writeRefusal: StoreError?
     /// An empty directory of a cluster that exists: nothing is answered until it is replaced.
     public var isWaitingForReplacement = false
     /// The state here is not the cluster's: nothing is answered until the leader's has come.

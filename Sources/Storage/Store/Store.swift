@@ -163,6 +163,11 @@ public struct StoreStatus: Sendable, Hashable {
     public var isDivergent = false
 
     public init() {}
+
+    /// Set while an alarm keeps the clients of a local replica from writing; `alarms` has its text.
+    public var writeRefusal: StoreError? {
+        [StoreError.corrupt, .noSpace].first { alarms.contains($0.message) }
+    }
 }
 
 extension Store {

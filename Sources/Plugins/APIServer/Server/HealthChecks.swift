@@ -13,7 +13,10 @@ struct HealthChecks: Sendable {
         let parts = info.path.split(separator: "/").map(String.init)
         let endpoint = parts.first ?? ""
         var checks = [Check(name: "ping", failure: nil)]
-        if endpoint != "livez" { checks.append(Check(name: "etcd", failure: await storeFailure())) }
+        if endpoint != "livez" {
+            let failure: String? = await storeFailure(needsWrites: endpoint == "readyz")
+            checks.append(Check(name: "etcd", failure: failure))
+        }
         let excluded = query.all("exclude")
         if parts.count > 1 {
             guard let check = checks.first(where: { $0.name == parts[1] }) else {
@@ -36,11 +39,14 @@ struct HealthChecks: Sendable {
         return .text(text, status: hasFailed ? 500 : 200)
     }
 
-    /// The store must answer and know a leader.
-    private func storeFailure() async -> String? {
+    /// The store must answer and know a leader, and with `needsWrites` no alarm may stop them.
+    private func storeFailure(needsWrites: Bool) async -> String? {
         do {
             let status = try await store.status()
-            return status.leaderID == 0 ? StoreError.noLeader.message : nil
+            if needsWrites, let refusal = status.writeRefusal { return refusal.message }
+            if status.leaderID == 0 { return StoreError.noLeader.message }
+            // On etcd, any member's alarm stops all writes.
+            return needsWrites && !store.commitsWhole ? status.alarms.first : nil
         } catch {
             return error.message
         }

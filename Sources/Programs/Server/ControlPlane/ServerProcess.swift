@@ -77,6 +77,7 @@ package struct ServerProcess {
         configuration.hasReadLeases = options.hasReadLeases
         configuration.hashCheckMilliseconds = options.hashCheckMilliseconds
         configuration.quotaBytes = options.quotaBytes
+        if !layout.isStoreOnly { configuration.isEssential = EssentialWrites.includes }
         configuration.inPlaceBytesMax = Int64(MemoryLimit.bytes / 2)
         configuration.isArchived = snapshots.archives
         configuration.budget = budget

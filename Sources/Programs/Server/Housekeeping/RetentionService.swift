@@ -28,7 +28,7 @@ struct RetentionService: Sendable {
             if let status: StoreStatus = try? await store.status(), status.revision > 0 {
                 let now: MonotonicTime = .now()
                 let isUnderPressure: Bool =
-                    status.raised.contains { $0.kind == .noSpace }
+                    status.writeRefusal == .noSpace
                     || HistoryRetention.isUnderPressure(status, disk: diskSpace())
                 if isUnderPressure, !wasUnderPressure {
                     log.warning("space is low: compacting history before its retention ends")

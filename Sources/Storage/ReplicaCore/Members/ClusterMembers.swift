@@ -45,8 +45,12 @@ public struct ClusterMembers: Sendable, Hashable {
         alarms.removeAll { $0.memberID != 0 && !next.contains($0.memberID) }
     }
 
-    /// Whether some member has no room for more.
-    public var isOutOfSpace: Bool { alarms.contains { $0.kind == .noSpace } }
+    /// Whether the voters without a space alarm are no quorum. An alarm of member 0 is everybody's.
+    public var isOutOfSpace: Bool {
+        let short: [UInt64] = alarms.filter { $0.kind == .noSpace }.map(\.memberID)
+        guard !short.isEmpty else { return false }
+        return short.contains(0) || !membership.isQuorum { !short.contains($0) }
+    }
 
     /// Whether the replicas' states differ, and nobody can say which one is right.
     public var isCorrupt: Bool { alarms.contains { $0.kind == .corrupt } }

@@ -1,0 +1,90 @@
+import Basics
+import Keyspace
+import Raft
+import ReplicaCore
+import Testing
+
+/// One of three replicas runs out of space.
+@Suite struct StepAsideTests {
+    private let put: Command = .transaction(
+        TransactionRequest(success: [.put(PutRequest(key: [1], value: [2]))]))
+
+    private func alarm(_ member: UInt64) -> Command {
+        .alarm(AlarmChange(isRaised: true, memberID: member, kind: .noSpace))
+    }
+
+    private func error(_ fixture: CoreFixture, _ command: Command) throws -> StoreError? {
+        let answer = try fixture.propose(command)
+        if fixture.environment.status.role == .leader { try fixture.acknowledge() }
+        guard case .failure(let error) = try #require(answer.withLock { $0 }) else { return nil }
+        return error
+    }
+
+    /// Two seconds, in which member 2 sends heartbeats.
+    private func wait(_ fixture: CoreFixture, freeBytes: UInt64) throws {
+        fixture.environment.disk = DiskSpace(freeBytes: freeBytes, totalBytes: 8 << 30)
+        for _ in 0..<40 {
+            fixture.now = fixture.now.advanced(milliseconds: 50)
+            try fixture.step([fixture.message(.heartbeat(commit: 0, read: 0))])
+        }
+    }
+
+    @Test func `Writes stop only when those with space are no quorum`() throws {
+        let fixture = try CoreFixture { settings in
+            settings.campaignsAtOnce = true
+            settings.isEssential = { if case .leaseGrant = $0 { true } else { false } }
+        }
+        defer { fixture.end() }
+        try fixture.elect()
+        #expect(try error(fixture, alarm(3)) == nil)
+        #expect(try error(fixture, put) == nil)
+        #expect(fixture.environment.status.writeRefusal == nil)
+        #expect(try error(fixture, alarm(2)) == nil)
+        #expect(try error(fixture, put) == .noSpace)
+        #expect(try error(fixture, .leaseGrant(id: 5, ttlSeconds: 10)) == nil)
+        #expect(fixture.environment.status.writeRefusal == .noSpace)
+    }
+
+    @Test func `A full follower takes no entries until it has space`() throws {
+        let fixture = try CoreFixture()
+        defer { fixture.end() }
+        try fixture.follow([alarm(1)])
+        try wait(fixture, freeBytes: 200 << 20)
+        try fixture.follow([put])
+        #expect(fixture.environment.status.appliedIndex == 2)
+        try wait(fixture, freeBytes: 1 << 20)
+        try fixture.follow([put])
+        let status = fixture.environment.status
+        #expect(status.appliedIndex == 2 && status.leaderID == 0 && status.term == 1)
+        #expect(status.writeRefusal == .noSpace && status.alarms.map(\.memberID) == [1])
+        #expect(try error(fixture, put) == .noLeader)
+        #expect(try fixture.read().withLock { $0 } == .failure(.noLeader))
+        try wait(fixture, freeBytes: 4 << 30)
+        try fixture.follow([put])
+        #expect(fixture.environment.status.appliedIndex == 3)
+    }
+
+    @Test func `A follower that stepped aside returns when the leader refuses writes`() throws {
+        let fixture = try CoreFixture()
+        defer { fixture.end() }
+        try fixture.follow([alarm(1)])
+        for _ in 0..<4 { try wait(fixture, freeBytes: 100 << 20) }
+        #expect(fixture.environment.status.leaderID == 0)
+        let probe = try #require(fixture.environment.requests.last)
+        try fixture.step([
+            .peerAnswers(from: 2, [PeerAnswer(number: probe.number, body: .failed(.noSpace))])
+        ])
+        try wait(fixture, freeBytes: 100 << 20)
+        try fixture.follow([alarm(3)])
+        #expect(fixture.environment.status.alarms.map(\.memberID) == [1, 3])
+    }
+
+    @Test func `A full follower stays if the others are full too`() throws {
+        let fixture = try CoreFixture()
+        defer { fixture.end() }
+        try fixture.follow([alarm(1), alarm(3)])
+        try wait(fixture, freeBytes: 1 << 20)
+        try fixture.follow([.nothing])
+        #expect(fixture.environment.status.appliedIndex == 3)
+    }
+}
