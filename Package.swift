@@ -95,6 +95,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "CustomSchemas": ["CEL"],
         "PodRules": ["Objects"],
         "Kinds": ["CustomSchemas", "PodRules", asn1, x509],
+        "Migration": ["Kinds", crypto, cryptoExtras],
     ],
     "Kubernetes/Writes": [
         "FieldManagement": ["Objects"],
@@ -150,8 +151,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "RemoteStore", "ServiceProxy", "Supervisor",
         ],
         "Server": [
-            "Dashboard", "EtcdAPI", "Hosts", "Ingress", "MartletPlugin", "NodeAgent", "NodeGate",
-            "ProcessRuntime", "Scheduler",
+            "Dashboard", "EtcdAPI", "Hosts", "Ingress", "MartletPlugin", "Migration", "NodeAgent",
+            "NodeGate", "ProcessRuntime", "Scheduler",
         ],
         "CLI": ["Server", arguments],
     ],
@@ -216,7 +217,8 @@ let tools: [Target] = [
         "raft-fuzz", "fuzz/raft-fuzz", ["CJemalloc", "Simulator", arguments], isStandalone: true),
     program("keyspace-bench", "tools/keyspace-bench", ["Keyspace", arguments]),
     program(
-        "martlet-dump", "tools/martlet-dump", ["Backup", "Kinds", arguments], isStandalone: true),
+        "martlet-dump", "tools/martlet-dump", ["Backup", "Migration", arguments], isStandalone: true
+    ),
     program(
         "node-load", "tools/node-load",
         ["CJemalloc", "Host", "Objects", "PKI", "RemoteStore", arguments], isStandalone: true),

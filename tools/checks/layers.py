@@ -10,7 +10,7 @@ FOLDERS = {
     "Storage": "Store RemoteStore LocalStore Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica "
                "Backup",
     "Etcd": "Bolt EtcdMessages EtcdAPI",
-    "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules Kinds",
+    "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules Kinds Migration",
     "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
                          "CustomResources History",
     "Kubernetes/Access": "Identity Tokens RBAC Audit Encryption Fairness NodeGate",
@@ -33,7 +33,7 @@ LAYERS = [
     "CEL PodRules Identity Journal FieldManagement",
     "CustomSchemas",
     "Kinds",
-    "ObjectCache HostState Audit Encryption",
+    "ObjectCache HostState Audit Encryption Migration",
     "Pipeline",
     "Admission CustomResources Tokens Fairness",
     "RBAC",

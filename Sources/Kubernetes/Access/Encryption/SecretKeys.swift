@@ -27,7 +27,7 @@ public struct SecretKeys: Sendable {
     }
 
     /// The store key is authenticated, so a value cannot be moved to another name.
-    func seal(_ value: Bytes, at key: Bytes) -> Bytes? {
+    package func seal(_ value: Bytes, at key: Bytes) -> Bytes? {
         let salt: Bytes = Self.random(Self.saltBytes)
         let derived: SymmetricKey = Self.derive(keys[0].secret, salt)
         guard let box = try? AES.GCM.seal(value, using: derived, authenticating: key).combined

@@ -5,6 +5,7 @@ import EtcdAPI
 import Host
 import Hosts
 import Keyspace
+import Server
 import Supervisor
 
 struct StoreImport: ParsableCommand {
@@ -14,6 +15,9 @@ struct StoreImport: ParsableCommand {
             FILE comes from `etcdctl snapshot save` on etcd 3.x. Revisions, versions, leases, \
             users, roles and history are preserved; the cluster id is new. The data directory must \
             be absent or empty. Start the cluster with `martlet up --data-dir`.
+
+            With --kubernetes, the current objects that kube-apiserver stored are converted for \
+            Martlet's API server instead, and what is left out is listed.
             """)
 
     @Argument(help: "etcd snapshot file.") var file: String
@@ -25,8 +29,14 @@ struct StoreImport: ParsableCommand {
     var markCompacted = false
     @Flag(help: "Accept a file without a hash, such as a stopped member's member/snap/db.")
     var skipHashCheck = false
+    @Flag(help: "Convert the objects of kube-apiserver.") var kubernetes = false
+    @Option(help: "kube-apiserver's EncryptionConfiguration file, to read encrypted objects.")
+    var encryptionProviderConfig: String?
 
     func validate() throws {
+        guard kubernetes || encryptionProviderConfig == nil else {
+            throw ValidationError("--encryption-provider-config needs --kubernetes")
+        }
         guard [1, 3, 5].contains(replicas) else {
             throw ValidationError("--replicas is 1, 3 or 5, not \(replicas)")
         }
@@ -37,11 +47,20 @@ struct StoreImport: ParsableCommand {
 
     func run() throws {
         do {
-            try importFile()
+            if kubernetes { try importObjects() } else { try importFile() }
         } catch let error as CommandError {
             reportError(error)
             throw ExitCode(error.exitCode)
         }
+    }
+
+    private func importObjects() throws {
+        var work = KubernetesImport(file: file)
+        work.encryptionConfiguration = encryptionProviderConfig
+        work.checksHash = !skipHashCheck
+        work.revisionBump = bumpRevision
+        for line in try work.run(into: dataDir, replicas: replicas) { print(line) }
+        print("next: martlet up --data-dir \(dataDir) --runtime containerd")
     }
 
     private func importFile() throws {
