@@ -5,10 +5,13 @@ import PackageDescription
 let mutants: [SwiftSetting] =
     Context.environment["MARTLET_MUTANTS"] == "1" ? [.define("MUTANTS")] : []
 
-/// For speed: docs/decisions/0012-compiler-flags.md. `tools/mutants` and `tools/fuzz` build
-/// without, and so with the checks of exclusive access at run time.
-let isFast =
-    Context.environment["MARTLET_MUTANTS"] != "1" && Context.environment["MARTLET_CHECKED"] != "1"
+/// The modules that `tools/fuzz` instruments for libFuzzer and AddressSanitizer.
+let fuzzed: [String] =
+    Context.environment["MARTLET_FUZZED"]?.split(separator: ",").map(String.init) ?? []
+
+/// For speed: docs/decisions/0012-compiler-flags.md. `tools/mutants` builds without, and so with
+/// the checks of exclusive access at run time.
+let isFast = Context.environment["MARTLET_MUTANTS"] != "1"
 let fast: [SwiftSetting] =
     isFast
     ? [
@@ -177,7 +180,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "ExtremeValues": ["AgentCore", "Controllers", "Scheduler", "TestSupport"],
     "Fairness": ["Fairness"],
     "FieldManagement": ["FieldManagement", "Kinds"],
-    "FuzzTargets": ["FuzzTargets", "ObjectFuzzTargets"],
+    "FuzzTargets": ["FuzzTargets", "NetworkFuzzTargets", "ObjectFuzzTargets"],
     "HTTP": ["PKI", "TestSupport"],
     "History": ["History"],
     "HostState": ["HostState", "TestSupport"],
@@ -209,6 +212,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
 let tools: [Target] = [
     program("martlet", "Sources/Programs/martlet", ["CJemalloc", "CLI"], isStandalone: true),
     library("TestSupport", "Tests/TestSupport", ["LocalStore"]),
+    library("NetworkFuzzTargets", "fuzz/NetworkFuzzTargets", ["ClusterDNS", "Ingress"]),
     library("ObjectFuzzTargets", "fuzz/ObjectFuzzTargets", ["CEL", "FieldManagement"]),
     library("Simulator", "fuzz/Simulator", ["ReplicaCore"]),
     library("FuzzTargets", "fuzz/Targets", ["Backup", "Bolt", "EtcdMessages", "ReplicaCore"]),
@@ -268,6 +272,7 @@ let cTargets: [Target] = [
 /// Modules that no request, packet or pod start spends time in, and tests other than those that
 /// generate heavy load, take longer to optimize than to run.
 func settings(_ name: String) -> [SwiftSetting] {
+    if fuzzed.contains(name) { return house + [.unsafeFlags(["-O", "-sanitize=fuzzer,address"])] }
     let cold: Set<String> = [
         "CLI", "Hosts", "Supervisor", "Dashboard", "CRIClient",
     ]
@@ -302,6 +307,24 @@ let testTargets: [Target] = tests.map { name, dependencies in
         exclude: name == "Objects" ? ["Golden"] : [], swiftSettings: settings(name + "Tests"))
 }
 
+func fuzzer(_ name: String, _ properties: String, define: String) -> Target {
+    .executableTarget(
+        name: name, dependencies: ["CFuzzer", .byName(name: properties)],
+        path: "fuzz/LibFuzzer/Sources/\(name)", swiftSettings: house + [.define(define)],
+        // The default linker fails on the sanitizers' sections.
+        linkerSettings: [.unsafeFlags(["-sanitize=fuzzer,address", "-use-ld=lld"])])
+}
+
+let fuzzers: [Target] =
+    fuzzed.isEmpty
+    ? []
+    : [
+        .target(name: "CFuzzer", path: "fuzz/LibFuzzer/Sources/CFuzzer"),
+        fuzzer("fuzz-decoders", "FuzzTargets", define: "DECODERS"),
+        fuzzer("fuzz-objects", "ObjectFuzzTargets", define: "OBJECTS"),
+        fuzzer("fuzz-network", "NetworkFuzzTargets", define: "NETWORK"),
+    ]
+
 let package = Package(
     name: "martlet",
     products: [
@@ -328,7 +351,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log.git", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-collections.git", from: "1.6.0"),
     ],
-    targets: cTargets + libraryTargets + tools + testTargets
+    targets: cTargets + libraryTargets + tools + fuzzers + testTargets
 )
 
 // MARTLET_TESTS=Objects,Scheduler builds only those test targets and what they import.

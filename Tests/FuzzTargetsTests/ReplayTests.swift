@@ -1,6 +1,7 @@
 import Basics
 import FuzzTargets
 import Glibc
+import NetworkFuzzTargets
 import ObjectFuzzTargets
 import Testing
 
@@ -21,6 +22,14 @@ import Testing
         #expect(!corpus.isEmpty)
         let failures: [Bytes] = try Self.lines(of: "fuzz/FailCases/\(target.rawValue).hex")
         for input in corpus + failures + [[]] { target.run(input) }
+    }
+
+    @Test(arguments: NetworkFuzzTarget.allCases)
+    func networkInputs(target: NetworkFuzzTarget) async throws {
+        let corpus: [Bytes] = try Self.lines(of: "fuzz/Corpus/\(target.rawValue).hex")
+        #expect(!corpus.isEmpty)
+        let failures: [Bytes] = try Self.lines(of: "fuzz/FailCases/\(target.rawValue).hex")
+        for input in corpus + failures + [[]] { await target.run(input) }
     }
 
     @Test(arguments: FuzzTarget.allCases) func randomBytes(target: FuzzTarget) {

@@ -1,12 +1,12 @@
 import Basics
 import HTTP
-import NIOCore
+package import NIOCore
 
 /// SPDY/3.1 as Kubernetes uses it: without flow control, settings or priorities.
 ///
 /// One task receives, opens and accepts streams. Any task may send.
-final class SPDYConnection: Sendable {
-    enum Event {
+package final class SPDYConnection: Sendable {
+    package enum Event: Equatable, Sendable {
         case opened(UInt32, headers: [String: String])
         case accepted(UInt32)
         case data(UInt32, ByteBuffer)
@@ -36,13 +36,13 @@ final class SPDYConnection: Sendable {
     private let partial: Locked<ByteBuffer> = Locked(ByteBuffer())
     private let hasSentHeaders: Locked<Bool> = Locked(false)
 
-    init(_ stream: any DuplexStream, isServer: Bool) {
+    package init(_ stream: any DuplexStream, isServer: Bool) {
         self.stream = stream
         self.isServer = isServer
     }
 
     /// Returns nil when the peer announces that it closes, and throws when it just does.
-    func receive() async throws -> Event? {
+    package func receive() async throws -> Event? {
         while true {
             let rest: Remainder = remainder.withLock { $0 }
             if rest.length > 0 {

@@ -3,7 +3,7 @@ import Documents
 import NIOCore
 
 /// The `channel.k8s.io` subprotocols: each message starts with the number of its channel.
-final class WebSocketChannels: ClientChannels {
+package final class WebSocketChannels: ClientChannels {
     static let subprotocols: [String] = ["v5.", "v4.", "v4.base64.", "", "base64."].map {
         $0 + "channel.k8s.io"
     }
@@ -16,12 +16,12 @@ final class WebSocketChannels: ClientChannels {
     /// The digits of an incomplete base64 group.
     private let digits: Locked<ByteBuffer> = Locked(ByteBuffer())
 
-    init(_ stream: any DuplexStream, subprotocol: String) {
+    package init(_ stream: any DuplexStream, subprotocol: String) {
         socket = WebSocket(stream)
         isBase64 = subprotocol.hasSuffix("base64.channel.k8s.io")
     }
 
-    func receive() async throws -> ChannelMessage? {
+    package func receive() async throws -> ChannelMessage? {
         while let part = try await socket.receive(upTo: ByteStream.chunkBytes) {
             var bytes: ByteBuffer = part.bytes
             if part.startsMessage, let first = bytes.readInteger(as: UInt8.self) {
@@ -37,7 +37,7 @@ final class WebSocketChannels: ClientChannels {
         return nil
     }
 
-    func send(_ message: ChannelMessage) async throws {
+    package func send(_ message: ChannelMessage) async throws {
         guard let bytes = message.bytes else { return }
         if isBase64 {
             let prefix = String(UnicodeScalar(message.channel &+ UInt8(ascii: "0")))

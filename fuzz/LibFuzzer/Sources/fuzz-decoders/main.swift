@@ -2,10 +2,14 @@ import Basics
 import CFuzzer
 import Glibc
 
-// This file is also the main file of fuzz-objects.
+// This file is also the main file of fuzz-objects and fuzz-network.
 #if OBJECTS
     import ObjectFuzzTargets
     typealias FuzzTarget = ObjectFuzzTarget
+#elseif NETWORK
+    import Dispatch
+    import NetworkFuzzTargets
+    typealias FuzzTarget = NetworkFuzzTarget
 #else
     import FuzzTargets
 #endif
@@ -28,7 +32,17 @@ unsafe chosen = target
 /// What libFuzzer's own `main`, which is linked but not used, asks for.
 @_cdecl("LLVMFuzzerTestOneInput")
 func testOneInput(_ data: UnsafePointer<UInt8>?, _ size: Int) -> CInt {
-    unsafe chosen.run(Bytes(UnsafeBufferPointer(start: data, count: size)))
+    let (target, input) = unsafe (chosen, Bytes(UnsafeBufferPointer(start: data, count: size)))
+    #if NETWORK
+        let done = DispatchSemaphore(value: 0)
+        Task.immediate {
+            await target.run(input)
+            done.signal()
+        }
+        done.wait()
+    #else
+        target.run(input)
+    #endif
     return 0
 }
 

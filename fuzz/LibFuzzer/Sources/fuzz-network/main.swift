@@ -1,0 +1,1 @@
+../fuzz-decoders/main.swift
