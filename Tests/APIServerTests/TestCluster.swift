@@ -1,4 +1,5 @@
 import APIServer
+import Audit
 import Basics
 import Documents
 import HTTP
@@ -14,10 +15,11 @@ final class TestCluster: Sendable {
     let server: APIServer
     private let handler: any HTTPHandler
 
-    init(serviceRange: String = "10.96.0.0/16") async throws {
+    init(serviceRange: String = "10.96.0.0/16", auditLog: AuditLog? = nil) async throws {
         store = try KeyspaceStore()
         var options = APIServer.Options()
         options.serviceRange = serviceRange
+        options.auditLog = auditLog
         server = APIServer(store: store, options: options)
         handler = server.handler
         try await server.bootstrap()

@@ -1,3 +1,4 @@
+import CEL
 import CustomSchemas
 import Documents
 import Objects
@@ -126,5 +127,41 @@ private func definitionErrors(_ schema: String) throws -> String {
         let json = try yaml("{a.b: 2, c: [{t: a, v: 1}, {t: b, v: 2, w: 2}]}")
         #expect(JSONPath(text)?.first(in: json) == 2)
         #expect(JSONPath(text + "[") == nil)
+    }
+
+    @Test func keywordsAndRulesShareTheBudgetForPatterns() throws {
+        let json = try root(
+            "type: string, maxLength: 9, pattern: 'a{600}', "
+                + "x-validations: [{rule: \"self.matches('b{600}')\"}]")
+        for (limit, isRefused) in [(1000, true), (2000, false)] {
+            let found = ValidatedField.errors(in: json) {
+                SchemaNode(root: json, patterns: PatternPool(instructionsMax: limit))
+                    .checkDefinition($0, hasStatus: false)
+            }
+            #expect("\(found)".contains("more than 1000 instructions") == isRefused)
+            #expect(found.isEmpty != isRefused)
+        }
+    }
+
+    @Test func aPatternFromTheObjectIsCharged() throws {
+        let schema = "type: array, items: {type: string}, x-validations: [{rule: \"RULE\"}]"
+            .replacing("RULE", with: "self.all(p, !'1'.matches(p))")
+        #expect(try errors(schema, "[a, b]").isEmpty)
+        let environment = CELEnvironment(variables: ["p": .string])
+        var cost: UInt64 = 0
+        _ = try environment.compile("'1'.matches(p)").evaluate(cost: &cost) { _ in
+            .string("(abcdefghij){1000}")
+        }
+        #expect(cost > 1000)
+    }
+
+    @Test func alternativesAndEnumerationsAreBounded() throws {
+        let names = (0..<2000).map { "name\($0)" }.joined(separator: ", ")
+        let enumeration = "type: string, enum: [\(names)]"
+        #expect(try errors(enumeration, "name1999").isEmpty)
+        #expect((4096..<5000).contains(try errors(enumeration, "other").utf8.count))
+        let all = Array(repeating: "{minLength: 1}", count: 400).joined(separator: ", ")
+        let long = String(repeating: "x", count: 1 << 20)
+        #expect(try errors("type: string, allOf: [\(all)]", long).contains("5000000 steps"))
     }
 }

@@ -70,4 +70,31 @@ struct HistoryTests {
         #expect(entry?.author(of: pod)?.user == "ada")
         #expect(entry?.author(of: lease) == nil)
     }
+
+    @Test func limitsHoldForAllDocumentsTogether() throws {
+        let row = Array(repeating: "*a", count: 1000).joined(separator: ",")
+        let one =
+            "apiVersion: v1\nkind: A\nmetadata: {name: a}\n"
+            + "a: &a \(String(repeating: "x", count: 2000))\nb: [\(row)]\n"
+        #expect(try Manifests.parse(Bytes(one.utf8)).count == 1)
+        for (text, reason) in [
+            ("\(one)---\n\(one)", "excessive aliasing"),
+            (String(repeating: "---\n", count: 100_001), "100000 documents"),
+            (String(repeating: "{}", count: 100_002), "100000 documents"),
+        ] {
+            let error = #expect(throws: APIError.self) { try Manifests.parse(Bytes(text.utf8)) }
+            #expect(error?.code == 400 && error?.message.contains(reason) == true)
+        }
+    }
+
+    @Test func pathsDoNotMultiplyALongKey() {
+        func document(_ value: JSON) -> JSON {
+            var json: JSON = ["same": 1]
+            let key = String(repeating: "k", count: 100_000)
+            json.set(.array(Array(repeating: value, count: 1000)), at: "spec", key)
+            return json
+        }
+        let changes = FieldChange.between(document(0), document(1))
+        #expect(changes.map(\.path) == ["spec"] && changes[0].after == document(1)["spec"])
+    }
 }

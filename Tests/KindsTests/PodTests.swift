@@ -87,4 +87,72 @@ import Testing
                 "spec.ephemeralContainers"
             ])
     }
+
+    private static let armor = "container.apparmor.security.beta.kubernetes.io/"
+
+    private func annotated(_ annotation: String, container: String = "tty: true") throws -> JSON {
+        try create(
+            .pod,
+            "metadata: {annotations: {\(annotation)}}\n"
+                + "spec: {nodeName: a, containers: [{name: c, image: x, \(container)}]}")
+    }
+
+    @Test(arguments: [armor + "c", "kubernetes.io/config.mirror"], [Subresource.none, .status])
+    func someAnnotationsAreFixed(_ key: String, _ part: Subresource) throws {
+        let (plain, marked) = (try annotated("a: b"), try annotated("\(key): runtime/default"))
+        for (old, value) in [(plain, "unconfined"), (marked, "unconfined"), (marked, JSON?.none)] {
+            let fields = try rejectedFields {
+                try update(.pod, old, part) { $0.set(value, at: "metadata", "annotations", key) }
+            }
+            #expect(fields == ["metadata.annotations[\(key)]"])
+        }
+    }
+
+    @Test func profileAnnotationsAgreeWithTheirFields() throws {
+        let container = try annotated(Self.armor + "c: localhost/p").path("spec", "containers")?[0]
+        #expect(
+            container?.path("securityContext", "appArmorProfile") == [
+                "type": "Localhost", "localhostProfile": "p",
+            ])
+        for annotation in [
+            Self.armor + "other: unconfined", Self.armor + "c: strict",
+            "seccomp.security.alpha.kubernetes.io/pod: localhost/../p",
+            "scheduler.alpha.kubernetes.io/tolerations: word",
+        ] {
+            #expect(try rejectedFields { try annotated(annotation) }.count == 1)
+        }
+        for (prefix, field) in [
+            (Self.armor, "appArmorProfile"),
+            ("container.seccomp.security.alpha.kubernetes.io/", "seccompProfile"),
+        ] {
+            let context = "securityContext: {\(field): {type: RuntimeDefault}}"
+            #expect(
+                try rejectedFields { try annotated(prefix + "c: unconfined", container: context) }
+                    == ["spec.containers[0].securityContext.\(field).type"])
+        }
+    }
+
+    @Test func aMirrorPodIsNotResizedOrDebugged() throws {
+        let key = "kubernetes.io/config.mirror: x"
+        let old = try annotated(key, container: "resources: {requests: {cpu: 1}}")
+        var new = try annotated(key, container: "resources: {requests: {cpu: 2}}")
+        new.set([["name": "debug", "image": "x"]], at: "spec", "ephemeralContainers")
+        for part in [Subresource.resize, .ephemeralContainers] {
+            #expect(try rejectedFields { try update(.pod, old, part) { $0 = new } } == ["spec"])
+        }
+    }
+
+    @Test func aStatusMustFitItsPod() throws {
+        let old = try pod("nodeName: a")
+        let changes: [(String, JSON, String)] = [
+            ("qosClass", "Guaranteed", ""), ("nominatedNodeName", "b", ""),
+            ("resourceClaimStatuses", [["name": "r"]], "[0].name"),
+        ]
+        for (key, value, rest) in changes {
+            let fields = try rejectedFields {
+                try update(.pod, old, .status) { $0.set(value, at: "status", key) }
+            }
+            #expect(fields == ["status.\(key)\(rest)"])
+        }
+    }
 }

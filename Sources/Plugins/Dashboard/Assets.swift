@@ -13,6 +13,9 @@ enum Assets {
         "xterm-lib": "/usr/share/nodejs/xterm/lib",
     ]
 
+    /// Built once, because it reads a whole folder and anyone may ask for it.
+    private static let xtermModules: Locked<Bytes?> = Locked(nil)
+
     /// An installation at any prefix, the checkout that holds the binary, or the one that built it.
     static let folder: String? = {
         func ancestor(_ path: String, _ levels: Int) -> String {
@@ -40,8 +43,12 @@ enum Assets {
             return Files.exists(own) ? own : libraries[name] ?? own
         }
         if path == "vendor/xterm-modules.js" {
+            if let known: Bytes = xtermModules.withLock({ $0 }) { return (type, known) }
             let table: String = modules(in: library("xterm-lib"), "")
-            return table.isEmpty ? nil : (type, Bytes("window.xtermModules = {\n\(table)};".utf8))
+            guard !table.isEmpty else { return nil }
+            let script = Bytes("window.xtermModules = {\n\(table)};".utf8)
+            xtermModules.withLock { $0 = script }
+            return (type, script)
         }
         var file: String = folder + "/" + path
         if parts.count > 2, parts[0] == "vendor" {

@@ -15,6 +15,11 @@ public struct DashboardService: Sendable {
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "
         + "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
+    /// Any user may ask for a link, and each one is a write to the store.
+    private static let linksPerMinuteMax: Int = 60
+
+    /// By tenant, since the start of the current minute.
+    private let links: Locked<(since: MonotonicTime, counts: [String: Int])> = Locked((.now(), [:]))
     private let sessions: Sessions
     private let report: StoreReport
     private let authorizer: any Authorizer
@@ -89,6 +94,7 @@ public struct DashboardService: Sendable {
     private func call(_ request: HTTPRequest) async throws -> JSON {
         let head: HTTPRequestHead = request.head
         guard !head.isCrossSite else { throw APIError.forbidden("cross-site requests are refused") }
+        if request.isTooLarge { throw APIError.tooLarge() }
         let token: String? = head.headers.first("authorization").map { String($0.dropFirst(7)) }
         switch (head.method, head.path) {
         case ("POST", "/dashboard/api/links"):
@@ -100,6 +106,7 @@ public struct DashboardService: Sendable {
             try requireFiles()
             let hasCertificate: Bool = head.peer?.commonName.isEmpty == false
             guard hasCertificate || token != nil else { throw APIError.unauthorized }
+            try countLink(for: user)
             let code: String = try await sessions.makeLink(
                 user, token: hasCertificate ? nil : token)
             return ["code": .string(code), "seconds": .integer(Sessions.Grant.link.seconds)]
@@ -120,6 +127,18 @@ public struct DashboardService: Sendable {
             return try await head.path.hasSuffix("sizes") ? report.sizes() : report.status()
         default: throw APIError.unknownPath
         }
+    }
+
+    private func countLink(for user: UserInfo) throws(APIError) {
+        if user.isMaster { return }
+        let count: Int = links.withLock { links in
+            let now: MonotonicTime = .now()
+            if now.milliseconds(since: links.since) >= 60_000 { links = (now, [:]) }
+            links.counts[user.tenant, default: 0] += 1
+            return links.counts[user.tenant, default: 0]
+        }
+        guard count > Self.linksPerMinuteMax else { return }
+        throw .tooManyRequests("too many sign-in links; wait a minute", retryAfterSeconds: 60)
     }
 
     private func signedInUser(_ head: HTTPRequestHead) async throws -> UserInfo {

@@ -57,18 +57,17 @@ public struct StoreReport: Sendable {
         return json
     }
 
-    /// Reads every object, a page at a time.
+    /// Reads every object, a few at a time.
     func sizes() async throws -> JSON {
         var items: [JSON] = []
         for kind in Kinds.all {
-            var request = RangeRequest(kind.prefix(), limit: 1000)
-            request.isSerializable = true
+            var request = RangeRequest(kind.prefix(), limit: 10_000)
+            (request.isSerializable, request.keysOnly) = (true, true)
             var (count, bytes): (Int, Int) = (0, 0)
             while true {
-                try Task.checkCancellation()
                 let page: RangeResponse = try await store.range(request)
                 count += page.keyValues.count
-                for item in page.keyValues { bytes += item.key.count + item.value.count }
+                bytes += try await size(of: page.keyValues.map(\.key))
                 guard page.more, let last: KeyValue = page.keyValues.last else { break }
                 request.range.start = last.key + [0]
             }
@@ -79,6 +78,23 @@ public struct StoreReport: Sendable {
             ])
         }
         return ["items": .array(items)]
+    }
+
+    /// Of neighbouring keys with their values, each of which may be over a megabyte.
+    private func size(of keys: [Bytes]) async throws -> Int {
+        let step: Int = 32
+        var bytes: Int = 0
+        for start in stride(from: 0, to: keys.count, by: step) {
+            try Task.checkCancellation()
+            let end: Bytes = keys[min(start + step, keys.count) - 1] + [0]
+            var request = RangeRequest(
+                KeyRange(start: keys[start], end: .before(end)), limit: Int64(step))
+            request.isSerializable = true
+            for item in try await store.range(request).keyValues {
+                bytes += item.key.count + item.value.count
+            }
+        }
+        return bytes
     }
 
     private func snapshots(in folder: String, clusterID: UInt64) -> JSON {

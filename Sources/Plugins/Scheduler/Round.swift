@@ -21,6 +21,8 @@ struct Round {
         var current: PolicyV1.PodDisruptionBudget
     }
 
+    static let effortMax: Int = 500_000
+
     let view: ClusterView
     let now: WallTime
     var random: SeededRandom
@@ -48,7 +50,9 @@ struct Round {
         random = context.random
     }
 
-    var isFull: Bool { plan.writes.count >= 500 || plan.byteCount >= 1 << 20 || effort >= 500_000 }
+    var isFull: Bool {
+        plan.writes.count >= 500 || plan.byteCount >= 1 << 20 || effort >= Self.effortMax
+    }
 
     // MARK: Pending pods
 

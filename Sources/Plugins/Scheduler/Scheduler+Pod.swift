@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Kinds
 import Objects
+import PodRules
 import Reconciling
 import Views
 
@@ -28,6 +29,11 @@ extension Scheduler {
         guard typed.spec.schedulingGates.isEmpty else {
             return explain(pod, .gated, "The pod has scheduling gates", &round)
         }
+        if let excess: String = needs.rules.size.excess {
+            // Not `Unschedulable`, for which an autoscaler would add nodes in vain.
+            return explain(pod, .error, "The pod exceeds a limit: \(excess)", &round)
+        }
+        if needs.rules.size.isCostly { round.effort += Round.effortMax / 16 }
         let sharesClaim: Bool = needs.footprint.claims.contains {
             round.taken.contains(.init(.persistentVolumeClaim, namespace: pod.namespace, name: $0))
         }

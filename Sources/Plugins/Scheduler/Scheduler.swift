@@ -3,6 +3,7 @@ import Documents
 import Kinds
 public import ObjectCache
 public import Objects
+import PodRules
 public import Reconciling
 import ViewRules
 import Views
@@ -36,6 +37,8 @@ public struct Scheduler: Reconciler {
     private var metrics: SchedulerMetrics?
     /// The pods that the last plan wrote: with their new message, or nil if it bound them.
     var written: [(pod: ObjectReference, message: String?)] = []
+    /// Placed pods whose affinity terms are not applied, with the reason, until it is recorded.
+    private var ignoredTerms: [ObjectReference: String] = [:]
     private var nominations: [ObjectReference: String] = [:]
     private var templates: [Footprint: PodNeeds] = [:]
     private var footprints: FootprintCache = FootprintCache()
@@ -75,7 +78,7 @@ public struct Scheduler: Reconciler {
         case .persistentVolume, .persistentVolumeClaim, .storageClass: pending.fire(.storage)
         default: return
         }
-        if pending.hasWork { dirty.mark(Self.key) }
+        if pending.hasWork || !ignoredTerms.isEmpty { dirty.mark(Self.key) }
     }
 
     private mutating func observePlaced(_ change: Change) {
@@ -90,10 +93,25 @@ public struct Scheduler: Reconciler {
         if let new {
             cluster.add(new.footprint, to: new.node)
             pending.fire(.neighbours)
+            if old == nil { noteIgnoredTerms(of: change.latest, new.footprint) }
         }
         if let old {
             cluster.remove(old.footprint, from: old.node)
             pending.fire(.room)
+        }
+    }
+
+    /// A pod that names its node is placed without having met the scheduler's limits.
+    private mutating func noteIgnoredTerms(of pod: Object, _ footprint: Footprint) {
+        guard pod.spec["affinity"] != nil else { return }
+        if let excess: String = PlacementSize(podSpec: pod.spec).affinityExcess {
+            ignoredTerms[ObjectReference(pod)] = "The terms do not affect other pods: \(excess)"
+        } else if cluster.carried.isConfined(pod.namespace),
+            !footprint.terms.allSatisfy(\.isLocal)
+        {
+            ignoredTerms[ObjectReference(pod)] =
+                "The terms do not affect pods of other namespaces: this namespace has more than "
+                + "\(CarriedTerms.foreignMax) different terms that select other namespaces"
         }
     }
 
@@ -151,6 +169,11 @@ public struct Scheduler: Reconciler {
         var round = Round(context)
         retryFailedWrites(round)
         collectAnswers(&round)
+        for (reference, reason) in ignoredTerms {
+            guard let pod: Object = round.view[reference] else { continue }
+            round.plan.record(EventRecord(.warning, "AffinityIgnored", reason, about: pod))
+        }
+        ignoredTerms = [:]
         pending.wake(now: round.now)
         reserveRoom(&round)
         while !round.isFull, let (reference, needs) = pending.take() {

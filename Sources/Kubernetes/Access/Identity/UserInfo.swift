@@ -55,6 +55,12 @@ public struct UserInfo: Sendable, Hashable {
         return (String(parts[0]), String(parts[1]))
     }
 
+    /// Whom a budget is counted for. The ServiceAccounts of a namespace share one, because
+    /// whoever may create them can have any number.
+    public var tenant: String {
+        serviceAccount.map { "system:serviceaccounts:" + $0.namespace } ?? name
+    }
+
     /// The `authentication.k8s.io/v1` form.
     public var json: JSON {
         var user = AuthenticationV1.UserInfo()

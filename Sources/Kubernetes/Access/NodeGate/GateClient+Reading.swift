@@ -60,7 +60,10 @@ extension GateClient {
         }
         for freshness in [ObjectCache.Freshness.local, .current] {
             for cached in try await cache.list(selector, freshness).objects {
-                guard let user = cached.object else { continue }
+                // A mirror pod never runs, so it needs nothing.
+                guard let user = cached.object,
+                    user.kind != .pod || StaticPod.mirrored(by: user) == nil
+                else { continue }
                 if Self.names(of: reference.kind, in: user).contains(reference.name) { return }
             }
         }

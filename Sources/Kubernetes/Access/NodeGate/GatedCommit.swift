@@ -140,6 +140,11 @@ struct GatedCommit {
         var json: JSON = isStatusOnly ? old.json : checked
         // The status keeps its spelling: clients write again while theirs differs from it.
         json["status"] = sent["status"]
+        // These are not the agent's to write, and it need not know or repeat them.
+        for key in ["qosClass", "resourceClaimStatuses", "extendedResourceClaimStatus"]
+        where kind == .pod && json["status"]?[key] != old.status[key] {
+            json.set(old.status[key], at: "status", key)
+        }
         return .replace(old, with: json)
     }
 

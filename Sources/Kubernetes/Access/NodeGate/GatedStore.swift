@@ -55,6 +55,11 @@ public final class GatedStore: Store {
         case .everything: return try await store.range(request)
         case .ifReferenced(let reference):
             try await client.require(reference, cache)
+            // An earlier value may belong to another namespace of the same name.
+            if request.revision > 0 {
+                let present: Int64? = try await store.modRevision(of: request.range)
+                guard let present, present <= request.revision else { throw .permissionDenied }
+            }
             return try await store.range(request)
         case .podSummaries:
             var response: RangeResponse = try await store.range(request)

@@ -2,9 +2,20 @@ import Basics
 import ObjectCache
 import Store
 
-/// A watch on one object that ends when the client no longer needs the object.
+extension Store {
+    /// When a single key was last written; nil if it does not exist now.
+    func modRevision(of key: KeyRange) async throws(StoreError) -> Int64? {
+        var request = RangeRequest(key)
+        request.keysOnly = true
+        return try await range(request).keyValues.first?.modRevision
+    }
+}
+
+/// A watch on one object that ends when the client no longer needs the object. It shows only the
+/// present value: changes that have been overwritten are skipped, and previous values left out.
 final class ReferencedWatch: WatchStream {
     private let watch: any WatchStream
+    private let key: KeyRange
     private let client: GateClient
     private let reference: GateClient.Reference
     private let cache: ObjectCache
@@ -13,7 +24,10 @@ final class ReferencedWatch: WatchStream {
         _ request: WatchRequest, _ client: GateClient, _ reference: GateClient.Reference,
         _ cache: ObjectCache
     ) {
-        watch = cache.store.watch(request)
+        var plain: WatchRequest = request
+        plain.wantsPrevious = false
+        watch = cache.store.watch(plain)
+        key = request.range
         self.client = client
         self.reference = reference
         self.cache = cache
@@ -23,8 +37,13 @@ final class ReferencedWatch: WatchStream {
         Task {
             do throws(StoreError) {
                 try await client.require(reference, cache)
-                let batch: WatchBatch = try await watch.next(bytesMax: bytesMax)
-                if !batch.events.isEmpty { try await client.require(reference, cache) }
+                var batch: WatchBatch = try await watch.next(bytesMax: bytesMax)
+                if let last: Event = batch.events.last {
+                    let present: Int64? = try await cache.store.modRevision(of: key)
+                    try await client.require(reference, cache)
+                    let shown: Int64? = last.kind == .put ? last.keyValue.modRevision : nil
+                    batch.events = shown == present ? [last] : []
+                }
                 done(.success(batch))
             } catch {
                 watch.cancel()

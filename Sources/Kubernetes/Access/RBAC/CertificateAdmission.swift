@@ -49,6 +49,14 @@ struct CertificateAdmission: MutatingAdmission, ValidatingAdmission {
             let fault = FieldError(.invalid, "spec.request", "Invalid value: \(error)")
             throw .invalid(request.kind, request.name, [fault])
         }
+        let nodeSigners: [String] = [
+            "kubernetes.io/kubelet-serving", "kubernetes.io/kube-apiserver-client-kubelet",
+        ]
+        if request.user.nodeName != nil, nodeSigners.contains(spec.signerName),
+            parsed.commonName != request.user.name
+        {
+            throw request.forbidden("a node may only ask for CN=\(request.user.name)")
+        }
         if spec.signerName == "kubernetes.io/kube-apiserver-client",
             parsed.organizations.contains(UserInfo.mastersGroup)
         {

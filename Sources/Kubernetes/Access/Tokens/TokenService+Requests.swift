@@ -94,6 +94,9 @@ extension TokenService {
             let pod = try await session.object(.pod, namespace: namespace, name: reference.name),
             pod.uid == reference.uid, CoreV1.Pod(pod).spec.nodeName == node
         else { throw .forbidden("node \"\(node)\" may only request tokens bound to its own pods") }
+        guard spec.audiences.count == 1 else {
+            throw .forbidden("a node may request a token for only one audience")
+        }
         let sources = CoreV1.Pod(pod).spec.volumes.flatMap { $0.projected.sources }
         let wanted: Set<String> = Set(sources.map { $0.serviceAccountToken.audience })
         for audience in spec.audiences

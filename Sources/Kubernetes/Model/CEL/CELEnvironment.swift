@@ -18,6 +18,8 @@ public struct CELEnvironment: Sendable {
     public var checking: Checking = .kubernetes
     /// Allows `cel.bind(name, value, body)`, as device selectors do.
     public var allowsBindings: Bool = false
+    /// Compiles constant patterns. Copies of an environment share it.
+    public var patterns: PatternPool = PatternPool()
 
     public init(variables: [String: CELType] = [:]) { self.variables = variables }
 

@@ -24,6 +24,8 @@ public struct CELCompileError: Error, Sendable, CustomStringConvertible {
         let scalars: [Unicode.Scalar] = Array(source.unicodeScalars)
         var lines: [String] = []
         for issue in issues.prefix(20).sorted(by: { $0.offset < $1.offset }) {
+            // Each issue repeats its line, which may be the whole expression.
+            if lines.reduce(0, { $0 + $1.utf8.count }) > 4096 { break }
             let before: ArraySlice<Unicode.Scalar> = scalars.prefix(issue.offset)
             let start: Int = (before.lastIndex(of: "\n") ?? -1) + 1
             let line: Int = before.count(where: { $0 == "\n" }) + 1

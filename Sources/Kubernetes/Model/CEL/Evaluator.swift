@@ -1,4 +1,5 @@
 import Basics
+import RE2
 
 /// Evaluates a checked expression within a cost limit.
 struct Evaluator {
@@ -6,6 +7,8 @@ struct Evaluator {
     let variable: (String) throws -> CELValue?
     var cost: UInt64 = 0
     var locals: [CELValue] = []
+    /// A loop mostly searches with one pattern.
+    var lastPattern: RegularExpression?
 
     mutating func charge(_ amount: UInt64) throws {
         cost = cost.saturatingAdd(amount)
@@ -97,11 +100,25 @@ struct Evaluator {
         for child in node.children { arguments.append(try evaluate(child)) }
         for overload in overloads where overload.accepts(arguments) {
             try charge(overload.cost.before(arguments))
-            let result: CELValue = try overload.body(arguments)
+            let result: CELValue =
+                try overload.search?(compile(arguments[1].text), arguments)
+                ?? overload.body(arguments)
             try charge(overload.cost.after(result))
             return try result.withinLimits()
         }
         throw CELError.noOverload
+    }
+
+    /// A pattern that is only known now costs 1 for ten instructions.
+    private mutating func compile(_ pattern: String) throws -> RegularExpression {
+        if let lastPattern, lastPattern.pattern.utf8.elementsEqual(pattern.utf8) {
+            return lastPattern
+        }
+        let pool = PatternPool()
+        let compiled: Result<RegularExpression, any Error> = Result { try pool.compile(pattern) }
+        try charge(UInt64(pool.instructions / 10))
+        lastPattern = try? compiled.get()
+        return try compiled.get()
     }
 
     private mutating func entry(_ node: Node, isOptional: Bool) throws -> CELValue? {

@@ -19,6 +19,8 @@ final class Constraints: Sendable {
     let format: StringFormat?
     let pattern: Pattern?
     let allowed: [JSON]
+    /// The same values, if they are too many to search one by one.
+    private let allowedSet: Set<JSON>?
     let required: [String]
     let minimum: Bound?
     let maximum: Bound?
@@ -32,7 +34,7 @@ final class Constraints: Sendable {
     let oneOf: [SchemaNode]
     let not: SchemaNode?
 
-    init?(_ json: JSON, patterns: Pattern.Pool) {
+    init?(_ json: JSON, patterns: PatternPool) {
         guard json.objectValue?.keys.contains(where: Self.keywords.contains) == true else {
             return nil
         }
@@ -44,8 +46,9 @@ final class Constraints: Sendable {
         }
         formatName = json["format"]?.stringValue ?? ""
         format = StringFormat(formatName)
-        pattern = json["pattern"]?.stringValue.map { patterns.pattern($0) }
+        pattern = json["pattern"]?.stringValue.map { Pattern($0, patterns) }
         allowed = json["enum"]?.elements ?? []
+        allowedSet = allowed.count > 16 ? Set(allowed) : nil
         required = json.strings("required")
         minimum = bound("minimum", "exclusiveMinimum")
         maximum = bound("maximum", "exclusiveMaximum")
@@ -59,26 +62,25 @@ final class Constraints: Sendable {
         oneOf = nodes("oneOf")
         not = json["not"].map { SchemaNode($0, patterns: patterns) }
     }
+
+    func allows(_ value: JSON) -> Bool {
+        allowedSet?.contains(value) ?? (allowed.isEmpty || allowed.contains(value))
+    }
 }
 
 struct Pattern: Sendable {
-    /// Lets the nodes of one schema share equal patterns.
-    final class Pool {
-        private var known: [ExactString: Pattern] = [:]
-
-        func pattern(_ text: String) -> Pattern {
-            let pattern: Pattern = known[ExactString(text)] ?? Pattern(text: text)
-            known[ExactString(text)] = pattern
-            return pattern
-        }
-    }
-
     typealias Compiled = Result<RegularExpression, any Error>
 
     let text: String
+    private let pool: PatternPool
     private let cache: Lazy<Compiled> = Lazy()
 
-    var compiled: Compiled { cache.value { Result { try RegularExpression(text) } } }
+    init(_ text: String, _ pool: PatternPool) {
+        self.text = text
+        self.pool = pool
+    }
+
+    var compiled: Compiled { cache.value { Result { try pool.compile(text) } } }
 
     func matches(_ value: String) -> Bool { (try? compiled.get())?.matches(value) ?? false }
 }

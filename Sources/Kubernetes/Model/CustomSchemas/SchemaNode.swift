@@ -1,3 +1,4 @@
+public import CEL
 public import Documents
 public import Objects
 
@@ -25,11 +26,12 @@ public final class SchemaNode: StructuralSchema {
     let constraints: Constraints?
     let rules: [ValidationRule]
 
-    public convenience init(root json: JSON) {
-        self.init(json, isRoot: true, patterns: Pattern.Pool())
+    /// `patterns` compiles the regular expressions of all keywords and rules.
+    public convenience init(root json: JSON, patterns: PatternPool = PatternPool()) {
+        self.init(json, isRoot: true, patterns: patterns)
     }
 
-    init(_ json: JSON, isRoot: Bool = false, patterns: Pattern.Pool) {
+    init(_ json: JSON, isRoot: Bool = false, patterns: PatternPool) {
         let type: ValueType? = json["type"]?.stringValue.flatMap { ValueType(rawValue: $0) }
         self.type = type
         isResource = isRoot || json["x-kubernetes-embedded-resource"] == true
@@ -50,7 +52,7 @@ public final class SchemaNode: StructuralSchema {
         self.element = element
         constraints = Constraints(json, patterns: patterns)
         let rules: [JSON] = json["x-kubernetes-validations"]?.elements ?? []
-        self.rules = rules.map { ValidationRule($0) }
+        self.rules = rules.map { ValidationRule($0, patterns: patterns) }
         containsRules =
             !rules.isEmpty || element?.containsRules == true
             || properties.values.contains { $0.containsRules }

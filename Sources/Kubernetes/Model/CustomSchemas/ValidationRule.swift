@@ -11,10 +11,12 @@ final class ValidationRule: Sendable {
 
     let json: JSON
     let hasOptionalOldSelf: Bool
+    private let patterns: PatternPool
     private let compiledRule: Lazy<Compiled> = Lazy()
     private let compiledMessage: Lazy<Compiled> = Lazy()
 
-    init(_ json: JSON) {
+    init(_ json: JSON, patterns: PatternPool) {
+        self.patterns = patterns
         self.json = json
         hasOptionalOldSelf = json["optionalOldSelf"] == true
     }
@@ -41,9 +43,10 @@ final class ValidationRule: Sendable {
         guard let type: CELType = node.celType else {
             return .failure(Problem(message: "rules need a schema that declares a type"))
         }
-        let environment = CELEnvironment(variables: [
+        var environment = CELEnvironment(variables: [
             "self": type, "oldSelf": hasOptionalOldSelf ? .optional(type) : type,
         ])
+        environment.patterns = patterns
         do {
             let program: CELProgram = try environment.compile(json[key]?.stringValue ?? "")
             if program.resultType == wanted { return .success(program) }

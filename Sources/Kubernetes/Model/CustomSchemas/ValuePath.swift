@@ -27,8 +27,8 @@ struct ValuePath {
         var text: String = ""
         for step in steps {
             switch step {
-            case .field(let name): text += text.isEmpty ? name : "." + name
-            case .key(let key): text += "[\(key)]"
+            case .field(let name): text += (text.isEmpty ? "" : ".") + InputLimits.shortened(name)
+            case .key(let key): text += "[\(InputLimits.shortened(key))]"
             case .index(let index): text += "[\(index)]"
             }
         }

@@ -13,6 +13,12 @@ extension SchemaNode {
     func validate(_ json: JSON, old: JSON?, budget: inout UInt64) -> [FieldError] {
         var values = ValueValidator()
         values.visit(json, old: old, self)
+        if values.steps > ValueValidator.stepsMax {
+            let notice: String =
+                "checking the object against its schema takes more than "
+                + "\(ValueValidator.stepsMax) steps"
+            return [.forbidden("<nil>", notice)]
+        }
         guard containsRules else { return values.errors }
         // Rules rely on the declared types and sizes.
         let blocking: [FieldError.Reason] = [
@@ -33,16 +39,27 @@ extension SchemaNode {
 
 /// Checks the OpenAPI keywords of a schema.
 private struct ValueValidator {
+    /// `allOf` and its relatives visit a value once for each alternative.
+    static let stepsMax: Int = 5_000_000
+    /// An error takes about as long as this many visits.
+    private static let errorSteps: Int = 20
+    private static let listedBytesMax: Int = 4096
+
     var path: ValuePath = ValuePath()
     var errors: [FieldError] = []
+    var steps: Int = 0
 
     mutating func visit(_ json: JSON, old: JSON?, _ node: SchemaNode) {
-        guard errors.count < ValidatedField.errorsMax, json != old else { return }
+        steps += 1
+        guard steps <= Self.stepsMax, errors.count < ValidatedField.errorsMax, json != old else {
+            return
+        }
         if json.isNull, node.isNullable { return }
         checkType(json, node)
         switch json {
         case .object(let object):
             if node.isResource, !path.isRoot { checkEmbedded(json) }
+            steps += object.count
             for member in object {
                 guard let child: SchemaNode = node.member(member.key) else { continue }
                 path.push(.field(member.key))
@@ -120,7 +137,9 @@ private struct ValueValidator {
         case .array(let items): checkCount(items.count, limits.items, of: "items")
         case .object(let object):
             checkCount(object.count, limits.members, of: "properties")
-            for name in limits.required where !object.contains(name) {
+            steps += limits.required.count
+            for name in limits.required
+            where errors.count < ValidatedField.errorsMax && !object.contains(name) {
                 errors.append(.required(path.appending(.field(name)).field))
             }
             if limits.forbidsOtherMembers, let name: String = object.keys.first {
@@ -128,17 +147,27 @@ private struct ValueValidator {
             }
         case .null, .bool: break
         }
-        if !limits.allowed.isEmpty, !limits.allowed.contains(json) {
-            let names: [String] = limits.allowed.map {
-                JSON.string($0.stringValue ?? $0.description).description
-            }
-            let text: String = "\(json): supported values: \(names.joined(separator: ", "))"
+        if !limits.allows(json) {
+            let text: String = "\(json): supported values: \(listed(limits.allowed))"
             errors.append(FieldError(.notSupported, path.field, "Unsupported value: " + text))
         }
         if !json.isNull { checkCombinations(json, limits) }
     }
 
+    private mutating func listed(_ values: [JSON]) -> String {
+        var text: String = ""
+        for value in values {
+            guard text.utf8.count < Self.listedBytesMax else { return text + ", ..." }
+            steps += 1
+            if !text.isEmpty { text += ", " }
+            let name: String = InputLimits.shortened(value.stringValue ?? value.description)
+            text += JSON.string(name).description
+        }
+        return text
+    }
+
     private mutating func checkString(_ text: String, _ limits: Constraints) {
+        steps += text.utf8.count / 64
         let value: JSON = .string(text)
         let length: Int = text.utf8Span.isKnownASCII ? text.utf8.count : text.unicodeScalars.count
         if let most: Int64 = limits.length.max, length > most {
@@ -146,7 +175,7 @@ private struct ValueValidator {
         } else if let least: Int64 = limits.length.min, length < least {
             fail(value, "should be at least \(least) chars long")
         } else if let pattern: Pattern = limits.pattern, !pattern.matches(text) {
-            fail(value, "should match '\(pattern.text)'")
+            fail(value, "should match '\(InputLimits.shortened(pattern.text))'")
         }
         if limits.format?.accepts(text) == false {
             fail(value, "must be of type \(limits.formatName): \(value)", as: .typeInvalid)
@@ -196,9 +225,10 @@ private struct ValueValidator {
         }
     }
 
-    private func trial(_ json: JSON, _ node: SchemaNode) -> [FieldError] {
-        var nested = ValueValidator(path: path)
+    private mutating func trial(_ json: JSON, _ node: SchemaNode) -> [FieldError] {
+        var nested = ValueValidator(path: path, steps: steps)
         nested.visit(json, old: nil, node)
+        steps = nested.steps + Self.errorSteps * nested.errors.count
         return nested.errors
     }
 
@@ -224,7 +254,10 @@ private struct ValueValidator {
             if valid == 0 { failCombination("\(text) none valid", causes: faults) }
             if valid > 1 { failCombination("\(text) \(valid) valid alternatives") }
         }
-        let causes: [FieldError] = limits.allOf.flatMap { trial(json, $0) }
+        var causes: [FieldError] = []
+        for part in limits.allOf where causes.count < ValidatedField.errorsMax {
+            causes += trial(json, part)
+        }
         if !causes.isEmpty { failCombination("validate all the schemas (allOf)", causes: causes) }
         if let excluded: SchemaNode = limits.not, trial(json, excluded).isEmpty {
             failCombination("not validate the schema (not)")

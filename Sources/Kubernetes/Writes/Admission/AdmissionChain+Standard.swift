@@ -7,9 +7,11 @@ extension AdmissionChain {
         chain.mutators = [
             NamespaceLifecycle(), LimitRanger(), ServiceAccountAdmission(), PodPriority(),
             DefaultTolerations(), RuntimeClassAdmission(), DefaultClasses(), StorageProtection(),
+            PodStatusRules(),
         ]
         chain.validators = [
-            NodeRestriction(), LimitRanger(), PodSecurity(), SingleDefaultPriority(), ClaimResize(),
+            PodStatusRules(), NodeRestriction(), LimitRanger(), SecretReferences(), PodSecurity(),
+            SingleDefaultPriority(), ClaimResize(),
         ]
         return chain
     }

@@ -23,6 +23,7 @@ final class Configuration: Sendable {
     let validatingWebhooks: [Webhook]
     /// By spec.
     private let policies: [JSON: Policy]
+    private let webhooks: [JSON: Webhook]
 
     var isEmpty: Bool {
         mutators.isEmpty && validatingPolicies.isEmpty && validatingWebhooks.isEmpty
@@ -31,10 +32,15 @@ final class Configuration: Sendable {
     /// The objects of each kind are sorted by name.
     init(_ objects: [Object], version: UInt64, reusing previous: Configuration?) {
         var policies: [JSON: Policy] = [:]
+        var known: [JSON: Webhook] = [:]
         func webhooks(_ kind: ResourceKind) -> [Webhook] {
             objects.filter { $0.kind == kind }
                 .flatMap { AdmissionRegistrationV1.MutatingWebhookConfiguration($0).webhooks }
-                .map { Webhook($0) }
+                .map { spec in
+                    let webhook: Webhook = previous?.webhooks[spec.json] ?? Webhook(spec)
+                    known[spec.json] = webhook
+                    return webhook
+                }
         }
         func bound(_ kind: ResourceKind, by bindingKind: ResourceKind) -> [PolicyBinding] {
             let bindings: [String: [Object]] = Dictionary(
@@ -58,6 +64,7 @@ final class Configuration: Sendable {
             .validatingAdmissionPolicy, by: .validatingAdmissionPolicyBinding)
         validatingWebhooks = webhooks(.validatingWebhookConfiguration)
         self.policies = policies
+        self.webhooks = known
         self.version = version
     }
 }

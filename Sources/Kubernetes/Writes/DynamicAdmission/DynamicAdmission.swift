@@ -17,6 +17,8 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
     private let authorizer: ClusterAuthorizer
     private let log: Logger
     private let compiled: Locked<Configuration?> = Locked(nil)
+    /// Held while compiling, so that the writes that notice a change compile it only once.
+    private let compiling: Locked<Void> = Locked(())
 
     public init(
         cache: ObjectCache, backends: BackendClient, log: Logger
@@ -97,8 +99,12 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
         } catch {
             throw APIError(error)
         }
-        let configuration = Configuration(objects, version: version ?? 0, reusing: known)
-        compiled.withLock { $0 = configuration }
-        return configuration
+        return compiling.withLock { [objects] _ in
+            let latest: Configuration? = compiled.withLock { $0 }
+            if let latest, latest.version == version { return latest }
+            let configuration = Configuration(objects, version: version ?? 0, reusing: latest)
+            compiled.withLock { $0 = configuration }
+            return configuration
+        }
     }
 }

@@ -25,8 +25,9 @@ final class Webhook: Sendable {
     init(_ webhook: AdmissionRegistrationV1.MutatingWebhook) {
         name = webhook.name
         matcher = RequestMatcher(webhook.json, webhookRules: webhook.rules.map { $0.json })
+        let environment: CELEnvironment = .admission()
         conditions = webhook.matchConditions.map {
-            AdmissionExpression($0.expression, in: .admission())
+            AdmissionExpression($0.expression, in: environment)
         }
         usedVariables = Set(conditions.flatMap { $0.usedVariables })
         failsOpen = webhook.failurePolicy == "Ignore"

@@ -10,15 +10,24 @@ public struct FieldChange: Sendable, Equatable {
         "name", "namespace", "uid", "creationTimestamp", "generation", "resourceVersion",
         "managedFields",
     ]
+    /// For the paths of one comparison. Every path repeats the keys above it.
+    private static let pathBytesMax: Int = 4 << 20
+    private static let overheadBytes: Int = 64
     static let lastAppliedKey: String = "kubectl.kubernetes.io/last-applied-configuration"
 
     var isStatus: Bool { path == "status" || path.hasPrefix("status.") }
 
     /// Leaves out bookkeeping and kubectl's copy of the object, which would also expose Secrets.
+    /// If there are too many changes to list, each top-level field that differs counts as one.
     public static func between(_ before: JSON?, _ after: JSON?) -> [FieldChange] {
+        let (old, new): (JSON?, JSON?) = (before.map(visible), after.map(visible))
         var changes: [FieldChange] = []
-        collect(before.map(visible), after.map(visible), "", &changes)
-        return changes
+        var room: Int = pathBytesMax
+        collect(old, new, "", &changes, &room)
+        guard room < 0 else { return changes }
+        return (keys(old, new) ?? []).filter { old?[$0] != new?[$0] }.map {
+            FieldChange(path: $0, before: old?[$0], after: new?[$0])
+        }
     }
 
     /// `current` with the change from `before` to `after` taken back. Other fields keep their
@@ -65,17 +74,19 @@ public struct FieldChange: Sendable, Equatable {
     }
 
     private static func collect(
-        _ before: JSON?, _ after: JSON?, _ path: String, _ changes: inout [FieldChange]
+        _ before: JSON?, _ after: JSON?, _ place: @autoclosure () -> String,
+        _ changes: inout [FieldChange], _ room: inout Int
     ) {
-        guard before != after else { return }
+        guard room >= 0, before != after else { return }
+        let path: String = place()
+        room -= path.utf8.count + overheadBytes
         if let keys: [String] = keys(before, after), !keys.isEmpty || path.isEmpty {
-            for key in keys {
-                collect(before?[key], after?[key], path.isEmpty ? key : "\(path).\(key)", &changes)
-            }
+            let prefix: String = path.isEmpty ? "" : path + "."
+            for key in keys { collect(before?[key], after?[key], prefix + key, &changes, &room) }
         } else if let old = before?.arrayValue, let new = after?.arrayValue, old.count == new.count
         {
             for index in old.indices {
-                collect(old[index], new[index], "\(path)[\(index)]", &changes)
+                collect(old[index], new[index], "\(path)[\(index)]", &changes, &room)
             }
         } else {
             changes.append(FieldChange(path: path, before: before, after: after))

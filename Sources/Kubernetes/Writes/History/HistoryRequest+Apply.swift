@@ -28,14 +28,28 @@ extension HistoryRequest {
         for _ in 0..<StagedCommit.attemptsMax {
             let past = try await Past(store)
             let commit = StagedCommit(self, manager: Self.applyManager, isDryRun: isDryRun)
+            var budget: SizeBudget = .apply
             for (kind, name, json) in objects {
+                guard !budget.isSpent else {
+                    throw .tooLarge(
+                        "the stored and new objects of an atomic apply are limited to "
+                            + "\(SizeBudget.apply.bytes >> 20) MiB and \(SizeBudget.apply.values) "
+                            + "values together")
+                }
                 do throws(APIError) {
-                    try await authorizer.require(user, name.access("get"))
+                    let mayRead: Bool = try await authorizer.allows(user, name.access("get"))
+                    touched?.add("patch", name) { $0.isAllowed = mayRead }
+                    guard mayRead else { throw name.access("get").refusal(user) }
                     let old: Object? = try await past.object(name, at: past.newest)?
                         .presented(as: kind)
+                    if old != nil { touched?.add("get", name) }
                     if old != nil, try flag("createOnly") { throw .alreadyExists(kind, name.name) }
                     let new = Object(kind: name.kind, json: try merge(json, kind, into: old))
-                    try await commit.add(new, over: old, isApply: true, requestKind: kind)
+                    try await commit.add(
+                        new, over: old, isApply: true, requestKind: kind, manifest: json)
+                    for object in [old, commit.changes.last?.after] {
+                        budget.charge(object?.json ?? .null)
+                    }
                 } catch {
                     var named: APIError = error
                     named.message = "\(name): \(error.message)"

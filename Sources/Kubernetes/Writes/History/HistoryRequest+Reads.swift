@@ -8,32 +8,31 @@ import Store
 
 extension HistoryRequest {
     private static let itemsMax: Int = 5000
-    private static let bytesMax: Int = 32 << 20
 
     private func limit(default count: Int) throws(APIError) -> Int {
         min(try number("limit").map { Int(clamping: $0) } ?? count, Self.itemsMax)
     }
 
-    func history(_ all: Past) async throws(APIError) -> JSON {
+    func history() async throws(APIError) -> JSON {
         let subject: ObjectName = try subject()
-        try await authorizer.require(user, subject.access("get"))
-        let past: Past = try await visible(all, for: subject.access("get"))
+        try await requireRead("get", subject)
+        let past: Past = try await visible(try await Past(store), for: subject.access("get"))
         let (showsSecrets, hidesStatus) = (try flag("showSecrets"), try flag("hideStatus"))
         let (limit, start) = (try limit(default: 100), try number("continue"))
         var timeline = Timeline(past, subject, from: start)
         var result: JSON = ["oldest": try await oldest(past)]
         var items: [JSON] = []
-        var bytes: Int = 0
+        var budget: SizeBudget = .answer
         var position: Int64 = timeline.position
         while let change: ObjectChange = try await timeline.next() {
             let isUpdate: Bool = change.before != nil && change.after != nil
             if hidesStatus, isUpdate, change.fields.allSatisfy(\.isStatus) { continue }
-            guard items.count < limit, bytes < Self.bytesMax else {
+            guard items.count < limit, !budget.isSpent else {
                 result["continue"] = .integer(position)
                 break
             }
             let item: JSON = change.json(showsSecrets: showsSecrets)
-            bytes += item.bytes().count
+            budget.charge(item)
             items.append(item)
             position = timeline.position
         }
@@ -63,7 +62,7 @@ extension HistoryRequest {
         }
         let (showsSecrets, limit) = (try flag("showSecrets"), try limit(default: Self.itemsMax))
         var items: [JSON] = []
-        var bytes: Int = 0
+        var budget: SizeBudget = .answer
         search: for (range, oldest) in ranges where oldest <= to {
             let from: Int64 = max(from, oldest)
             for key in try await changedKeys(range, from: from, to: to, past) {
@@ -73,13 +72,15 @@ extension HistoryRequest {
                 change.after = try await past.object(name, at: to)
                 let isSame: Bool = change.before?.uid == change.after?.uid
                 if isSame, change.fields.allSatisfy(Self.isHeartbeat) { continue }
-                guard items.count < limit, bytes < Self.bytesMax else {
+                guard items.count < limit, !budget.isSpent else {
                     notes.append(.string("only the first \(items.count) objects are shown"))
                     break search
                 }
                 let item: JSON = change.json(showsSecrets: showsSecrets)
-                bytes += item.bytes().count
+                budget.charge(item)
                 items.append(item)
+                noteListed(name)
+                if showsSecrets, name.kind == .secret { touched?.add("get", name) }
             }
         }
         let (first, last): (JSON, JSON) = (try await point(from, past), try await point(to, past))
@@ -124,8 +125,15 @@ extension HistoryRequest {
                 if earlier.before?.isBeingDeleted == false { change.author = earlier.author }
             }
             items.append(change.json(withFields: false))
+            noteListed(name)
         }
         return ["items": .array(items), "notes": .array(notes)]
+    }
+
+    /// An object in the answer stands for a list of its kind in its namespace.
+    private func noteListed(_ name: ObjectName) {
+        let isOwnNamespace: Bool = name.kind == .namespace && query("namespace") != nil
+        touched?.add(isOwnNamespace ? "get" : "list", name)
     }
 
     func missing(_ subject: ObjectName, _ past: Past) async throws(APIError) -> APIError {

@@ -12,7 +12,7 @@ extension HistoryRequest {
 
     func undo() async throws(APIError) -> JSON {
         let subject: ObjectName = try subject()
-        try await authorizer.require(user, subject.access("get"))
+        try await requireRead("get", subject)
         let (isDryRun, showsSecrets) = (try flag("dryRun"), try flag("showSecrets"))
         for _ in 0..<StagedCommit.attemptsMax {
             let past: Past = try await visible(try await Past(store), for: subject.access("get"))

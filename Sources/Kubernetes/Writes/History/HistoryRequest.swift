@@ -16,25 +16,37 @@ public struct HistoryRequest: Sendable {
     let pipeline: WritePipeline
     let authorizer: any Authorizer
     let user: UserInfo
+    let touched: TouchedObjects?
     let query: @Sendable (String) -> String?
 
     var store: any Store { pipeline.cache.store }
 
+    /// `touched` receives what the call reads and writes, also if it fails.
     public init(
         pipeline: WritePipeline, authorizer: any Authorizer, user: UserInfo,
-        query: @escaping @Sendable (String) -> String?
+        touched: TouchedObjects? = nil, query: @escaping @Sendable (String) -> String?
     ) {
         self.pipeline = pipeline
         self.authorizer = authorizer
         self.user = user
+        self.touched = touched
         self.query = query
     }
 
-    public func respond(method: String, path: String, body: Bytes) async throws(APIError) -> JSON {
+    /// Refuses anonymous users and unknown calls without reading anything.
+    public static func check(method: String, path: String, user: UserInfo) throws(APIError) {
         guard !user.groups.contains(UserInfo.unauthenticatedGroup) else { throw .unauthorized }
-        let name = String(path.dropFirst(Self.pathPrefix.count))
+        let name = String(path.dropFirst(pathPrefix.count))
         let isPost: Bool = ["undo", "apply", "parse"].contains(name)
         guard method == (isPost ? "POST" : "GET") else { throw .methodNotAllowed() }
+        guard isPost || ["history", "diff", "deleted", "revision"].contains(name) else {
+            throw .unknownPath
+        }
+    }
+
+    public func respond(method: String, path: String, body: Bytes) async throws(APIError) -> JSON {
+        try Self.check(method: method, path: path, user: user)
+        let name = String(path.dropFirst(Self.pathPrefix.count))
         do {
             return try await call(name, body)
         } catch {
@@ -46,7 +58,7 @@ public struct HistoryRequest: Sendable {
 
     private func call(_ name: String, _ body: Bytes) async throws(APIError) -> JSON {
         switch name {
-        case "history": return try await history(try await Past(store))
+        case "history": return try await history()
         case "diff": return try await diff(try await Past(store))
         case "deleted": return try await deleted(try await Past(store))
         case "revision": return try await revision(try await Past(store))
@@ -55,6 +67,13 @@ public struct HistoryRequest: Sendable {
         case "parse": return ["items": .array(try Manifests.parse(body))]
         default: throw .unknownPath
         }
+    }
+
+    /// Authorizes a `get` or `list`, and notes it for the audit log.
+    func requireRead(_ verb: String, _ name: ObjectName) async throws(APIError) {
+        let isAllowed: Bool = try await authorizer.allows(user, name.access(verb))
+        touched?.add(verb, name) { $0.isAllowed = isAllowed }
+        guard isAllowed else { throw name.access(verb).refusal(user) }
     }
 
     /// What an allowed request may see. A permission that is granted in a namespace does not

@@ -4,14 +4,20 @@ public import Objects
 
 /// Reads the objects of a YAML or JSON file.
 public enum Manifests {
+    private typealias Document = (line: Int, text: Bytes)
+
+    /// More than a request has room for, unless most of them are empty.
+    private static let documentsMax: Int = 100_000
+
     /// Accepts several documents and `List` objects. Errors name the line in the whole file.
     public static func parse(_ bytes: Bytes) throws(APIError) -> [JSON] {
         var objects: [JSON] = []
-        for (line, text) in documents(utf8(bytes)) {
+        var expansion = YAML.Expansion()
+        for (line, text) in try documents(utf8(bytes)) {
             var duplicates: [String] = []
             let json: JSON
             do {
-                json = try YAML.parse(text, duplicates: &duplicates)
+                json = try YAML.parse(text, duplicates: &duplicates, expansion: &expansion)
             } catch {
                 throw .badRequest(located(error.message, from: line))
             }
@@ -43,13 +49,22 @@ public enum Manifests {
         return "\(prefix)\(line + start - 1)\(message[digits.endIndex...])"
     }
 
-    private static func documents(_ bytes: Bytes) -> [(line: Int, text: Bytes)] {
-        var result: [(line: Int, text: Bytes)] = [(1, [])]
+    private static func requireRoom(after count: Int) throws(APIError) {
+        if count > documentsMax { throw .badRequest("there are over \(documentsMax) documents") }
+    }
+
+    private static func documents(_ bytes: Bytes) throws(APIError) -> [Document] {
+        var result: [Document] = [(1, [])]
         let blanks: Bytes = [0x20, 0x09, 0x0d]
         let newline: UInt8 = bytes.contains(0x0a) ? 0x0a : 0x0d
-        let lines = bytes.split(separator: newline, omittingEmptySubsequences: false)
         var hasDirective: Bool = false
-        for (index, line) in lines.enumerated() {
+        var start: Int = 0
+        for index in 0... {
+            guard start <= bytes.count else { break }
+            try requireRoom(after: result.count)
+            let end: Int = bytes[start...].firstIndex(of: newline) ?? bytes.count
+            let line: ArraySlice<UInt8> = bytes[start..<end]
+            start = end + 1
             let isMarker: Bool = blanks.contains(line.dropFirst(3).first ?? 0x20)
             if isMarker, line.starts(with: "---".utf8) {
                 if !hasDirective { result.append((index + 1, [])) }
@@ -62,17 +77,22 @@ public enum Manifests {
                 hasDirective = true
             }
             result[result.count - 1].text += line
-            if index + 1 < lines.count { result[result.count - 1].text.append(0x0a) }
+            if end < bytes.count { result[result.count - 1].text.append(0x0a) }
         }
-        return result.flatMap { jsonLines($0.text, at: $0.line) }
+        var separated: [Document] = []
+        for (line, text) in result {
+            separated += try jsonLines(text, at: line)
+            try requireRoom(after: separated.count)
+        }
+        return separated
     }
 
     /// Separates concatenated JSON objects, of which the YAML parser would read only the first.
-    private static func jsonLines(_ text: Bytes, at line: Int) -> [(line: Int, text: Bytes)] {
+    private static func jsonLines(_ text: Bytes, at line: Int) throws(APIError) -> [Document] {
         let brace = UInt8(ascii: "{")
         let first: UInt8? = text.first { $0 > 0x20 }
         guard first == brace, (try? JSON.parse(text)) == nil else { return [(line, text)] }
-        var result: [(line: Int, text: Bytes)] = [(line, [])]
+        var result: [Document] = [(line, [])]
         var (row, depth): (Int, Int) = (line, 0)
         var (isQuoted, isEscaped, isComplete): (Bool, Bool, Bool) = (false, false, false)
         for byte in text {
@@ -83,6 +103,7 @@ public enum Manifests {
                 let startsRow: Bool = result[result.count - 1].text.last == 0x0a
                 if byte == brace, isComplete || (startsRow && depth == 0) {
                     result.append((row, []))
+                    try requireRoom(after: result.count)
                 }
                 if byte == brace { depth += 1 }
                 if byte == UInt8(ascii: "}") { depth -= 1 }

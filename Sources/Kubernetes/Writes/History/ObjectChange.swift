@@ -54,11 +54,12 @@ struct ObjectChange: Sendable {
 
     func json(showsSecrets: Bool = false, withFields: Bool = true) -> JSON {
         let fields: [FieldChange] = withFields ? self.fields : []
+        let hasFields: Bool = withFields ? !fields.isEmpty : before?.json != after?.json
         var json: JSON = [
             "apiVersion": .string(subject.kind.apiVersion), "kind": .string(subject.kind.kind),
             "resource": .string(subject.kind.qualifiedPlural),
             "namespace": .string(subject.namespace), "name": .string(subject.name),
-            "operation": .string(operation(hasFields: !fields.isEmpty)),
+            "operation": .string(operation(hasFields: hasFields)),
         ]
         if revision > 0 { json["revision"] = .integer(revision) }
         json["time"] = time.map { .string($0.rfc3339Micro) }
@@ -83,6 +84,7 @@ struct ObjectChange: Sendable {
     /// Deployment tools keep copies of a Secret in its annotations.
     private static func isSecret(_ field: FieldChange) -> Bool {
         field.path.hasPrefix("data") || field.path.hasPrefix("metadata.annotations")
+            || field.path == "metadata"
     }
 
     private func operation(hasFields: Bool) -> String {

@@ -27,7 +27,11 @@ struct Restoration {
     }
 
     mutating func collect(_ root: Object, at revision: Int64) async throws(APIError) {
-        try await request.authorizer.require(request.user, ObjectName(root).access("create"))
+        let creation: AccessRequest = ObjectName(root).access("create")
+        guard try await request.authorizer.allows(request.user, creation) else {
+            request.touched?.add("create", ObjectName(root)) { $0.isAllowed = false }
+            throw creation.refusal(request.user)
+        }
         var objects: [Object] = [root]
         if root.kind == .namespace {
             objects += try await contents(of: root.name, at: revision)
@@ -103,8 +107,7 @@ struct Restoration {
         for kind in Kinds.all where kind.isNamespaced && kind != .event {
             let values = try await past.values(kind.prefix(namespace: namespace), at: revision)
             if values.isEmpty { continue }
-            let access = ObjectName(kind, namespace: namespace, name: "").access("list")
-            try await request.authorizer.require(request.user, access)
+            try await request.requireRead("list", ObjectName(kind, namespace: namespace, name: ""))
             for value in values {
                 guard let object = try Past.decode(value, kind), !object.isBeingDeleted,
                     kind != .pod && kind != .endpointSlice || object.controllerOwner == nil

@@ -12,6 +12,8 @@ struct APIResponse: Sendable {
     var body: Bytes
     /// What follows `body` in a long list.
     var remainder: ListRemainder.Indirect?
+    /// Whether `stream` returns only when the client has taken a long body.
+    var isPaced: Bool = false
     /// Each goes out as a `Warning` header, which kubectl prints.
     var warnings: [String] = []
     /// What the body was made from, if it may have to be encoded again.
@@ -24,6 +26,7 @@ struct APIResponse: Sendable {
         ])
     /// Clients and proxies refuse responses with large headers.
     private static let warningBytesMax: Int = 4096
+    private static let partBytes: Int = 256 << 10
     private static let deprecations: [ResourceKind: String] = [
         .componentStatus: "v1 ComponentStatus is deprecated in v1.19+",
         .endpoints: "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
@@ -100,10 +103,23 @@ struct APIResponse: Sendable {
 
     /// Also sends the remainder, as fast as the client reads it.
     func stream(to writer: HTTPResponseWriter) async throws(APIError) {
+        if isPaced, body.count > Self.partBytes { return await sendInParts(to: writer) }
         guard let remainder else { return send(to: writer) }
         try await withTaskExecutorPreference(offLoop()) { () async throws(APIError) in
             try await stream(remainder.value, to: writer)
         }
+    }
+
+    private func sendInParts(to writer: HTTPResponseWriter) async {
+        writer.start(status: status, headers: allHeaders)
+        for start in stride(from: 0, to: body.count, by: Self.partBytes) {
+            do {
+                try await writer.write(Bytes(body[start...].prefix(Self.partBytes)))
+            } catch {
+                return writer.abort()
+            }
+        }
+        writer.finish()
     }
 
     /// Moves the remainder into the body.

@@ -36,7 +36,7 @@ extension APIServer {
         audit?.begin(user, action)
         if let target = head.headers.impersonatedUser {
             user = try await access.impersonate(target, by: user)
-            audit?.record?.setImpersonated(user)
+            audit?.setImpersonated(user)
         }
         head.headers.removeCredentials()
         claim = flowControl.claim(user, action)

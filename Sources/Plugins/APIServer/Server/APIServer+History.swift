@@ -1,21 +1,41 @@
+import Documents
 import HTTP
 import History
+import Identity
 import Objects
 import RBAC
 
 extension APIServer {
-    /// History, diff, undo and atomic apply; nil for any other path.
+    /// Waits until a history call may start; nil for other requests. Any user can make these
+    /// calls, and each may hold tens of megabytes until its client has read the answer.
+    func historyTurn(
+        _ request: HTTPRequest, _ info: RequestInfo, _ user: UserInfo
+    ) async throws(APIError) -> TenantTurns.Turn? {
+        guard info.isHistoryCall else { return nil }
+        try HistoryRequest.check(method: request.head.method, path: info.path, user: user)
+        return try await historyTurns.begin(user)
+    }
+
+    /// History, diff, undo and atomic apply.
     func history(
-        _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters, _ identity: Identity
-    ) async throws(APIError) -> APIResponse? {
-        guard info.path.hasPrefix(HistoryRequest.pathPrefix) else { return nil }
+        _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters,
+        _ identity: Identity, _ touched: TouchedObjects?
+    ) async throws(APIError) -> APIResponse {
         // A namespace must not be restored without its custom resources.
         await refreshDiscovery()
         let call = HistoryRequest(
             pipeline: service.pipeline, authorizer: access.authorizer, user: identity.info,
-            query: { query[$0] })
-        return APIResponse(
-            json: try await call.respond(
-                method: request.head.method, path: info.path, body: request.body))
+            touched: touched, query: { query[$0] })
+        var response = APIResponse(
+            body: try await call.respond(
+                method: request.head.method, path: info.path, body: request.body
+            ).bytes())
+        response.body.append(0x0a)
+        response.isPaced = true
+        return response
     }
+}
+
+extension RequestInfo {
+    var isHistoryCall: Bool { target == .path && path.hasPrefix(HistoryRequest.pathPrefix) }
 }

@@ -5,6 +5,7 @@ import CustomResources
 import DynamicAdmission
 import Fairness
 public import HTTP
+import History
 public import Identity
 import Kinds
 public import Logging
@@ -68,6 +69,7 @@ public final class APIServer: Sendable {
     private let metrics = Metrics()
     let documents: Documents
     let flowControl: FlowControl = FlowControl()
+    let historyTurns: TenantTurns = TenantTurns()
     /// By `apis/GROUP/VERSION`.
     let aggregated: Locked<[String: AggregatedRoute]> = Locked([:])
     /// Also for the other writers in this process.
@@ -140,22 +142,28 @@ public final class APIServer: Sendable {
         var claim: FlowControl.Claim?
         var isLongList: Bool = false
         defer { if isLongList, let claim { flowControl.endLongList(claim) } }
+        var turn: TenantTurns.Turn?
+        defer { if let turn { historyTurns.end(turn) } }
         do {
             let user: UserInfo = try await admit(
                 &request.head, as: given, info.action(query, kind), audit, &claim)
-            // A stream needs a seat to start, but does not keep it.
+            // A stream needs a seat to start, but does not keep it. Nor does a history call, which
+            // waits for its tenant's turn instead.
             if let claim,
                 info.verb == "watch" || info.subresource == "log" || info.connection != nil
+                    || info.isHistoryCall
             {
                 flowControl.release(claim)
             }
+            turn = try await historyTurn(request, info, user)
             let identity = Identity(info: user)
+            let touched: TouchedObjects? = audit?.touched
             if info.isBrief(kind), request.body.count <= Self.briefBodyBytesMax {
                 response = try await route(request, info, query, kind, identity, writer)
             } else {
                 response = try await withTaskExecutorPreference(offLoop()) {
                     () async throws(APIError) in
-                    try await self.route(request, info, query, kind, identity, writer)
+                    try await self.route(request, info, query, kind, identity, writer, touched)
                 }
             }
             if audit?.record?.level == AuditPolicy.Level.requestResponse {
@@ -195,7 +203,8 @@ public final class APIServer: Sendable {
 
     private func route(
         _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters,
-        _ kind: ResourceKind?, _ identity: Identity, _ writer: HTTPResponseWriter
+        _ kind: ResourceKind?, _ identity: Identity, _ writer: HTTPResponseWriter,
+        _ touched: TouchedObjects? = nil
     ) async throws(APIError) -> APIResponse? {
         if request.isTooLarge { throw .tooLarge() }
         if let api: AggregatedAPI = try aggregatedAPI(for: info) {
@@ -205,8 +214,8 @@ public final class APIServer: Sendable {
             try await checkPastVersion(info, query, kind, identity.info)
         }
         guard info.target == .resource else {
-            if let response = try await history(request, info, query, identity) { return response }
-            return try await path(request, info, query)
+            guard info.isHistoryCall else { return try await path(request, info, query) }
+            return try await history(request, info, query, identity, touched)
         }
         if info.group == UsageKinds.group { return try await usage.respond(request.head) }
         let kind: ResourceKind = try await resolve(info, known: kind)

@@ -7,9 +7,15 @@ func offLoop(if isLong: Bool = true) -> (any TaskExecutor)? {
 }
 
 extension RequestInfo {
+    /// Validating these compiles expressions, which can take long even for a small body.
+    private static let compilingGroups: [String] = [
+        "admissionregistration.k8s.io", "apiextensions.k8s.io", "resource.k8s.io",
+    ]
+
     /// Whether the handler may run on the event loop. Lists and watches leave it when long.
     func isBrief(_ kind: ResourceKind?) -> Bool {
         guard let kind, kind.custom == nil else { return false }
+        if !group.isEmpty, Self.compilingGroups.contains(group) { return false }
         return connection == nil && subresource != "log" && verb != "deletecollection"
     }
 }

@@ -2,14 +2,19 @@ import Audit
 import Basics
 import Documents
 import HTTP
+import History
 import Identity
 import Objects
 
-/// Fills the audit record of one request.
+/// Fills the audit record of one request, and those of the objects that a history call touches.
 final class RequestAudit {
     private let log: AuditLog
     private let request: HTTPRequest
     private let info: RequestInfo
+    private var user: UserInfo = .anonymous
+    private var impersonated: UserInfo?
+    /// Nil unless the request is a history call.
+    let touched: TouchedObjects?
     /// Nil until the user is known, and if the policy leaves the request out.
     private(set) var record: AuditRecord?
 
@@ -18,19 +23,34 @@ final class RequestAudit {
         self.log = log
         self.request = request
         self.info = info
+        touched = info.isHistoryCall ? TouchedObjects() : nil
     }
 
     func begin(_ user: UserInfo, _ action: AccessRequest) {
-        let head: HTTPRequestHead = request.head
-        record = AuditRecord(
-            log, user, action, version: info.version,
-            uri: head.query.isEmpty ? head.path : "\(head.path)?\(head.query)",
-            userAgent: head.headers.first("user-agent"), source: head.remoteAddress)
+        self.user = user
+        record = makeRecord(action, version: info.version)
         record?.write(.received)
+    }
+
+    func setImpersonated(_ target: UserInfo) {
+        impersonated = target
+        record?.setImpersonated(target)
+    }
+
+    private func makeRecord(
+        _ action: AccessRequest, version: String, shortensURI: Bool = false
+    ) -> AuditRecord? {
+        let head: HTTPRequestHead = request.head
+        let uri: String = head.query.isEmpty ? head.path : "\(head.path)?\(head.query)"
+        return AuditRecord(
+            log, user, action, version: version,
+            uri: shortensURI ? InputLimits.shortened(uri) : uri,
+            userAgent: head.headers.first("user-agent"), source: head.remoteAddress)
     }
 
     /// Writes the last event before the client gets `response`, which is nil after a stream.
     func end(_ response: inout APIResponse?, _ error: APIError?) {
+        for entry in touched?.entries ?? [] { write(entry, error) }
         guard let record else { return }
         response?.headers.set("audit-id", record.id)
         let code: Int = error?.code ?? response?.status ?? 200
@@ -48,6 +68,29 @@ final class RequestAudit {
         }
         let success: JSON = ["metadata": [:], "code": .integer(Int64(code))]
         record.write(.complete, status: error?.status ?? success)
+    }
+
+    /// Logs a part of a history call as the REST request with the same effect.
+    private func write(_ entry: TouchedObjects.Entry, _ error: APIError?) {
+        guard let record = makeRecord(entry.access, version: entry.version, shortensURI: true)
+        else { return }
+        if let impersonated { record.setImpersonated(impersonated) }
+        let failure: APIError? = entry.isCommitted ? nil : error
+        let success: JSON = ["metadata": [:], "code": entry.access.verb == "create" ? 201 : 200]
+        AuditAnnotations.current.withValue(AuditAnnotations()) {
+            record.write(.received)
+            for (key, value) in entry.annotations { AuditAnnotations.add(key, value) }
+            AuditAnnotations.add(
+                "authorization.k8s.io/decision", entry.isAllowed ? "allow" : "forbid")
+            if entry.isAllowed {
+                record.setBodies(
+                    request: entry.request, response: failure == nil ? entry.response : nil)
+            }
+            // The message may quote another object, for which the policy has another level.
+            var status: JSON? = failure?.status
+            for key in ["message", "details"] { status?[key] = nil }
+            record.write(.complete, status: status ?? success)
+        }
     }
 
     private static func decode(_ body: Bytes) -> JSON? {

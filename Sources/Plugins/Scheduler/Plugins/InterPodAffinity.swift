@@ -8,7 +8,7 @@ struct InterPodAffinity: DomainPlugin, ScorePlugin {
     func rules(for pod: PodNeeds, _ cluster: inout ClusterState) -> [DomainRule] {
         let required: [AffinityTerm] = pod.footprint.terms.filter { $0.effect == .requires }
         let company: Tally.Subject = .pods(required.map(\.selector), except: .nominated)
-        let sought: [Int] = required.map { cluster.tally(company, over: $0.scope) }
+        let sought: [Int] = cluster.tally(company, overEach: required.map(\.scope))
         let avoided: [Int] = pod.footprint.terms.filter { $0.effect == .forbids }.map {
             cluster.tally($0.targets, over: $0.scope)
         }

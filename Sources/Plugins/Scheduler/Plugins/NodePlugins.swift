@@ -75,9 +75,10 @@ struct NodePorts: FilterPlugin {
         let wanted: [Footprint.HostPort] = pod.footprint.hostPorts
         guard !wanted.isEmpty else { return nil }
         let refusal: Refusal = .forNow("node(s) didn't have free ports for the requested pod ports")
+        let (exact, blockers) = (Set(wanted), Set(wanted + wanted.map(\.onAllAddresses)))
         return { node, cluster in
             let isTaken: Bool = cluster.loads[node].ports.keys.contains {
-                wanted.contains(where: $0.conflicts)
+                blockers.contains($0) || exact.contains($0.onAllAddresses)
             }
             return isTaken ? refusal : nil
         }

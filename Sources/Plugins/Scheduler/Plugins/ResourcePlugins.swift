@@ -43,6 +43,9 @@ struct NodeResourcesFit: FilterPlugin, ScorePlugin {
         return all.indices.filter { (bit: Int) in bits & (1 << bit) != 0 }.map { all[$0] }
     }
 
+    /// For one node. A pod may name thousands of resources.
+    private static let reasonsMax: Int = 20
+
     let isLocal: Bool = true
     var ignored: [String] = []
     var ignoredGroups: [String] = []
@@ -75,6 +78,7 @@ struct NodeResourcesFit: FilterPlugin, ScorePlugin {
             for amount in extended
             where lacks(amount.value, used.amount(amount.name), offered.amount(amount.name)) {
                 reasons.append("Insufficient \(amount.name)")
+                if reasons.count >= Self.reasonsMax { break }
             }
             return reasons.isEmpty ? nil : Refusal(reasons: reasons, isFinal: isFinal)
         }

@@ -31,6 +31,12 @@ struct AffinityTerm: Sendable, Hashable {
     let effect: Effect
     let topologyKey: String
     let selector: PodSelector
+    /// Of the pod that has the term.
+    let namespace: String
+
+    var isLocal: Bool {
+        selector.namespaceSelector.selectsNothing && selector.namespaces == [namespace]
+    }
 
     static func all(in affinity: CoreV1.Affinity, namespace: String) -> [AffinityTerm] {
         var result: [AffinityTerm] = []
@@ -39,7 +45,10 @@ struct AffinityTerm: Sendable, Hashable {
             let selector = PodSelector(
                 namespaces: isLocal ? [namespace] : term.namespaces,
                 namespaceSelector: term.namespaceSelector.parsed, labels: term.labelSelector.parsed)
-            result.append(Self(effect: effect, topologyKey: term.topologyKey, selector: selector))
+            result.append(
+                Self(
+                    effect: effect, topologyKey: term.topologyKey, selector: selector,
+                    namespace: namespace))
         }
         let repelled = CoreV1.PodAffinity(affinity.podAntiAffinity.json)
         for (terms, sign) in [(affinity.podAffinity, 1), (repelled, -1)] where terms.exists {

@@ -24,8 +24,7 @@ struct ClusterState: Sendable {
     private(set) var images: [String: [Int: Int64]] = [:]
     /// How many pods on each node have the term.
     private var carriers: [AffinityTerm: [Int: Int]] = [:]
-    /// Each carried term, under the first trait of its selector.
-    private var termIndex: TraitIndex<AffinityTerm> = TraitIndex()
+    private(set) var carried: CarriedTerms = CarriedTerms()
     /// Pods by the `namespace/name` of their claims.
     private(set) var claimUsers: [String: Int] = [:]
     private(set) var tallies: [Tally] = []
@@ -149,8 +148,9 @@ struct ClusterState: Sendable {
             let known: Int = carriers.count
             if carriers[term, default: [:]].adjust(node, by: sign) { carriers[term] = nil }
             guard carriers.count != known else { continue }
-            termIndex.set(term, under: term.selector.traits[0], isPresent: sign > 0)
-            if sign > 0 { version += 1 }
+            let wasConfined: Bool = carried.isConfined(term.namespace)
+            carried.set(term, isPresent: sign > 0)
+            if sign > 0 || wasConfined { version += 1 }
         }
         for claim in pod.claims { claimUsers.adjust("\(pod.namespace)/\(claim)", by: sign) }
         for (tally, weight) in membership(of: pod) { tallies[tally].add(sign * weight, at: node) }
@@ -170,13 +170,27 @@ struct ClusterState: Sendable {
 
     /// The terms of placed pods that apply to this pod.
     func terms(selecting pod: Footprint) -> [AffinityTerm] {
-        pod.traits.flatMap { termIndex[$0] }.filter { $0.selector.matches(pod, namespaces) }
+        carried.candidates(for: pod).filter { $0.selector.matches(pod, namespaces) }
     }
 
     // MARK: Tallies
 
     /// An index into `tallies`. The pods are counted on first use only.
     mutating func tally(_ subject: Tally.Subject, over scope: Topology.Scope) -> Int {
+        var placed: [Int: Int]?
+        return tally(subject, over: scope, &placed)
+    }
+
+    /// The same for several topologies, with one search for the pods.
+    mutating func tally(_ subject: Tally.Subject, overEach scopes: [Topology.Scope]) -> [Int] {
+        var placed: [Int: Int]?
+        return scopes.map { tally(subject, over: $0, &placed) }
+    }
+
+    /// `placed` holds the subject's pods by node, once they have been searched for.
+    private mutating func tally(
+        _ subject: Tally.Subject, over scope: Topology.Scope, _ placed: inout [Int: Int]?
+    ) -> Int {
         let key = TallyKey(subject: subject, scope: scope)
         if let index: Int = tallyIndexes[key] { return index }
         let topology: Topology = topologies[scope] ?? Topology(scope, nodes)
@@ -186,16 +200,24 @@ struct ClusterState: Sendable {
         case .carriers(let term):
             for (node, count) in carriers[term] ?? [:] { tally.add(count, at: node) }
         case .pods(let selectors, _):
-            let candidates: [Set<Footprint>] = selectors.flatMap(\.traits).map { groupIndex[$0] }
-            let fewest: Set<Footprint> = candidates.min { $0.count < $1.count } ?? []
-            for pod in fewest where tally.weight(of: pod, namespaces) > 0 {
-                for (node, count) in groups[pod] ?? [:] { tally.add(count, at: node) }
-            }
+            let counts: [Int: Int] = placed ?? pods(in: tally, selectors)
+            placed = counts
+            for (node, count) in counts { tally.add(count, at: node) }
         }
         tallyIndexes[key] = tallies.count
         tallies.append(tally)
         memberships = [:]
         return tallies.count - 1
+    }
+
+    private func pods(in tally: Tally, _ selectors: [PodSelector]) -> [Int: Int] {
+        let candidates: [Set<Footprint>] = selectors.flatMap(\.traits).map { groupIndex[$0] }
+        var counts: [Int: Int] = [:]
+        for pod in candidates.min(by: { $0.count < $1.count }) ?? []
+        where tally.weight(of: pod, namespaces) > 0 {
+            counts.merge(groups[pod] ?? [:], uniquingKeysWith: +)
+        }
+        return counts
     }
 
     mutating func trimCaches() {

@@ -15,9 +15,8 @@ final class Footprint: Sendable, Hashable {
         var transport: String
         var port: Int64
 
-        func conflicts(with other: HostPort) -> Bool {
-            port == other.port && transport == other.transport
-                && (address == other.address || address == "0.0.0.0" || other.address == "0.0.0.0")
+        var onAllAddresses: HostPort {
+            HostPort(address: "0.0.0.0", transport: transport, port: port)
         }
     }
 
@@ -54,7 +53,9 @@ final class Footprint: Sendable, Hashable {
                 address: $0.hostIP.isEmpty ? "0.0.0.0" : $0.hostIP,
                 transport: $0.protocol.isEmpty ? "TCP" : $0.protocol, port: $0.hostPort)
         }
-        terms = AffinityTerm.all(in: pod.spec.affinity, namespace: namespace)
+        let isAffordable: Bool =
+            pod.spec.affinity.exists && PlacementSize(podSpec: object.spec).affinityExcess == nil
+        terms = isAffordable ? AffinityTerm.all(in: pod.spec.affinity, namespace: namespace) : []
         claims = VolumeRules.claims(of: object).map(\.name)
         presence = object.isBeingDeleted ? .terminating : .running
         var hasher = Hasher()

@@ -1,7 +1,9 @@
 import Basics
+import PodRules
 import Reconciling
 
-/// The pods without a node: highest priority first, then oldest first among those queued together.
+/// The pods without a node: highest priority first, then ordinary before costly ones, then oldest
+/// first among those queued together.
 struct PendingPods: Sendable {
     /// Above this number, unschedulable pods are retried at most once a second.
     private static let promptRetriesMax: Int = 100
@@ -20,6 +22,19 @@ struct PendingPods: Sendable {
         var isQueued: Bool = false
     }
 
+    private struct Rank: Sendable, Hashable, Comparable {
+        let priority: Int64
+        let isCostly: Bool
+
+        init(_ needs: PodNeeds) {
+            (priority, isCostly) = (needs.footprint.priority, needs.rules.size.isCostly)
+        }
+
+        static func < (left: Rank, right: Rank) -> Bool {
+            (left.priority, left.isCostly ? 0 : 1) < (right.priority, right.isCostly ? 0 : 1)
+        }
+    }
+
     private struct Lane: Sendable {
         typealias Item = (created: WallTime, pod: ObjectReference)
         /// Sorted, with the next pod last.
@@ -33,7 +48,7 @@ struct PendingPods: Sendable {
     }
 
     var entries: [ObjectReference: Entry] = [:]
-    private var lanes: [Int64: Lane] = [:]
+    private var lanes: [Rank: Lane] = [:]
     private var parked: [Trigger: Set<ObjectReference>] = [:]
     private var delayed: [ObjectReference: WallTime] = [:]
     private var fired: Set<Trigger> = []
@@ -53,7 +68,7 @@ struct PendingPods: Sendable {
         let entry: Entry = entries.values[index]
         entries.values[index].isQueued = true
         unpark(pod)
-        lanes[entry.needs.footprint.priority, default: Lane()].arrivals.append((entry.created, pod))
+        lanes[Rank(entry.needs), default: Lane()].arrivals.append((entry.created, pod))
     }
 
     mutating func remove(_ pod: ObjectReference) {
@@ -63,13 +78,12 @@ struct PendingPods: Sendable {
     }
 
     mutating func take() -> (pod: ObjectReference, needs: PodNeeds)? {
-        while let priority: Int64 = lanes.keys.max() {
-            guard let pod: ObjectReference = lanes[priority]?.take() else {
-                lanes[priority] = nil
+        while let rank: Rank = lanes.keys.max() {
+            guard let pod: ObjectReference = lanes[rank]?.take() else {
+                lanes[rank] = nil
                 continue
             }
-            guard let entry: Entry = entries[pod], entry.isQueued,
-                entry.needs.footprint.priority == priority
+            guard let entry: Entry = entries[pod], entry.isQueued, Rank(entry.needs) == rank
             else { continue }
             entries[pod]?.isQueued = false
             return (pod, entry.needs)

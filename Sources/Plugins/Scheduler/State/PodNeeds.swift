@@ -13,6 +13,7 @@ final class PodNeeds: Sendable, Hashable {
         let spread: [JSON]
         let images: [String]
         let preempts: Bool
+        let size: PlacementSize
 
         init(_ spec: CoreV1.PodSpec, profile: String) {
             self.profile = profile
@@ -23,6 +24,7 @@ final class PodNeeds: Sendable, Hashable {
             spread = spec.topologySpreadConstraints.map(\.json)
             images = (spec.initContainers + spec.containers).map(\.image)
             preempts = spec.preemptionPolicy != "Never"
+            size = PlacementSize(podSpec: spec.json)
         }
     }
 

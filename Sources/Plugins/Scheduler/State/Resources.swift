@@ -28,42 +28,49 @@ struct Resources: Sendable, Hashable {
             case "memory": memoryBytes = Int128(quantity.value)
             case "ephemeral-storage": ephemeralBytes = Int128(quantity.value)
             case "pods": break
-            default: add(Amount(name: name, value: Int128(quantity.value)))
+            case _ where quantity.value == 0: break
+            default: extended.append(Amount(name: name, value: Int128(quantity.value)))
             }
         }
-    }
-
-    private mutating func add(_ amount: Amount) {
-        guard amount.value != 0 else { return }
-        if let index = extended.firstIndex(where: { $0.name >= amount.name }) {
-            if extended[index].name == amount.name {
-                extended[index].value += amount.value
-                if extended[index].value == 0 { extended.remove(at: index) }
-            } else {
-                extended.insert(amount, at: index)
-            }
-        } else {
-            extended.append(amount)
-        }
+        extended.sort { $0.name < $1.name }
     }
 
     func amount(_ name: String) -> Int128 {
-        extended.first { $0.name == name }?.value ?? 0
+        var (low, high): (Int, Int) = (0, extended.count)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            if extended[middle].name < name { low = middle + 1 } else { high = middle }
+        }
+        return low < extended.count && extended[low].name == name ? extended[low].value : 0
+    }
+
+    /// In one pass over both lists, because a pod may name thousands of resources.
+    private mutating func add(_ amounts: [Amount], sign: Int128) {
+        if amounts.isEmpty { return }
+        var merged: [Amount] = []
+        var rest: ArraySlice<Amount> = extended[...]
+        for amount in amounts {
+            while let own: Amount = rest.first, own.name < amount.name {
+                merged.append(rest.removeFirst())
+            }
+            let before: Int128 = rest.first?.name == amount.name ? rest.removeFirst().value : 0
+            let sum: Int128 = before + sign * amount.value
+            if sum != 0 { merged.append(Amount(name: amount.name, value: sum)) }
+        }
+        extended = merged + rest
     }
 
     static func += (left: inout Resources, right: Resources) {
         left.milliCPU += right.milliCPU
         left.memoryBytes += right.memoryBytes
         left.ephemeralBytes += right.ephemeralBytes
-        for amount in right.extended { left.add(amount) }
+        left.add(right.extended, sign: 1)
     }
 
     static func -= (left: inout Resources, right: Resources) {
         left.milliCPU -= right.milliCPU
         left.memoryBytes -= right.memoryBytes
         left.ephemeralBytes -= right.ephemeralBytes
-        for amount in right.extended {
-            left.add(Amount(name: amount.name, value: -amount.value))
-        }
+        left.add(right.extended, sign: -1)
     }
 }

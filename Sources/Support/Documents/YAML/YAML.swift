@@ -2,6 +2,14 @@ public import Basics
 
 /// YAML bodies: the first document, converted to JSON as sigs.k8s.io/yaml does.
 public enum YAML {
+    /// What aliases have expanded to so far. The documents of one input share it.
+    public struct Expansion: Sendable {
+        fileprivate var nodes: Int = 0
+        fileprivate var bytes: Int = 0
+
+        public init() {}
+    }
+
     public static func parse(_ bytes: Bytes) throws(JSONError) -> JSON {
         var duplicates: [String] = []
         return try parse(bytes, duplicates: &duplicates)
@@ -10,17 +18,26 @@ public enum YAML {
     public static func parse(
         _ bytes: Bytes, duplicates: inout [String]
     ) throws(JSONError) -> JSON {
+        var expansion = Expansion()
+        return try parse(bytes, duplicates: &duplicates, expansion: &expansion)
+    }
+
+    /// Reads one document of several. The limits on aliases hold for all of them together.
+    public static func parse(
+        _ bytes: Bytes, duplicates: inout [String], expansion: inout Expansion
+    ) throws(JSONError) -> JSON {
         // kubectl and Helm send JSON, some of which (surrogate pairs) is not YAML 1.1.
         if bytes.first == UInt8(ascii: "{"),
             let json = try? JSON.parse(bytes, duplicates: &duplicates)
         {
             return json
         }
-        var composer = Composer(events: try YAMLEvents(bytes))
+        var composer = Composer(events: try YAMLEvents(bytes), copied: expansion)
         let json: JSON = try composer.value(try composer.events.next(), depth: 0) ?? .null
         // Content that follows the root value is an error, which only the next event reports.
         _ = try composer.events.next()
         duplicates = composer.duplicates
+        expansion = composer.copied
         return json
     }
 
@@ -40,8 +57,7 @@ public enum YAML {
         var repeatedKeys: [String] = []
         var anchors: [String: JSON] = [:]
         var path: [String] = []
-        var copiedNodes: Int = 0
-        var copiedBytes: Int = 0
+        var copied: Expansion = Expansion()
 
         /// The value that begins with `event`; nil at the end of a collection.
         mutating func value(_ event: YAMLEvents.Event, depth: Int) throws(JSONError) -> JSON? {
@@ -80,10 +96,10 @@ public enum YAML {
         }
 
         private mutating func charge(nodes: Int, bytes: Int) throws(JSONError) {
-            copiedNodes += nodes
-            copiedBytes += bytes
-            guard copiedNodes <= InputLimits.aliasedNodesMax,
-                copiedBytes <= InputLimits.copiedBytesMax
+            copied.nodes += nodes
+            copied.bytes += bytes
+            guard copied.nodes <= InputLimits.aliasedNodesMax,
+                copied.bytes <= InputLimits.copiedBytesMax
             else { throw YAML.error("document contains excessive aliasing") }
         }
 

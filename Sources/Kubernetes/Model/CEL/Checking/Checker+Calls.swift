@@ -102,7 +102,7 @@ extension Checker {
             guard let type: CELType = overload.resultType(for: arguments) else { continue }
             result = result == nil || result == type ? type : .dyn
             do {
-                candidates.append(try overload.specialized(for: arguments))
+                candidates.append(try overload.specialized(for: arguments, environment.patterns))
             } catch {
                 return fail("invalid \(name) argument: \(error)", at: syntax)
             }

@@ -1,6 +1,9 @@
+import RE2
+
 /// One signature of a function. The body runs only on arguments of the declared types.
 struct Overload: Sendable {
     typealias Body = @Sendable ([CELValue]) throws -> CELValue
+    typealias Search = @Sendable (RegularExpression, [CELValue]) -> CELValue
     /// Validates constant arguments at compile time, and may return a faster body for them.
     typealias Specializer = @Sendable ([CELValue?]) throws -> Body?
 
@@ -11,6 +14,8 @@ struct Overload: Sendable {
     let size: ResultSize
     var body: Body
     var specializer: Specializer?
+    /// Takes the place of `body` if the second argument is a pattern that is not yet compiled.
+    var search: Search?
 
     func resultType(for arguments: [Node]) -> CELType? {
         guard arguments.count == parameters.count else { return nil }
@@ -21,8 +26,13 @@ struct Overload: Sendable {
         return result.substituting(binding ?? .dyn)
     }
 
-    func specialized(for arguments: [Node]) throws -> Overload {
+    func specialized(for arguments: [Node], _ patterns: PatternPool) throws -> Overload {
         var copy: Overload = self
+        if let search, let pattern: String = arguments[1].constant?.stringValue {
+            let compiled: RegularExpression = try patterns.compile(pattern)
+            copy.body = { @Sendable values in search(compiled, values) }
+            copy.search = nil
+        }
         if let body: Body = try specializer?(arguments.map { $0.constant }) { copy.body = body }
         return copy
     }
@@ -64,13 +74,13 @@ struct Library: Sendable {
     mutating func add(
         _ name: String, _ parameters: [CELType], _ result: CELType, cost: Cost = .fixed(1),
         size: ResultSize = .unknown, specializer: Overload.Specializer? = nil,
-        body: @escaping Overload.Body
+        search: Overload.Search? = nil, body: @escaping Overload.Body
     ) {
         let isMember: Bool = name.hasPrefix(".")
         overloads[isMember ? String(name.dropFirst()) : name, default: []].append(
             Overload(
                 isMember: isMember, parameters: parameters, result: result, cost: cost, size: size,
-                body: body, specializer: specializer))
+                body: body, specializer: specializer, search: search))
     }
 
     // Swift 6.3 can give one specialization of a generic function the closure of another, so the

@@ -112,16 +112,11 @@ extension Library {
     private mutating func addSearch(
         _ name: String, _ parameters: [CELType], _ result: CELType,
         cost: Cost = .regularExpression, size: ResultSize,
-        search: @escaping @Sendable (RegularExpression, [CELValue]) -> CELValue
+        search: @escaping Overload.Search
     ) {
-        let precompile: Overload.Specializer = { (constants: [CELValue?]) in
-            guard let pattern: String = constants[1]?.stringValue else { return nil }
-            let compiled = try RegularExpression(pattern)
-            return { @Sendable arguments in search(compiled, arguments) }
-        }
         add(
-            name, parameters, result, cost: cost, size: size, specializer: precompile,
-            body: { search(try RegularExpression($0[1].text), $0) })
+            name, parameters, result, cost: cost, size: size, search: search,
+            body: { _ in throw CELError.noOverload })
     }
 
     private mutating func addEdit(

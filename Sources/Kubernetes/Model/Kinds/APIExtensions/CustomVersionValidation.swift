@@ -1,3 +1,4 @@
+import CEL
 import CustomSchemas
 import Documents
 import Objects
@@ -22,9 +23,10 @@ extension ValidatedField {
                 return isPlain ? [] : ["must be at most 256 bytes of printable text"]
             }
         }
+        let patterns = PatternPool(instructionsMax: PatternPool.definitionInstructionsMax)
         for (schema, version) in perVersion("schema", sharedName: "validation") {
             guard let root: Field = schema["openAPIV3Schema"].present else { continue }
-            SchemaNode(root: root.json).checkDefinition(
+            SchemaNode(root: root.json, patterns: patterns).checkDefinition(
                 root, hasStatus: version["subresources"]["status"].exists)
         }
         for (subresources, _) in perVersion("subresources") {

@@ -13,6 +13,13 @@ extension CELEnvironment {
         return environment
     }
 
+    /// For validating one object, whose expressions then share a budget for their patterns.
+    var budgeted: CELEnvironment {
+        var environment: CELEnvironment = self
+        environment.patterns = PatternPool(instructionsMax: PatternPool.definitionInstructionsMax)
+        return environment
+    }
+
     private static let requestType: CELType = {
         func record(_ name: String, texts: [String], _ others: [String: CELType] = [:]) -> CELType {
             .object(

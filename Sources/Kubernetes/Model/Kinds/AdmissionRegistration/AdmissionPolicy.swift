@@ -50,6 +50,7 @@ private func checkShared(_ spec: Field, isMutating: Bool) -> CELEnvironment {
         match["resourceRules"].require()
     }
     var environment: CELEnvironment = .admission(params: spec["paramKind"].exists ? .dyn : nil)
+        .budgeted
     spec["matchConditions"].checkMatchConditions(in: environment)
     if isMutating { environment.allowMutationTypes() }
     for variable in spec["variables"].items {

@@ -32,6 +32,7 @@ private func configureWebhooks(_ rules: inout KindRules, isMutating: Bool) {
 
 private func validate(_ configuration: Field) {
     var names = SeenValues()
+    let environment: CELEnvironment = .admission().budgeted
     for webhook in configuration["webhooks"].items {
         let name: Field = webhook["name"]
         name.requireUnique(NameRules.dnsSubdomain, in: &names)
@@ -44,7 +45,7 @@ private func validate(_ configuration: Field) {
         webhook["sideEffects"].requirePresent()?.oneOf(["None", "NoneOnDryRun"])
         webhook["timeoutSeconds"].within(1...30)
         webhook["clientConfig"].checkWebhookClient()
-        webhook["matchConditions"].checkMatchConditions(in: .admission())
+        webhook["matchConditions"].checkMatchConditions(in: environment)
         let versions: Field = webhook["admissionReviewVersions"]
         versions.require()
         var seen: Set<String> = []

@@ -11,7 +11,7 @@ extension ResourceKind {
         rules.returnsDeletedObject = true
         rules.validate = { deviceClass in
             let spec: Field = deviceClass["spec"]
-            spec["selectors"].checkDeviceSelectors()
+            spec["selectors"].checkDeviceSelectors(.forDeviceSelectors())
             spec["config"].checkDeviceConfigurations()
             spec["extendedResourceName"].present?.check {
                 ResourceName.isExtended($0)
@@ -23,12 +23,20 @@ extension ResourceKind {
     }
 }
 
+extension PatternPool {
+    /// For one object. Whoever may edit a namespace can write these, so the budget is small.
+    static func forDeviceSelectors() -> PatternPool { PatternPool(instructionsMax: 50_000) }
+}
+
 extension ValidatedField {
-    func checkDeviceSelectors() {
+    func checkDeviceSelectors(_ patterns: PatternPool) {
         atMost(items: 32)
-        for selector in items {
-            selector["cel"].requirePresent()?["expression"].require(selectorProblems)
-            selector["cel"]["expression"].atMost(bytes: 10240)
+        for selector in items.prefix(32) {
+            guard let source: Field = selector["cel"].requirePresent()?["expression"] else {
+                continue
+            }
+            source.atMost(bytes: 10240)
+            if source.count <= 10240 { source.require { selectorProblems($0, patterns) } }
         }
     }
 
@@ -59,7 +67,7 @@ extension ValidatedField {
     }
 }
 
-private func selectorProblems(_ expression: String) -> [String] {
+private func selectorProblems(_ expression: String, _ patterns: PatternPool) -> [String] {
     let byDomain: CELType = .map(.string, .map(.string, .dyn))
     let fields: [String: CELType] = [
         "driver": .string, "allowMultipleAllocations": .bool, "attributes": byDomain,
@@ -69,6 +77,7 @@ private func selectorProblems(_ expression: String) -> [String] {
         "device": .object(CELObjectType("kubernetes.DRADevice", fields: fields))
     ])
     environment.allowsBindings = true
+    environment.patterns = patterns
     do {
         let type: CELType = try environment.compile(expression).resultType
         return type == .bool || type == .dyn ? [] : ["must evaluate to bool, not \(type)"]

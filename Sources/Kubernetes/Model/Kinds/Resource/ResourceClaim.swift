@@ -1,3 +1,4 @@
+import CEL
 import Documents
 public import Objects
 import Views
@@ -40,20 +41,21 @@ extension ValidatedField {
         let devices: Field = self["devices"]
         for list in devices.members(["requests", "constraints"]) { list.atMost(items: 32) }
         var names = SeenValues()
+        let patterns: PatternPool = .forDeviceSelectors()
         for request in devices["requests"].items {
             request["name"].check(NameRules.dnsLabel)
             request["name"].unique(in: &names)
             let forms: Int = request.members(["exactly", "firstAvailable"]).count
             if forms == 0 { request.required("needs exactly or firstAvailable") }
             if forms > 1 { request.invalid("exactly and firstAvailable exclude each other") }
-            request["exactly"].present?.checkDeviceRequest()
+            request["exactly"].present?.checkDeviceRequest(patterns)
             request["firstAvailable"].atMost(items: 8)
             var options = SeenValues()
             for option in request["firstAvailable"].items {
                 option["name"].check(NameRules.dnsLabel)
                 option["name"].unique(in: &options)
                 names.insert(.string("\(request["name"].text)/\(option["name"].text)"))
-                option.checkDeviceRequest()
+                option.checkDeviceRequest(patterns)
             }
         }
         devices["config"].checkDeviceConfigurations()
@@ -73,9 +75,9 @@ extension ValidatedField {
         }
     }
 
-    private func checkDeviceRequest() {
+    private func checkDeviceRequest(_ patterns: PatternPool) {
         self["deviceClassName"].require(NameRules.dnsSubdomain)
-        self["selectors"].checkDeviceSelectors()
+        self["selectors"].checkDeviceSelectors(patterns)
         self["allocationMode"].oneOf(["All", "ExactCount"])
         self["count"].atLeast(1)
         if self["allocationMode"].text == "All" {

@@ -3,9 +3,11 @@ import Identity
 import Kinds
 import Objects
 import Pipeline
+import PodRules
 import Views
 
-/// Keeps a node from attracting workloads, and their Secrets, by editing Node objects.
+/// Limits a node to its own objects, whatever RBAC allows it. In particular, it must not attract
+/// other workloads and their Secrets.
 struct NodeRestriction: ValidatingAdmission {
     private static let selfAssignedLabels: Set<String> = [
         "kubernetes.io/hostname", "kubernetes.io/os", "kubernetes.io/arch",
@@ -13,12 +15,98 @@ struct NodeRestriction: ValidatingAdmission {
         "topology.kubernetes.io/region", "topology.kubernetes.io/zone",
         "failure-domain.beta.kubernetes.io/region", "failure-domain.beta.kubernetes.io/zone",
     ]
+    private static let resizeFields: [String] = [
+        "capacity", "conditions", "allocatedResources", "allocatedResourceStatuses",
+    ]
 
     func handles(_ request: AdmissionRequest) -> Bool {
-        request.kind == .node && request.user.nodeName != nil
+        request.user.groups.contains(UserInfo.nodesGroup)
+            && request.user.name.hasPrefix("system:node:")
     }
 
-    func validate(_ request: AdmissionRequest, _ session: AdmissionSession) throws(APIError) {
+    func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {
+        guard let node: String = request.user.nodeName else {
+            throw request.forbidden("the user \"\(request.user.name)\" names no node")
+        }
+        switch request.kind {
+        case .node: try validateNode(request)
+        case .pod where request.operation == .create:
+            try await validateMirrorPod(request, of: node, session)
+        case .pod: try validatePodChange(request, by: node)
+        case .persistentVolumeClaim: try validateClaim(request)
+        case .lease:
+            guard request.namespace == "kube-node-lease", request.name == node else {
+                throw request.forbidden("a node may only write its own Lease in kube-node-lease")
+            }
+        case .csiNode:
+            guard request.name == node else {
+                throw request.forbidden("a node may only write its own CSINode")
+            }
+        case .resourceSlice:
+            // The node name of a slice is immutable.
+            guard request.object.path("spec", "nodeName")?.stringValue == node else {
+                throw request.forbidden("a node may only write its own ResourceSlices")
+            }
+        default: break
+        }
+    }
+
+    private func validateMirrorPod(
+        _ request: AdmissionRequest, of node: String, _ session: AdmissionSession
+    ) async throws(APIError) {
+        let pod = Object(kind: .pod, json: request.object)
+        guard StaticPod.isMirror(pod, of: node) else {
+            throw request.forbidden(
+                "a node may only create mirror pods that are bound to it, have it as their only "
+                    + "owner and controller, and refer to no other object")
+        }
+        let owner: MetaV1.OwnerReference = request.metadata.ownerReferences[0]
+        guard owner.json["blockOwnerDeletion"] != true else {
+            throw request.forbidden("a node may not set blockOwnerDeletion")
+        }
+        guard let stored: Object = try await session.object(.node, name: node) else {
+            throw .notFound(.node, node)
+        }
+        guard owner.apiVersion == "v1", owner.uid == stored.uid else {
+            throw request.forbidden("the owner must be the v1 Node with UID \(stored.uid)")
+        }
+    }
+
+    /// An eviction arrives here as the delete that it causes.
+    private func validatePodChange(_ request: AdmissionRequest, by node: String) throws(APIError) {
+        guard let old: Object = request.old, CoreV1.Pod(old).spec.nodeName == node else {
+            throw request.forbidden("a node may only change or delete pods that are bound to it")
+        }
+        if request.operation == .delete { return }
+        guard request.subresource == .status else {
+            throw request.forbidden("a node may only update the status of a pod")
+        }
+        if request.metadata.json["labels"] != old.metadata["labels"] {
+            throw request.forbidden("a node may not change the labels of a pod")
+        }
+        for key in ["resourceClaimStatuses", "extendedResourceClaimStatus"]
+        where request.object.path("status", key) != old.status[key] {
+            throw request.forbidden("a node may not change status.\(key) of a pod")
+        }
+    }
+
+    private func validateClaim(_ request: AdmissionRequest) throws(APIError) {
+        func fixedPart(_ claim: JSON) -> JSON {
+            var json: JSON = claim
+            for key in Self.resizeFields { json.set(nil, at: "status", key) }
+            json.set(nil, at: "metadata", "managedFields")
+            return json
+        }
+        guard request.subresource == .status, let old: Object = request.old,
+            fixedPart(request.object) == fixedPart(old.json)
+        else {
+            throw request.forbidden(
+                "a node may only change these fields in the status of a claim: "
+                    + Self.resizeFields.joined(separator: ", "))
+        }
+    }
+
+    private func validateNode(_ request: AdmissionRequest) throws(APIError) {
         guard request.user.nodeName == request.name, request.operation != .delete else {
             throw request.forbidden("a node may only create and update its own Node")
         }
@@ -35,6 +123,10 @@ struct NodeRestriction: ValidatingAdmission {
         // With an owner that is gone, a Node would be collected and could register afresh.
         if new.metadata.ownerReferences.map(\.json) != old.metadata.ownerReferences.map(\.json) {
             throw request.forbidden("a node may not change its owner references")
+        }
+        if let source: JSON = new.spec.json["configSource"], source != old.spec.json["configSource"]
+        {
+            throw request.forbidden("a node may not set its configSource")
         }
         guard old.exists else { return }
         if new.spec.taints.map(\.json) != old.spec.taints.map(\.json) {

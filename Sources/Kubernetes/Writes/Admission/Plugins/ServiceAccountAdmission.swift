@@ -23,8 +23,7 @@ struct ServiceAccountAdmission: MutatingAdmission {
         _ request: inout AdmissionRequest, _ session: AdmissionSession
     ) async throws(APIError) {
         // Nodes create mirror pods, and must not obtain tokens that way.
-        let annotations: JSON? = request.metadata.json["annotations"]
-        if annotations?["kubernetes.io/config.mirror"]?.stringValue != nil { return }
+        if request.isMirrorPod { return try SecretReferences.checkMirrorPod(request) }
         var name: String = request.podSpec.serviceAccountName
         if name.isEmpty { name = request.podSpec.serviceAccount }
         if name.isEmpty { name = "default" }

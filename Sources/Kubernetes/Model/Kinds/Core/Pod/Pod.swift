@@ -37,6 +37,7 @@ extension ResourceKind {
             if !spec["schedulingGates"].isEmpty {
                 spec["nodeName"].forbid("the pod has scheduling gates")
             }
+            pod.checkProfilesAgree()
         }
         rules.validateUpdate = PodUpdate.validate
         rules.validateStatus = PodUpdate.validateStatus
@@ -62,6 +63,7 @@ private func prepareCreate(_ pod: inout JSON, now: WallTime) {
         ]
         pod.set([condition], at: "status", "conditions")
     }
+    ProfileAnnotations.copyToFields(&pod)
     guard let labels: JSON = pod.path("metadata", "labels") else { return }
     pod.update("spec") { spec in
         spec.updateEach("topologySpreadConstraints") { resolveLabelKeys(&$0, labels) }

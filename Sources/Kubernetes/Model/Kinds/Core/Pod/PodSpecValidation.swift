@@ -45,6 +45,15 @@ extension ValidatedField {
         {
             cost.invalid("must be a 32-bit integer")
         }
+        let tolerations: String = "scheduler.alpha.kubernetes.io/tolerations"
+        if !self[tolerations].isEmpty {
+            let list: JSON? = try? JSON.parse(self[tolerations].text)
+            if list?.arrayValue == nil, list?.isNull != true {
+                holding(text: tolerations).invalid("must be a JSON list of tolerations")
+            }
+            self[tolerations].holding(list ?? .null).checkTolerations()
+        }
+        checkProfileAnnotations(spec)
     }
 
     private func checkHostNames() {

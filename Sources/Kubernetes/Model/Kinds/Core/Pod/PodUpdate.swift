@@ -4,6 +4,7 @@ import PodRules
 
 /// What may change in a stored pod, by subresource.
 enum PodUpdate {
+    private static let mirrorAnnotation: String = "kubernetes.io/config.mirror"
     private static let resizable: [String] = ["resources", "resizePolicy"]
 
     static func prepare(_ pod: inout JSON, _ update: KindRules.Update) {
@@ -12,7 +13,9 @@ enum PodUpdate {
         case .status:
             pod.set(
                 update.old.path("metadata", "ownerReferences"), at: "metadata", "ownerReferences")
-            pod.set(update.old.path("status", "qosClass"), at: "status", "qosClass")
+            if pod.path("status", "qosClass") == nil {
+                pod.set(update.old.path("status", "qosClass"), at: "status", "qosClass")
+            }
             return
         case .ephemeralContainers:
             result.set(pod.path("spec", "ephemeralContainers"), at: "spec", "ephemeralContainers")
@@ -46,12 +49,13 @@ enum PodUpdate {
     static func validate(_ pod: Field, _ update: KindRules.Update) {
         let spec: Field = pod["spec"]
         let old: JSON = update.old["spec"] ?? [:]
-        let mirror: String = "kubernetes.io/config.mirror"
-        let annotation: Field = pod["metadata"]["annotations"][key: mirror]
-        if annotation.differs(from: update.old.path("metadata", "annotations", mirror)) {
-            annotation.forbidden("field is immutable")
-        }
+        validateFixedAnnotations(pod, old: update.old)
         guard spec.json != old else { return }
+        if update.subresource != .none,
+            update.old.path("metadata", "annotations", mirrorAnnotation) != nil
+        {
+            return spec.forbidden("static pods cannot be resized or get ephemeral containers")
+        }
         switch update.subresource {
         case .ephemeralContainers:
             let containers: Field = spec["ephemeralContainers"]
@@ -59,12 +63,28 @@ enum PodUpdate {
                 containers.forbidden("existing ephemeral containers cannot be changed or removed")
             }
         case .resize:
+            if old.path("os", "name") == "windows" {
+                return spec.forbidden("windows pods cannot be resized")
+            }
             if QOSClass.of(pod.json) != QOSClass.of(update.old) {
                 spec.holding(text: QOSClass.of(pod.json)).invalid(
-                    "a resize cannot change the QoS class")
+                    "Pod QOS Class may not change as a result of resizing")
             }
             validateResize(spec, old: old)
         default: validateSpec(spec, old: old)
+        }
+    }
+
+    /// Admission has judged the pod by these.
+    private static func validateFixedAnnotations(_ pod: Field, old: JSON) {
+        let annotations: Field = pod["metadata"]["annotations"]
+        let before: Field = annotations.holding(old.path("metadata", "annotations") ?? .null)
+        guard annotations.json != before.json else { return }
+        for key in Set(annotations.keys + before.keys).sorted()
+        where key == mirrorAnnotation || key.hasPrefix(ProfileAnnotations.appArmor) {
+            if annotations[key].json != before[key].json {
+                annotations[key: key].forbidden("may not be added, changed or removed")
+            }
         }
     }
 
@@ -85,14 +105,22 @@ enum PodUpdate {
                 let amounts: Field = holder["resources"][list]
                 let stored: Field = amounts.holding(before.path("resources", list) ?? [:])
                 if stored.keys.contains(where: { !amounts[$0].exists }) {
-                    amounts.forbidden("a resize cannot remove \(list)")
+                    amounts.forbidden("resource \(list) cannot be removed")
                 }
                 for name in amounts.keys
                 where name != "cpu" && name != "memory"
                     && amounts[name].quantity != stored[name].quantity
                 { changesOthers = true }
             }
-            if changesOthers { spec.forbidden("only cpu and memory can be resized") }
+            if changesOthers { spec.forbidden("only cpu and memory resources are mutable") }
+        }
+        for (container, before) in zip(
+            spec["initContainers"].items, old.items(at: "initContainers"))
+        where container.json != before && container["restartPolicy"].text != "Always" {
+            let policies: [JSON] = container.json.items(at: "resizePolicy")
+            if policies.contains(where: { $0["restartPolicy"] == "RestartContainer" }) {
+                container.forbidden("an init container cannot be restarted for a resize")
+            }
         }
     }
 
@@ -167,8 +195,31 @@ enum PodUpdate {
         }
     }
 
+    private static func validateClaimStatuses(_ pod: Field) {
+        guard let statuses: Field = pod["status"]["resourceClaimStatuses"].present else { return }
+        let claims: Set<String> = Set(pod["spec"]["resourceClaims"].items.map { $0["name"].text })
+        var seen = SeenValues()
+        for status in statuses.items {
+            if !claims.contains(status["name"].text) {
+                status["name"].invalid("must be the name of an entry in spec.resourceClaims")
+            }
+            status["name"].unique(in: &seen)
+            status["resourceClaimName"].present?.check(NameRules.dnsSubdomain)
+        }
+    }
+
     static func validateStatus(_ pod: Field, _ update: KindRules.Update) {
+        validateFixedAnnotations(pod, old: update.old)
+        pod["metadata"]["annotations"].checkPodAnnotations(pod["spec"])
         let status: Field = pod["status"]
+        status["qosClass"].immutable(update.old.path("status", "qosClass"))
+        let nominated: Field = status["nominatedNodeName"]
+        if !nominated.isEmpty, !pod["spec"]["nodeName"].isEmpty,
+            nominated.differs(from: update.old.path("status", "nominatedNodeName"))
+        {
+            nominated.forbidden("the pod is already bound to a node")
+        }
+        validateClaimStatuses(pod)
         status.notNegative("observedGeneration")
         status["nominatedNodeName"].optional(NameRules.dnsSubdomain)
         for condition in status["conditions"].items {

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Objects
+import PodRules
 
 extension ValidatedField {
     private static let mountedVolumeTypes: Set<String> = [
@@ -18,6 +19,9 @@ extension ValidatedField {
 
     /// Points out what is valid but probably a mistake, or has no effect.
     func warnAboutPodSpec() {
+        if let excess: String = PlacementSize(podSpec: json).excess {
+            warn("exceeds a limit of the scheduler: \(excess)")
+        }
         for (label, entry) in self["nodeSelector"].entries {
             if let replacement: String = Self.replacedNodeLabels[label] {
                 entry.warn("deprecated; use \(replacement)")

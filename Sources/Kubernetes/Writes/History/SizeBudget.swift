@@ -1,0 +1,18 @@
+import Documents
+
+/// What one call may hold in memory, counted over all of its objects or items.
+struct SizeBudget {
+    static let answer: SizeBudget = SizeBudget(bytes: 32 << 20, values: 1_000_000)
+    /// The stored and the new objects of an atomic apply.
+    static let apply: SizeBudget = SizeBudget(bytes: 64 << 20, values: 4_000_000)
+
+    private(set) var bytes: Int
+    private(set) var values: Int
+
+    var isSpent: Bool { bytes <= 0 || values <= 0 }
+
+    mutating func charge(_ json: JSON) {
+        bytes -= json.bytes().count
+        values -= Extent(json).nodes
+    }
+}

@@ -1,0 +1,56 @@
+import Basics
+public import Documents
+public import Identity
+import Objects
+
+/// Collects the REST requests that one call stands for, so that each can be audited.
+public final class TouchedObjects: Sendable {
+    public struct Entry: Sendable {
+        /// Unlike a request for authorization, a create has its object's name.
+        public let access: AccessRequest
+        public let version: String
+        public var isAllowed: Bool = true
+        /// Whether the write is stored. It may be, although a later one made the call fail.
+        public var isCommitted: Bool = false
+        public var request: JSON?
+        public var response: JSON?
+        public var annotations: [String: String] = [:]
+    }
+
+    private struct State: Sendable {
+        var entries: [Entry] = []
+        var positions: [AccessRequest: Int] = [:]
+    }
+
+    private let state: Locked<State> = Locked(State())
+
+    public init() {}
+
+    /// In the order of their first attempts.
+    public var entries: [Entry] { state.withLock { $0.entries } }
+
+    /// A later attempt replaces an earlier one; an object has one read and one write at most.
+    func add(_ verb: String, _ name: ObjectName, _ fill: (inout Entry) -> Void = { _ in }) {
+        var access: AccessRequest = name.access(verb)
+        if verb == "create" { access.name = name.name }
+        var entry = Entry(access: access, version: name.kind.version)
+        fill(&entry)
+        let slot: AccessRequest = name.access(["get", "list"].contains(verb) ? verb : "update")
+        state.withLock { state in
+            if let position: Int = state.positions[slot] {
+                state.entries[position] = entry
+            } else {
+                state.positions[slot] = state.entries.count
+                state.entries.append(entry)
+            }
+        }
+    }
+
+    func markCommitted(_ name: ObjectName, revisions: String) {
+        state.withLock { state in
+            guard let position: Int = state.positions[name.access("update")] else { return }
+            state.entries[position].isCommitted = true
+            state.entries[position].annotations[StagedCommit.revisionsKey] = revisions
+        }
+    }
+}

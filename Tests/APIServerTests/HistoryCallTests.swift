@@ -1,0 +1,105 @@
+import Audit
+import Basics
+import Documents
+import Foundation
+import HTTP
+import Host
+import Testing
+
+@Suite(.timeLimit(.minutes(2)))
+struct HistoryCallTests {
+    private let nobody = PeerIdentity(commonName: "nobody", organizations: [])
+
+    private func secret(_ value: JSON) -> JSON {
+        ["apiVersion": "v1", "kind": "Secret", "metadata": ["name": "s"], "data": ["k": value]]
+    }
+
+    @Test func callsAreAuditedAsTheRequestsThatTheyStandFor() async throws {
+        let folder = NSTemporaryDirectory() + UUID().uuidString
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let policy = try AuditPolicy([
+            "apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
+            "rules": [
+                ["level": "Metadata", "resources": [["resources": ["secrets"]]]],
+                ["level": "Request", "verbs": ["create", "update", "patch", "delete"]],
+            ],
+        ])
+        let log = try AuditLog(
+            path: folder + "/log", policy: policy, bytesMax: 1 << 20, backups: 1, log: .silent)
+        let cluster = try await TestCluster(auditLog: log)
+        var events: [JSON] = []
+        func logged(
+            _ method: String, _ call: String, _ body: JSON? = nil,
+            as peer: PeerIdentity = TestCluster.admin
+        ) async throws -> [String] {
+            _ = await cluster.ask(method, "/martlet/v1/" + call, body, peer: peer)
+            let known = events.count
+            events = try Files.read(folder + "/log").split(separator: 0x0a).map {
+                try JSON.parse(Bytes($0))
+            }
+            return events[known...].map { event in
+                let parts = [
+                    event["verb"], event.path("objectRef", "resource"),
+                    event.path("objectRef", "name"), event.path("responseStatus", "code"),
+                ]
+                return parts.compactMap { $0?.stringValue ?? $0?.description }
+                    .joined(separator: " ")
+            }
+        }
+        let map: JSON = ["apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "c"]]
+        func list(_ items: JSON...) -> JSON { ["kind": "List", "items": .array(items)] }
+        let start = cluster.store.revision
+        #expect(
+            try await logged("POST", "apply", list(secret("YQ=="), map)) == [
+                "create secrets s 201", "create configmaps c 201",
+            ])
+        #expect(events.map { $0["requestObject"]?["kind"] } == [nil, "ConfigMap"])
+        #expect(events[0].path("annotations", "history.martlet/revisions") != nil)
+        #expect(
+            try await logged("POST", "apply", secret("Yg==")) == [
+                "patch secrets s 200", "get secrets s 200",
+            ])
+        let name = "?resource=secret&name=s"
+        #expect(try await logged("GET", "history" + name) == ["get secrets s 200"])
+        #expect(try await logged("GET", "history" + name, as: nobody) == ["get secrets s 403"])
+        #expect(events.last?.path("annotations", "authorization.k8s.io/decision") == "forbid")
+        #expect(try await logged("POST", "apply", map, as: nobody) == ["patch configmaps c 403"])
+        #expect(events.last?["requestObject"] == nil)
+        #expect(
+            try await logged("GET", "diff?from=\(start)&showSecrets=true") == [
+                "list secrets 200", "get secrets s 200",
+            ])
+        #expect(
+            try await logged("POST", "undo" + name) == [
+                "get secrets s 200", "update secrets s 200",
+            ])
+        var broken = map
+        broken["data"] = ["a b": "c"]
+        #expect(
+            try await logged("POST", "apply", list(secret("Yw=="), broken)) == [
+                "patch secrets s 422", "get secrets s 422", "patch configmaps c 422",
+            ])
+    }
+
+    @Test func aTenantsCallsWaitForEachOther() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.ask("GET", "/martlet/v1/revision", peer: nil).status == 401)
+        #expect(await cluster.ask("GET", "/martlet/v1/other", peer: nobody).status == 404)
+        let calls = (0..<20).map { _ in cluster.begin("GET", "/martlet/v1/revision", peer: nobody) }
+        for call in calls { #expect(await call.answer().status == 200) }
+    }
+
+    @Test func anAnswerIsLimitedAsAWhole() async throws {
+        let cluster = try await TestCluster()
+        let start = cluster.store.revision
+        let zeros = JSON.array(Array(repeating: 0, count: 350_000))
+        for number in 1...4 {
+            try await cluster.create(
+                "/apis/apps/v1/namespaces/default/controllerrevisions",
+                ["metadata": ["name": .string("r\(number)")], "revision": 1, "data": ["a": zeros]])
+        }
+        let diff = await cluster.ask("GET", "/martlet/v1/diff?namespace=default&from=\(start)").json
+        #expect(diff["items"]?.elements.count == 3)
+        #expect(diff["notes"] == ["only the first 3 objects are shown"])
+    }
+}
