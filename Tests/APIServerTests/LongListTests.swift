@@ -13,6 +13,9 @@ import Testing
             try await cluster.create(
                 TestCluster.configMaps, TestCluster.configMap("c\(number)", ["all": "yes"], data)))
     }
+    for index in created.indices {
+        for key in ["kind", "apiVersion"] { created[index][key] = nil }
+    }
     for query in ["", "?labelSelector=all%3Dyes", "?limit=400", "?resourceVersion=1"] {
         let path = TestCluster.configMaps + query
         let list = await cluster.ask("GET", path).json

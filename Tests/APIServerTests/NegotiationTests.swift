@@ -14,15 +14,12 @@ import Testing
         let cluster = try await TestCluster()
         try await cluster.create(C.deployments, C.deployment("d"))
         for suffix in ["", "/d", "/d/scale", "/missing"] {
-            var plain = await cluster.ask("GET", C.deployments + suffix).json
+            let plain = await cluster.ask("GET", C.deployments + suffix).json
             let answer = await cluster.ask("GET", C.deployments + suffix, accept: type)
             #expect(answer.headers.first("content-type") == type)
             let decoded = try RequestBody.decode(
                 contentType: type, answer.body, apiVersion: plain["apiVersion"]?.stringValue ?? "",
                 kind: plain["kind"]?.stringValue ?? "")
-            if type == Self.protobuf {
-                for key in ["kind", "apiVersion"] { plain.updateEach("items") { $0[key] = nil } }
-            }
             #expect(decoded.json == plain)
         }
     }

@@ -77,7 +77,7 @@ private func definitionErrors(_ schema: String) throws -> String {
             """
         #expect(try definitionErrors(schema).contains("exceeds budget"))
         #expect(try definitionErrors(schema + ", maxItems: 2000") == "")
-        #expect(try errors(schema, "\(Array(0...1000))").contains("cost limit exceeded"))
+        #expect(try errors(schema, "\(Array(0...1000))").contains("call cost exceeds limit"))
     }
 
     /// kube-apiserver accepts each rule on a list of this many items.

@@ -99,8 +99,8 @@ class NodeCare(PodTools, unittest.TestCase):
             self.assertEqual(values(memory).count(str(megabytes << 20)), 2)
             self.assertEqual(self.main("sized")["restartCount"], restarts)
         before = self.main("sized")
-        resize(size("9000", "32Mi"))
-        pending("Infeasible")
+        with self.assertRaisesRegex(AssertionError, "didn't have enough allocatable resources"):
+            resize(size("9000", "32Mi"))
         everything = size(self.node_status()["allocatable"]["cpu"], "32Mi")
         resize(everything)
         pending("Deferred")

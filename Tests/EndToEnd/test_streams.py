@@ -231,6 +231,17 @@ class Processes(StreamTests, unittest.TestCase):
             out, err = process.communicate(timeout=60)
             self.assertEqual((process.returncode, out), (0, b"end\n"), err)
 
+    def test_a_websocket_ends_without_the_clients_reply(self):
+        request = self.account("copier", ["get", "create"], ["pods/exec"])
+        response = request(
+            POD + "/exec?command=head&command=-c500000&command=/dev/zero&stdout=1",
+            **{"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
+               "Sec-WebSocket-Key": "dGhlIHNhbXBsZSBub25jZQ==",
+               "Sec-WebSocket-Protocol": "v4.channel.k8s.io"})
+        frames = response.fp.read()
+        self.assertGreaterEqual(frames.count(0), 500000)
+        self.assertTrue(frames.endswith(b"\x88\x02\x03\xe8"), frames[-80:])
+
     def test_every_server_reaches_the_node(self):
         for offset in range(3):
             server = f"--server=https://127.0.0.1:{self.cluster.api_port + offset}"

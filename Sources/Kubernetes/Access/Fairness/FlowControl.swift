@@ -171,6 +171,7 @@ public final class FlowControl: Sendable {
         add("current_executing_seats", "gauge") { $1.occupied }
         add("current_inqueue_requests", "gauge") { $1.waitingCount }
         add("current_limit_seats", "gauge") { $1.limits.seats + $1.borrowed }
+        add("nominal_limit_seats", "gauge") { $1.limits.seats }
         add("rejected_requests_total", "counter") { name, _ in now.rejections[name] ?? 0 }
         return text
     }

@@ -51,13 +51,19 @@ struct RuleValidator {
         let value = CELValue(json, schema: node)
         var earlier: CELValue? = old.map { CELValue($0, schema: node) }
         if rule.hasOptionalOldSelf { earlier = .optional(earlier) }
+        let isNearlySpent: Bool = budget < CELProgram.costMax
         do {
             if try evaluate(program, value, earlier).boolValue == true { return }
         } catch {
             isStopped = error == .costLimit
             let name: String = rule.text("message") ?? rule.text("rule") ?? ""
-            let rest: String = isStopped ? "; no further validation rules will be run" : ""
-            return fail(node, "\(error) evaluating rule: \(name)\(rest)")
+            let rest: String = "no further validation rules will be run"
+            guard isStopped else { return fail(node, "\(error) evaluating rule: \(name)") }
+            if isNearlySpent {
+                return fail(node, "validation failed due to running out of cost budget, \(rest)")
+            }
+            return fail(
+                node, "'\(error)': \(rest) due to call cost exceeds limit for rule: \(name)")
         }
         var message: String = rule.text("message") ?? "failed rule: \(rule.text("rule") ?? "")"
         if case .success(let expression)? = rule.messageProgram(for: node),

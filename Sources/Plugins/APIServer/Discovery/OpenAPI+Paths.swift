@@ -51,7 +51,11 @@ extension OpenAPI {
         let scope: String = variables.contains("namespace") ? "Namespaced" : ""
         let words: [String] = [String(group), kind.version, scope, kind.kind, part.rawValue]
         let name: String = words.map { "\($0.prefix(1).uppercased())\($0.dropFirst())" }.joined()
-        var item: JSON = ["parameters": .array(variables.map { parameter($0, in: "path") })]
+        // Go clients drop empty lists and maps, so a document with any would not round-trip.
+        var item: JSON = [:]
+        if !variables.isEmpty {
+            item["parameters"] = .array(variables.map { parameter($0, in: "path") })
+        }
         for verb in verbs {
             guard let (method, action, query) = Self.operations[verb] else { continue }
             let body: Discovery.KindName = Discovery.responseKind(kind, part)
@@ -89,7 +93,7 @@ extension OpenAPI {
                 for type in types { json.set(body, at: "requestBody", "content", type, "schema") }
             }
         }
-        json["parameters"] = .array(parameters)
+        if !parameters.isEmpty { json["parameters"] = .array(parameters) }
         return json
     }
 

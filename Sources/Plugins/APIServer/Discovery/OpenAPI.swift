@@ -126,7 +126,8 @@ struct OpenAPI {
                 properties[key]?["description"] = .string(text)
             }
         }
-        var json: JSON = ["type": "object", "properties": .object(properties)]
+        var json: JSON = ["type": "object"]
+        if version == .v2 || !properties.isEmpty { json["properties"] = .object(properties) }
         json["description"] = Descriptions.of(name).map(JSON.string)
         if Self.atomicMessages.contains(message.name) { json["x-kubernetes-map-type"] = "atomic" }
         let required = message.properties.filter(\.isRequired).map { JSON.string($0.name) }

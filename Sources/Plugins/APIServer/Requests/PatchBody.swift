@@ -52,7 +52,7 @@ struct PatchBody: Sendable {
     func apply(
         to object: JSON, apiVersion: String, kind: String
     ) throws(APIError) -> (json: JSON, warnings: [String]) {
-        let patched: JSON
+        var patched: JSON
         do {
             switch form {
             case .json(let patch): patched = try patch.apply(to: object)
@@ -60,6 +60,8 @@ struct PatchBody: Sendable {
             case .strategic(let patch):
                 patched = try StrategicMergePatch.apply(
                     patch, to: object, message: Schema.message(apiVersion: apiVersion, kind: kind))
+                // The path says what is patched, whatever type the patch names.
+                for key in ["apiVersion", "kind"] { patched[key] = object[key] }
             }
         } catch {
             throw APIError(error)

@@ -42,7 +42,32 @@ extension Representation {
     }
 
     func listElement(_ item: StoredItem) throws(APIError) -> JSON {
-        form == .table ? row(item.kind, try item.object().wireJSON) : try document(item)
+        if form == .table { return row(item.kind, try item.object().wireJSON) }
+        var json: JSON = try document(item)
+        if omitsType(of: item.kind) { for key in ["kind", "apiVersion"] { json[key] = nil } }
+        return json
+    }
+
+    /// In the list of a built-in kind, only the list says what its items are.
+    private func omitsType(of kind: ResourceKind) -> Bool { form == .full && kind.custom == nil }
+
+    /// Appends items to a JSON list, by copying their stored bytes where that is possible.
+    func appendElements(_ items: [StoredItem], to out: inout Bytes) throws(APIError) {
+        guard let kind: ResourceKind = items.first?.kind else { return }
+        let copies: Bool = form == .full && kind.storageKind == kind
+        let type = Bytes(#"{"kind":"\#(kind.kind)","apiVersion":"\#(kind.apiVersion)","#.utf8)
+        for (index, item) in items.enumerated() {
+            if index > 0 { out.append(UInt8(ascii: ",")) }
+            if copies, !omitsType(of: kind) {
+                item.appendWire(to: &out)
+            } else if copies, item.stored.body.starts(with: type) {
+                let start: Int = out.count
+                item.appendWire(to: &out)
+                out.removeSubrange((start + 1)..<(start + type.count))
+            } else {
+                try listElement(item).write(to: &out)
+            }
+        }
     }
 
     /// A whole list, its metadata given. `ListRemainder` writes the same in parts.

@@ -91,15 +91,9 @@ struct ListRemainder: Sendable {
             }
             return out
         }
-        for item in items {
-            if hasItems { out.append(UInt8(ascii: ",")) }
-            hasItems = true
-            if representation.form == .table {
-                try representation.listElement(item).write(to: &out)
-            } else {
-                try representation.appendJSON(item, to: &out)
-            }
-        }
+        if hasItems, !items.isEmpty { out.append(UInt8(ascii: ",")) }
+        hasItems = hasItems || !items.isEmpty
+        try representation.appendElements(items, to: &out)
         return out
     }
 }

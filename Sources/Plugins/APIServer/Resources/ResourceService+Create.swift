@@ -6,10 +6,18 @@ extension ResourceService {
     func create(_ context: RequestContext) async throws(APIError) -> APIResponse {
         let options: WriteOptions = try context.writeOptions()
         let (body, warnings) = try context.decodeBody()
+        let json: JSON = try context.storageForm(body, old: nil)
         guard try Self.requestedVersion(body) == 0 else {
+            // Kubernetes notices this last, so admission, validation and quota answer first.
+            var trial: WriteOptions = options
+            trial.isDryRun = true
+            do {
+                _ = try await create(context, json, trial)
+            } catch {
+                guard error.reason == "AlreadyExists" else { throw error }
+            }
             throw .badRequest("resourceVersion should not be set on objects to be created")
         }
-        let json: JSON = try context.storageForm(body, old: nil)
         return try await create(context, json, options).warning(warnings)
     }
 

@@ -207,6 +207,9 @@ public final class APIServer: Sendable {
         _ touched: TouchedObjects? = nil
     ) async throws(APIError) -> APIResponse? {
         if request.isTooLarge { throw .tooLarge() }
+        if info.verb != "watch", info.subresource != "log", info.connection == nil {
+            try query.checkTimeout()
+        }
         if let api: AggregatedAPI = try aggregatedAPI(for: info) {
             return try await api.forward(request, info, as: identity.info, writer)
         }
@@ -276,6 +279,7 @@ public final class APIServer: Sendable {
         case "metrics"? where info.path == "/metrics":
             let page: String = await metricsPage()
             return .text(page)
+        case "metrics"? where info.path == "/metrics/slis": return .text(await health.metricsPage())
         default:
             if info.path.hasPrefix("/apis") || info.path.hasPrefix("/openapi") {
                 await refreshDiscovery()

@@ -60,7 +60,8 @@ extension ResourceService {
         defer { agent.close() }
         var headers: HTTPHeaders = Handshake.tunnelled(agreed)
         headers["upgrade"] = name
-        try await ByteStream.upgrade(writer, headers: headers).splice(to: agent)
+        try await ByteStream.upgrade(writer, headers: headers)
+            .splice(to: agent, isWebSocket: name.lowercased() == "websocket")
     }
 
     private static func commandOptions(_ query: QueryParameters, isExec: Bool) throws(APIError)

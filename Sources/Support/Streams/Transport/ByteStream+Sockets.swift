@@ -52,7 +52,8 @@ extension ByteStream {
                 send: { bytes, sent in channel.writeAndFlush(bytes).whenComplete { _ in sent() } },
                 consumed: { _ in channel.read() },
                 finish: { channel.close(promise: nil) },
-                close: { channel.close(promise: nil) }))
+                close: { channel.close(promise: nil) },
+                endOutput: { channel.close(mode: .output, promise: nil) }))
         try channel.pipeline.syncOperations.addHandler(SocketReader(self))
         try channel.syncOptions?.setOption(.autoRead, value: true)
         channel.read()

@@ -44,6 +44,8 @@ struct StreamTransport: Sendable {
     var consumed: @Sendable (Int) -> Void
     var finish: @Sendable () -> Void
     var close: @Sendable () -> Void
+    /// Ends the output of a socket, whose input stays open.
+    var endOutput: @Sendable () -> Void = {}
 }
 
 /// A socket or an HTTP/2 stream for asynchronous code, with back-pressure in both directions.
@@ -106,7 +108,10 @@ public final class ByteStream: DuplexStream {
     }
 
     /// Copies bytes both ways until either side has ended, then closes both.
-    public func splice(to backend: ByteStream) async {
+    ///
+    /// A WebSocket client sees the end of the connection right after the backend's close frame.
+    /// Its input stays open, because a reset would discard the output that it has not read yet.
+    public func splice(to backend: ByteStream, isWebSocket: Bool = false) async {
         await withTaskGroup(of: Bool.self) { tasks in
             tasks.addTask {
                 while let bytes = try? await self.read() {
@@ -118,8 +123,10 @@ public final class ByteStream: DuplexStream {
                 return true
             }
             tasks.addTask {
+                var end = WebSocketEnd()
                 while let bytes = try? await backend.read() {
                     do { try await self.write(bytes) } catch { break }
+                    if isWebSocket, end.isReached(after: bytes) { self.transport?.endOutput() }
                 }
                 return true
             }

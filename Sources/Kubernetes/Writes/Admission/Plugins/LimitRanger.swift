@@ -58,7 +58,10 @@ struct LimitRanger: MutatingAdmission, ValidatingAdmission {
                 }
             }
         }
-        if !faults.isEmpty { throw request.forbidden(faults.joined(separator: "; ")) }
+        var seen: Set<String> = []
+        faults = faults.filter { seen.insert($0).inserted }
+        guard let first: String = faults.first else { return }
+        throw request.forbidden(faults.count == 1 ? first : "[\(faults.joined(separator: ", "))]")
     }
 
     private func items(
@@ -82,32 +85,45 @@ struct LimitRanger: MutatingAdmission, ValidatingAdmission {
         for (name, bound) in quantities(item.min) {
             let rule = "minimum \(name) usage per \(item.type) is \(bound)"
             guard let request = requests[name] else {
-                faults.append("\(rule), but there is no request")
+                faults.append("\(rule).  No request is specified")
                 continue
             }
-            let least: Quantity = min(request, limits[name] ?? request)
-            if least < bound { faults.append("\(rule), but \(least) is specified") }
+            if request < bound {
+                faults.append("\(rule), but request is \(request)")
+            } else if let limit = limits[name], limit < bound {
+                faults.append("\(rule), but limit is \(limit)")
+            }
         }
         for (name, bound) in quantities(item.max) {
             let rule = "maximum \(name) usage per \(item.type) is \(bound)"
+            // A claim has only requests.
+            let side: String = item.type == "PersistentVolumeClaim" ? "request" : "limit"
             guard let limit = limits[name] else {
-                faults.append("\(rule), but there is no limit")
+                faults.append("\(rule).  No \(side) is specified")
                 continue
             }
-            let most: Quantity = max(limit, requests[name] ?? limit)
-            if most > bound { faults.append("\(rule), but \(most) is specified") }
+            if limit > bound {
+                faults.append("\(rule), but \(side) is \(limit)")
+            } else if let request = requests[name], request > bound {
+                faults.append("\(rule), but request is \(request)")
+            }
         }
         for (name, bound) in quantities(item.maxLimitRequestRatio) {
-            let rule = "maximum \(name) limit to request ratio per \(item.type) is \(bound)"
+            let rule = "\(name) max limit to request ratio per \(item.type) is \(bound)"
             guard let request = requests[name], let limit = limits[name], !request.isZero,
                 !limit.isZero
             else {
-                faults.append("\(rule), but the request or the limit is missing or zero")
+                let side: String = requests[name]?.isZero == false ? "limit" : "request"
+                faults.append("\(rule), but no \(side) is specified or \(side) is 0")
                 continue
             }
             let allowed = Int128(request.milliValue) * Int128(bound.milliValue)
             if Int128(limit.milliValue) * 1000 > allowed {
-                faults.append("\(rule), but the limit is \(limit) and the request \(request)")
+                let millionths =
+                    Int128(limit.milliValue) * 1_000_000 / Int128(max(request.milliValue, 1))
+                let fraction: Substring = String(1_000_000 + millionths % 1_000_000).dropFirst()
+                faults.append(
+                    "\(rule), but provided ratio is \(millionths / 1_000_000).\(fraction)")
             }
         }
         return faults.sorted()

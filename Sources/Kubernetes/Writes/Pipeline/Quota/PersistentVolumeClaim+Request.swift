@@ -9,4 +9,14 @@ extension CoreV1.PersistentVolumeClaim {
     }
 
     package var requestedSize: Quantity { Quantity(spec.resources.requests["storage"]) ?? .zero }
+
+    /// The VolumeAttributesClasses that the claim asks for, has, or is being changed to.
+    var attributesClassNames: [String] {
+        let names: [String?] = [
+            spec.volumeAttributesClassName,
+            status.json["currentVolumeAttributesClassName"]?.stringValue,
+            status.json.path("modifyVolumeStatus", "targetVolumeAttributesClassName")?.stringValue,
+        ]
+        return names.compactMap { $0 }.filter { !$0.isEmpty }
+    }
 }

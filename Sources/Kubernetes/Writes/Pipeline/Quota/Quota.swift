@@ -82,7 +82,8 @@ public struct Quota: Sendable {
     ) -> Bool {
         if object.kind == .persistentVolumeClaim, scope.scopeName == "VolumeAttributesClass" {
             let claim = CoreV1.PersistentVolumeClaim(object)
-            return matches(scope, className: claim.spec.volumeAttributesClassName ?? "")
+            let names: [String] = claim.attributesClassNames
+            return (names.isEmpty ? [""] : names).contains { matches(scope, className: $0) }
         }
         guard object.kind == .pod else { return false }
         let spec: CoreV1.PodSpec = CoreV1.Pod(object).spec

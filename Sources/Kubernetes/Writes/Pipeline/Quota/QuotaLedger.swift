@@ -96,7 +96,10 @@ struct QuotaLedger {
         guard request.kind == .service || request.kind == .persistentVolumeClaim else {
             return false
         }
-        return old.json["spec"] != request.object["spec"]
+        if old.json["spec"] != request.object["spec"] { return true }
+        return request.kind == .persistentVolumeClaim
+            && CoreV1.PersistentVolumeClaim(old).attributesClassNames
+                != CoreV1.PersistentVolumeClaim(request.object).attributesClassNames
     }
 
     private static func requireRoom(

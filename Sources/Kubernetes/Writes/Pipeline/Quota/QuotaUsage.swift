@@ -7,6 +7,9 @@ import Views
 /// What one object counts for, by the resource names of a ResourceQuota.
 enum QuotaUsage {
     static let classInfix = ".storageclass.storage.k8s.io/"
+    private static let deviceSuffix: String = ".deviceclass.resource.k8s.io/devices"
+    /// What a request for all devices counts for: the most that one claim can be given.
+    private static let devicesMax: Int64 = 32
     private static let computeNames = ["cpu", "memory", "ephemeral-storage"]
     /// Kinds that are also counted under their plural, without `count/`.
     private static let plainCounts: [ResourceKind] = [
@@ -25,6 +28,7 @@ enum QuotaUsage {
         if let kind = plainCounts.first(where: { $0.plural == name }) { return kind }
         if name == "services.nodeports" || name == "services.loadbalancers" { return .service }
         if name == "requests.storage" || name.contains(classInfix) { return .persistentVolumeClaim }
+        if name.hasSuffix(deviceSuffix) { return .resourceClaim }
         if name == "pods" || computeNames.contains(name) { return .pod }
         return ["requests.", "limits.", "hugepages-"].contains { name.hasPrefix($0) } ? .pod : nil
     }
@@ -37,6 +41,7 @@ enum QuotaUsage {
         if object.kind == .persistentVolumeClaim {
             add(CoreV1.PersistentVolumeClaim(object), to: &usage)
         }
+        if object.kind == .resourceClaim { addDevices(of: object, to: &usage) }
         return usage
     }
 
@@ -51,6 +56,20 @@ enum QuotaUsage {
             if computeNames.contains(name) || name.hasPrefix("hugepages-") { usage[name] = amount }
         }
         for (name, amount) in resources.total(.limits) { usage["limits." + name] = amount }
+    }
+
+    /// Of a request with alternatives, each class counts with its largest one.
+    private static func addDevices(of claim: Object, to usage: inout ResourceList) {
+        for request in claim.spec.path("devices", "requests")?.elements ?? [] {
+            var largest: ResourceList = [:]
+            for one in request["firstAvailable"]?.elements ?? [request["exactly"] ?? [:]] {
+                let name: String = (one["deviceClassName"]?.stringValue ?? "") + deviceSuffix
+                let isAll: Bool = one["allocationMode"] == "All"
+                let amount = Quantity(isAll ? devicesMax : one["count"]?.intValue ?? 1)
+                largest[name] = max(largest[name] ?? amount, amount)
+            }
+            usage.merge(largest) { $0 + $1 }
+        }
     }
 
     private static func add(_ spec: CoreV1.ServiceSpec, to usage: inout ResourceList) {
