@@ -4,6 +4,10 @@ import Documents
 import Foundation
 import HTTP
 import Host
+import Kinds
+import Objects
+import Store
+import TestSupport
 import Testing
 
 @Suite(.timeLimit(.minutes(2)))
@@ -101,5 +105,41 @@ struct HistoryCallTests {
         let diff = await cluster.ask("GET", "/martlet/v1/diff?namespace=default&from=\(start)").json
         #expect(diff["items"]?.elements.count == 3)
         #expect(diff["notes"] == ["only the first 3 objects are shown"])
+    }
+
+    @Test(arguments: [false, true])
+    func anUndoReturnsFieldsToTheirManager(toRevision: Bool) async throws {
+        let cluster = try await TestCluster()
+        func apply(_ data: JSON, as manager: String = "deployer") async -> TestCluster.Answer {
+            await cluster.ask(
+                "PATCH", TestCluster.configMaps + "/c?fieldManager=" + manager,
+                ["apiVersion": "v1", "kind": "ConfigMap", "metadata": ["name": "c"], "data": data],
+                type: "application/apply-patch+yaml")
+        }
+        _ = await apply(["own": "x"], as: "other")
+        _ = await apply(["a": "one", "old": "x"])
+        let target = toRevision ? "&toRevision=\(cluster.store.revision)" : ""
+        _ = await apply(["a": "two"])
+        let undo = await cluster.ask("POST", "/martlet/v1/undo?resource=cm&name=c" + target)
+        #expect(undo.status == 200)
+        #expect(await apply(["a": "three"]).json["data"] == ["own": "x", "a": "three"])
+    }
+
+    @Test func aDiffNamesTheKindsWhoseDefinitionIsGone() async throws {
+        let cluster = try await TestCluster()
+        let keys = [
+            ResourceKind.customResourceDefinition.key(namespace: "", name: "hats.gone.example"),
+            Bytes("/registry/gone.example/hats/default/bowler".utf8),
+        ]
+        let value = StoredValue.encode(["metadata": ["name": "hats.gone.example"]])
+        _ = try await cluster.store.commit(
+            CommitRequest(mutations: keys.map { .put(key: $0, value: value, lease: 0) }))
+        let start = cluster.store.revision
+        _ = try await cluster.store.commit(CommitRequest(mutations: keys.map { .delete(key: $0) }))
+        for (namespace, isNamed) in [("default", true), ("kube-system", false)] {
+            let diff = await cluster.ask(
+                "GET", "/martlet/v1/diff?namespace=\(namespace)&from=\(start)")
+            #expect(diff.text.contains("hats.gone.example are left out") == isNamed)
+        }
     }
 }

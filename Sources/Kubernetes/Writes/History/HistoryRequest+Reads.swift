@@ -83,6 +83,16 @@ extension HistoryRequest {
                 if showsSecrets, name.kind == .secret { touched?.add("get", name) }
             }
         }
+        var noted: Set<AccessRequest> = []
+        for revision in [from, to] {
+            for kind in try await past.lostKinds(in: try namespace(), at: revision)
+            where noted.insert(kind).inserted {
+                guard try await authorizer.allows(user, kind),
+                    try await visible(past, for: kind).oldest <= revision
+                else { continue }
+                notes.append(.string(Past.note(lost: kind)))
+            }
+        }
         let (first, last): (JSON, JSON) = (try await point(from, past), try await point(to, past))
         return ["from": first, "to": last, "items": .array(items), "notes": .array(notes)]
     }

@@ -30,7 +30,7 @@ extension HistoryRequest {
                 }
                 plan = try confirmed(change.json(showsSecrets: true).bytes())
                 let staged = StagedCommit(self, manager: Self.undoManager, isDryRun: isDryRun)
-                try await staged.add(target, over: current, isApply: false)
+                try await staged.add(target, over: current, isApply: true)
                 commit = try await staged.commit() ? staged : nil
             } else {
                 let (object, revision) = try await deletedObject(subject, past)
@@ -89,8 +89,11 @@ extension HistoryRequest {
 
     private func revertedObject(_ current: Object, _ past: Past) async throws(APIError) -> Object {
         var target: Object = current
+        let managers: JSON?
         if let (version, _) = try await requestedVersion(ObjectName(current), past) {
             target.json = try await current.kind.presented(version.json)
+            managers = ManagerReversal.entries(
+                current: current.json, before: version.json, after: current.json)
             // Past owners may be gone, in which case the object would be collected.
             for key in ["ownerReferences", "finalizers"] {
                 target.metadata[key] = current.metadata[key]
@@ -102,8 +105,11 @@ extension HistoryRequest {
             let reverted: JSON? = FieldChange.revert(
                 current.json, before: before?.json, after: after?.json)
             target.json = reverted ?? current.json
+            managers = ManagerReversal.entries(
+                current: current.json, before: before?.json ?? [:], after: after?.json ?? [:])
         }
-        for key in ["uid", "managedFields", "deletionTimestamp", "deletionGracePeriodSeconds"] {
+        target.metadata["managedFields"] = managers
+        for key in ["uid", "deletionTimestamp", "deletionGracePeriodSeconds"] {
             target.metadata[key] = current.metadata[key]
         }
         if current.kind.hasSubresource(.status) { target.json["status"] = current.json["status"] }

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Identity
 import Journal
 import Kinds
 import Objects
@@ -86,6 +87,37 @@ struct Past: Sendable {
             guard response.more, let last: KeyValue = found.last else { return found }
             request.range.start = last.key + [0]
         }
+    }
+
+    /// The custom resources that a namespace, or else the cluster, had at a revision and whose
+    /// definitions are gone now. Each is given as the permission to list it.
+    func lostKinds(in namespace: String, at revision: Int64) async throws(APIError)
+        -> [AccessRequest]
+    {
+        let known: Set<String> = Set(Kinds.all.map { $0.qualifiedPlural })
+        let definitions: KeyRange = ResourceKind.customResourceDefinition.prefix()
+        var lost: [AccessRequest] = []
+        for value in try await values(definitions, at: revision, keysOnly: true) {
+            guard let name: String = ObjectName(key: value.key)?.name, !known.contains(name) else {
+                continue
+            }
+            let plural = String(name.prefix { $0 != "." })
+            let group = String(name.dropFirst(plural.count + 1))
+            let folder: String = "/registry/\(group)/\(plural)/\(namespace)"
+            var probe = RangeRequest(
+                .prefix(Bytes((namespace.isEmpty ? folder : folder + "/").utf8)), revision: revision
+            )
+            probe.countOnly = true
+            guard try await range(probe).count > 0 else { continue }
+            lost.append(
+                AccessRequest(verb: "list", group: group, resource: plural, namespace: namespace))
+        }
+        return lost
+    }
+
+    static func note(lost kind: AccessRequest) -> String {
+        let name: String = "\(kind.resource).\(kind.group)"
+        return "\(name) are left out because their definition is gone; undo crd/\(name)"
     }
 
     // MARK: - Times and authors

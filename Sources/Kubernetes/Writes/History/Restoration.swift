@@ -120,7 +120,7 @@ struct Restoration {
                 }
             }
         }
-        try await noteDeletedKinds(in: namespace, at: revision)
+        notes += try await past.lostKinds(in: namespace, at: revision).map(Past.note)
         var selecting: Set<String> = []
         for service in objects where service.kind == .service && service.spec["selector"] != nil {
             selecting.insert(service.name)
@@ -132,23 +132,6 @@ struct Restoration {
             kind == .resourceQuota || kind == .limitRange ? .max : StagedCommit.rank(kind)
         }
         return objects.sorted { rank($0.kind) < rank($1.kind) }
-    }
-
-    private mutating func noteDeletedKinds(
-        in namespace: String, at revision: Int64
-    ) async throws(APIError) {
-        let known: Set<String> = Set(Kinds.all.map { $0.qualifiedPlural })
-        let definitions: KeyRange = ResourceKind.customResourceDefinition.prefix()
-        for value in try await past.values(definitions, at: revision, keysOnly: true) {
-            guard let name: String = ObjectName(key: value.key)?.name, !known.contains(name) else {
-                continue
-            }
-            let plural: Substring = name.prefix { $0 != "." }
-            let group: Substring = name.dropFirst(plural.count + 1)
-            let keys: KeyRange = .prefix(Bytes("/registry/\(group)/\(plural)/\(namespace)/".utf8))
-            if try await past.values(keys, at: revision, keysOnly: true).isEmpty { continue }
-            notes.append("\(name) are left out because their definition is gone; undo crd/\(name)")
-        }
     }
 
     private static func hasFinished(_ object: Object) -> Bool {

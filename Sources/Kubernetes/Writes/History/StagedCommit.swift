@@ -59,7 +59,8 @@ final class StagedCommit {
         let annotations = AuditAnnotations()
         var result: JSON?
         defer {
-            request.touched?.add(old == nil ? "create" : isApply ? "patch" : "update", name) {
+            request.touched?.add(old == nil ? "create" : manifest == nil ? "update" : "patch", name)
+            {
                 ($0.isAllowed, $0.annotations) = (isAllowed, annotations.all)
                 ($0.request, $0.response) = (manifest ?? new.json, result)
             }
