@@ -69,7 +69,7 @@ struct RunningCountTests {
         // Timers fire a millisecond after the whole second at which a pod becomes available.
         cluster.now = WallTime(microseconds: cluster.now.microseconds + 500_000)
         var writes = 0
-        for _ in 0..<120 {
+        for round in 0..<120 {
             let number = Int64(random.below(8))
             switch random.below(10) {
             case 0 where kind == .daemonSet:
@@ -81,6 +81,13 @@ struct RunningCountTests {
             case 2: cluster.wait(seconds: 1)
             // The back-off of failed daemon pods depends on the past by design.
             default: disturbPod(&random, ends: kind == .replicaSet)
+            }
+            if kind == .replicaSet, round % 2 == 0 {
+                // So does that of lost replicas, which a new spec ends.
+                cluster.update(kind, "web") {
+                    let marks: JSON = ["round": .string("\(round)")]
+                    $0.set(marks, at: "spec", "template", "metadata", "annotations")
+                }
             }
             // This one has observed no pod, so it reads them all from the view.
             var plain = try #require(
