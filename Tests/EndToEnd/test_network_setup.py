@@ -78,13 +78,13 @@ class NetworkSetup(unittest.TestCase):
         cluster.flags.append("--disable=load-balancer")
         cluster.up()
         cluster.service("web", {"app": "web"}, type="LoadBalancer")
-        status = {"status": {"loadBalancer": {"ingress": [{"ip": "10.244.0.99"}]}}}
+        points = [{"ip": "10.244.0.99", "ipMode": "VIP"}]
+        status = {"status": {"loadBalancer": {"ingress": points}}}
         cluster.kubectl("patch", "service", "web", "--subresource=status", "--type=merge", "-p",
                         json.dumps(status))
         cluster.pod("a")
         HOST.wait("a", "10.244.0.99")
-        [point] = cluster.get_json("service", "web")["status"]["loadBalancer"]["ingress"]
-        self.assertEqual(point["ip"], "10.244.0.99")
+        self.assertEqual(cluster.get_json("service", "web")["status"], status["status"])
 
     def test_bad_flags_are_named(self):
         cluster = self.cluster()

@@ -49,9 +49,10 @@ struct AddressBook {
                 touched.insert(address)
             }
         }
-        if nodes.contains(CoreV1.Pod(change.latest).spec.nodeName) {
-            let uids: [String?] = [change.old?.uid, change.new?.uid]
-            touched.formUnion(records.filter { uids.contains($0.value.uid) }.keys)
+        for case let pod? in [change.old, change.new]
+        where nodes.contains(CoreV1.Pod(pod).spec.nodeName) {
+            let uid: String = pod.uid
+            touched.formUnion(records.filter { $0.value.uid == uid }.keys)
         }
         return touched
     }
