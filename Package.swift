@@ -219,6 +219,7 @@ let tools: [Target] = [
     program("crash-images", "fuzz/crash-images", ["CRecorder", "ReplicaCore"]),
     program(
         "raft-fuzz", "fuzz/raft-fuzz", ["CJemalloc", "Simulator", arguments], isStandalone: true),
+    program("json-bench", "tools/json-bench", ["CJemalloc", "Host", "ObjectCache"]),
     program("keyspace-bench", "tools/keyspace-bench", ["Keyspace", arguments]),
     program(
         "martlet-dump", "tools/martlet-dump", ["Backup", "Migration", arguments], isStandalone: true
@@ -339,6 +340,7 @@ let package = Package(
         .executable(name: "store-bench", targets: ["store-bench"]),
         .executable(name: "node-load", targets: ["node-load"]),
         .executable(name: "keyspace-bench", targets: ["keyspace-bench"]),
+        .executable(name: "json-bench", targets: ["json-bench"]),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio.git", from: "2.101.0"),

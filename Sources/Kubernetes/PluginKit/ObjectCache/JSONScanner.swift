@@ -1,9 +1,11 @@
-import Basics
-import Documents
+package import Basics
+package import Documents
 
 /// Locates values in compact JSON without parsing what lies between them.
-struct JSONScanner {
+package struct JSONScanner {
     let bytes: Bytes
+
+    package init(bytes: Bytes) { self.bytes = bytes }
 
     /// Calls `visit` with the key (without quotes) and the start of the value of each member of
     /// the object at `start`, or after the comma there, until it returns false. Returns where it
@@ -26,7 +28,7 @@ struct JSONScanner {
     }
 
     /// The start of the named member's value.
-    func member(_ name: String, at start: Int) -> Int? {
+    package func member(_ name: String, at start: Int) -> Int? {
         var found: Int?
         members(at: start) { key, value in
             if isKey(key, name) { found = value }
@@ -53,7 +55,7 @@ struct JSONScanner {
         key.count == name.utf8.count && bytes[key].elementsEqual(name.utf8)
     }
 
-    func value(at start: Int) -> JSON? {
+    package func value(at start: Int) -> JSON? {
         value(start..<end(ofValue: start))
     }
 
