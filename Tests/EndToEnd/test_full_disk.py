@@ -122,7 +122,7 @@ class FullBackupDiskTests(unittest.TestCase):
         def is_told():
             # Of a state that has not changed none is taken.
             cluster.store("put", "more", "1")
-            return "snapshots wait" in open(log).read()
+            return "snapshots will be retried" in open(log).read()
         wait_for("a snapshot that does not fit", is_told, seconds=60)
         return open(log).read()
 

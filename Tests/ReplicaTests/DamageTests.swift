@@ -115,7 +115,7 @@ import Testing
         }
         #expect(error.code == .corrupt)
         #expect(error.message.contains(segment))
-        let said = "nothing is missing all the same"
+        let said = "no data is missing"
         #expect(notices.withLock { $0.contains { $0.contains(said) } })
         try await cluster.mustPut(1, "later", "1")
         #expect(try await cluster.mustGet(1, "key-3") == "needle-needle")

@@ -228,7 +228,7 @@ def say_partings(members):
     """What the members' logs say of leaders that ceased to lead."""
     for number in (1, 2, 3):
         for line in members.log(number).splitlines():
-            if any(words in line for words in ("leads no longer", "stands for el", "is to lead")):
+            if any(words in line for words in ("stepped down", "an election", "transferring")):
                 say(f"  {line}")
 
 

@@ -43,7 +43,7 @@ public struct Recovery: Sendable {
         }
         if let damage = log.damage.first {
             if log.isMissingNothing(ifApplied: baseHeader.index) {
-                notes.append("\(damage.error): nothing is missing all the same")
+                notes.append("\(damage.error): no data is missing")
             } else {
                 log = try ReplicaLog.scan(replica + "/log", .stop)
                 notes.append("\(damage.error): the entries from there on are not used")

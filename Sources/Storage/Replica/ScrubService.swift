@@ -77,7 +77,7 @@ final class ScrubService: @unchecked Sendable {
             guard isLate else { continue }
             settings.notice(
                 "the scrubber is late: in \(settings.scrubSeconds) s it has read"
-                    + " \(schedule.report.bytes >> 20) MiB of the keyspace, and goes on")
+                    + " \(schedule.report.bytes >> 20) MiB of the keyspace so far")
         }
     }
 
@@ -119,7 +119,7 @@ final class ScrubService: @unchecked Sendable {
             return .failure(StoreError(.unavailable, "martlet: the log cannot be read: \(last)"))
         }
         if isMissingNothing() {
-            settings.notice("\(last); nothing is missing all the same")
+            settings.notice("\(last); no data is missing")
         } else {
             shared.inbox.sendAlways(
                 .failed(ReplicaFailure(nil, "the log is damaged and is mended: \(last)")))

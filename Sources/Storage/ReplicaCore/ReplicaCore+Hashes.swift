@@ -57,8 +57,8 @@ extension ReplicaCore {
             if cluster.alarms.contains(Self.corruptAlarm) { changeCorruptAlarm(isRaised: false) }
         case .undecided(let entry):
             settings.notice(
-                "the replicas' states differ at entry \(entry), and no majority of them is alike:"
-                    + " nobody can say which one is right; docs/runbooks/corrupt-disk.md")
+                "the replicas' states differ at entry \(entry), and no majority agrees:"
+                    + " the correct state is unknown; docs/runbooks/corrupt-disk.md")
             changeCorruptAlarm(isRaised: true)
         case .differs(let entry, let own, let theirs, let majority):
             try diverged(

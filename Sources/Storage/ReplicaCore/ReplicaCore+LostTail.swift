@@ -30,7 +30,7 @@ extension ReplicaCore {
             self.raft?.lostTailRecovered()
             environment.log(.healed)
             settings.notice(
-                "the log is whole again up to entry \(raft.commitIndex): this replica votes again")
+                "the log is repaired up to entry \(raft.commitIndex): this replica votes again")
             state.withLock { $0 = .idle }
             recovery.isSaved = false
         case .idle:

@@ -7,16 +7,16 @@ extension ReplicaCore {
         case .leaderSilent(let leader, let ticks):
             settings.notice(
                 "the leader, \(name(of: leader)), has been silent for \(duration(ticks)):"
-                    + " this member stands for election")
+                    + " starting an election")
         case .majoritySilent:
             settings.notice(
-                "leads no longer: a majority has not answered for two election timeouts")
+                "stepped down: no quorum answered for two election timeouts")
         case .diskStalled(let ticks, let heir):
             settings.notice(
-                "the disk has taken no write for \(duration(ticks)): "
-                    + (heir.map { "\(name(of: $0)) is to lead" } ?? "leads no longer"))
+                "disk writes have stalled for \(duration(ticks)): "
+                    + (heir.map { "transferring leadership to \(name(of: $0))" } ?? "stepped down"))
         case .newerTerm(let term, let member):
-            settings.notice("leads no longer: \(name(of: member)) has gone on to term \(term)")
+            settings.notice("stepped down: \(name(of: member)) is at term \(term)")
         }
     }
 

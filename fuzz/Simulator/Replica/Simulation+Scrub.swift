@@ -51,7 +51,7 @@ extension Simulation {
         } catch {
             try harm.checkLog(replica.number, "\(error)")
             trace("the scrubber of \(replica.number): \(error)")
-            if isMissingNothing(replica) { return trace("nothing is missing all the same") }
+            if isMissingNothing(replica) { return trace("no data is missing") }
             tell(
                 replica, .failed(ReplicaFailure(nil, "the log is damaged and is mended: \(error)")))
         }

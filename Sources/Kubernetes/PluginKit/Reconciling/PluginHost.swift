@@ -127,7 +127,7 @@ public final class PluginHost {
             } catch {
                 // The end of a watch says "canceled" too.
                 guard !Task.isCancelled else { break }
-                log("starts over: \(error)")
+                log("restarting: \(error)")
             }
             failures = min(failures + 1, 8)
             try? await Task.sleep(for: .milliseconds(10 << failures))

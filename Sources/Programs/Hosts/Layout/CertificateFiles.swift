@@ -40,7 +40,7 @@ package enum CertificateFiles {
         }
         for (path, text) in [(path, pair.certificatePEM), (authorityPath, authorityPEM)] {
             if let reason = CertificatePair.invalidity(text, at: .now()) {
-                log.warning("\(path) \(reason): nobody takes it")
+                log.warning("\(path) \(reason): peers and clients will reject it")
             }
         }
         return (certificate, authorityPEM)

@@ -24,7 +24,7 @@ package struct CertificateRenewal {
             let layout = try directory.readLayout()
             try ClusterPKI(directory, now: now).issueAll(for: layout, now: now)
         } catch {
-            say("certificates are not issued anew: \(error)")
+            say("cannot renew the certificates: \(error)")
         }
     }
 }

@@ -83,7 +83,7 @@ struct ControlPlane {
                 break
             } catch {
                 if told != error.message {
-                    log.warning("bootstrap of the API waits: \(error.message)")
+                    log.warning("retrying the API bootstrap: \(error.message)")
                 }
                 told = error.message
                 try await Task.sleep(for: .milliseconds(200))

@@ -36,7 +36,7 @@ struct AutoCompactionService: Sendable {
     private func compact(to revision: Int64) async {
         do throws(StoreError) {
             _ = try await store.compact(to: revision)
-            log.info("auto-compaction: history is gone up to revision \(revision)")
+            log.info("auto-compaction: compacted to revision \(revision)")
         } catch {
             // Somebody else has compacted further, or the next time does it.
             if error.code != .compacted {

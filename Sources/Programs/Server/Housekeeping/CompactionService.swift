@@ -21,7 +21,9 @@ struct CompactionService {
                 log.info("etcd is compacted to revision \(revision)")
             } catch {
                 // Another server may have compacted further.
-                if error.code != .compacted { log.warning("compaction waits: \(error.message)") }
+                if error.code != .compacted {
+                    log.warning("compaction will be retried: \(error.message)")
+                }
             }
         }
     }

@@ -71,7 +71,7 @@ package final class SnapshotSchedule: Sendable {
                 told = ""
             } catch {
                 if told != error.message {
-                    log.warning("snapshots wait: \(error.message)")
+                    log.warning("scheduled snapshots will be retried: \(error.message)")
                     link?.send(.waiting("with its snapshots: \(error.message)"))
                 }
                 told = error.message

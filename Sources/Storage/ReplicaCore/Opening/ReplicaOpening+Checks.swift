@@ -24,7 +24,7 @@ extension ReplicaOpening {
         guard let text = try FileSystem.read(directory.diverged) else { return false }
         settings.notice(
             String(decoding: text.prefix { $0 != 10 }, as: UTF8.self)
-                + ": the leader's snapshot will take its place")
+                + ": restoring from the leader's snapshot")
         return true
     }
 }

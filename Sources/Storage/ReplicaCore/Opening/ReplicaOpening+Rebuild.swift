@@ -62,7 +62,7 @@ extension ReplicaOpening {
                 "the keyspace cannot be rebuilt: the log in \(directory.log) begins after entry"
                     + " \(recovered.previousIndex), and no snapshot file reaches it")
             guard hasPeers else { throw failure }
-            settings.notice("\(failure): all of it comes from the other replicas")
+            settings.notice("\(failure): rebuilding from the other replicas")
             try log.restart(behind: 0, term: 0, &recovered)
         }
         return (log, recovered, try openKeyspace())
@@ -102,7 +102,7 @@ extension ReplicaOpening {
         } catch {
             // Not one of an unknown format: a newer build wrote it, and can go on from it.
             guard [.badSnapshot, .foreignFormat, .corrupt].contains(error.code) else { throw error }
-            settings.notice("\(file) is passed over: \(error)")
+            settings.notice("\(file) is skipped: \(error)")
             return false
         }
     }

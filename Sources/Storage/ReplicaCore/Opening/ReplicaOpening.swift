@@ -105,7 +105,7 @@ public struct ReplicaOpening {
                             + " \(directory.path) and have the replica rebuilt:"
                             + " martlet store member replace")
                 }
-                settings.notice("\(failure): the rest comes from the other replicas")
+                settings.notice("\(failure): catching up from the other replicas")
                 try log.restart(behind: applied, term: keyspace.appliedTerm, &recovered)
             }
             guard applied >= recovered.previousIndex else {
@@ -159,12 +159,12 @@ public struct ReplicaOpening {
             damage: hasPeers ? .goOn(applied: applied, term: appliedTerm) : .refuse)
         if recovered.cutBytes > 0 {
             settings.notice(
-                "\(recovered.cutBytes) bytes of a write that a crash stopped were cut off the log")
+                "\(recovered.cutBytes) bytes of a torn write were truncated from the log")
         }
         if let damage = recovered.damage {
             settings.notice(
                 recovered.lost == nil
-                    ? "\(damage.error); nothing is missing all the same"
+                    ? "\(damage.error); no data is missing"
                     : "\(damage.error); the log goes on behind entry"
                         + " \(recovered.lastIndex), what is missing comes from the other"
                         + " replicas, and until then this one does not"
