@@ -41,8 +41,8 @@ extension ReplicaCore {
             divergence.heirsTried += 1
             self.divergence = divergence
             settings.notice(
-                "leadership goes to member \(String(heir, radix: 16)), whose state matches the majority"
-            )
+                "transferring leadership to member \(String(heir, radix: 16)),"
+                    + " whose state matches the majority")
             _ = self.raft?.transferLeadership(to: heir)
             return
         }
