@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import pathlib
 import unittest
 
 from api_client import Client
@@ -28,7 +29,8 @@ class Components(unittest.TestCase):
     def setUpClass(cls):
         require_isolated_root()
         cls.cluster = NetworkCluster(flags=[
-            f"--scheduler-metrics-port={SCHEDULER}", f"--proxy-metrics-port={PROXY}"])
+            f"--scheduler-metrics-port={SCHEDULER}", f"--proxy-metrics-port={PROXY}",
+            "--ingress-access-log"])
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.up()
 
@@ -48,6 +50,27 @@ class Components(unittest.TestCase):
             "apiserver_request_sli_duration_seconds_bucket", verb="LIST", resource="secrets",
             scope="namespace", le="30") == 1)
         self.assertGreater(count("process_resident_memory_bytes"), 1 << 20)
+
+    def test_ingress(self):
+        def status():
+            return run(["curl", "-so", "/dev/null", "--noproxy", "*", "-w", "%{http_code}",
+                        "http://127.0.0.1:8080/a%0Ab?token=secret"]).out
+
+        def count(**labels):
+            return value(PROXY, "martlet_ingress_requests_total", **labels)
+        self.assertEqual(status(), "404")
+        self.assertEqual(count(ingress="", status="4xx"), 1)
+        self.cluster.kubectl("create", "ingress", "shop", "--rule=/*=absent:80")
+        wait_for("the route", lambda: status() == "503")
+        self.assertEqual(
+            count(namespace="default", ingress="shop", service="absent", status="5xx"), 1)
+        log = next(pathlib.Path(self.cluster.directory).rglob("network.log"))
+        wait_for("the line", lambda: "ingress=default/shop" in log.read_text())
+        self.assertIn("client=127.0.0.1 method=GET host=127.0.0.1 path=/a%0Ab status=503 ",
+                      log.read_text())
+        self.cluster.kubectl("delete", "ingress", "shop")
+        wait_for("its figures go", lambda: 'ingress="shop"' not in run(
+            ["curl", "-sf", "--noproxy", "*", f"http://127.0.0.1:{PROXY}/metrics"]).out)
 
     def test_scheduler(self):
         for name, selector in ("fits", {}), ("waits", {"no": "node"}):

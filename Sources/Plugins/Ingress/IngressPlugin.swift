@@ -42,6 +42,7 @@ public struct IngressPlugin: Sendable {
     private let store: any Store
     private let cache: ObjectCache
     private let proxy: Proxy
+    public let recorder: RequestRecorder?
     private let log: Logger
     private var listeners: [any Channel] = []
     /// The ports as bound.
@@ -52,10 +53,11 @@ public struct IngressPlugin: Sendable {
     /// Binds the ports that it can, and lists the others in `failures`.
     public static func start(
         _ options: IngressOptions, store: any Store, cache: ObjectCache, group: any EventLoopGroup,
-        log: Logger
+        recorder: RequestRecorder? = nil, log: Logger
     ) async -> IngressPlugin {
         var plugin = IngressPlugin(
-            options: options, store: store, cache: cache, proxy: Proxy(group: group, log: log),
+            options: options, store: store, cache: cache,
+            proxy: Proxy(group: group, recorder: recorder, log: log), recorder: recorder,
             log: log)
         if let port = options.port { plugin.port = await plugin.listen(port, isTLS: false) }
         if let port = options.tlsPort { plugin.tlsPort = await plugin.listen(port, isTLS: true) }
@@ -92,6 +94,7 @@ public struct IngressPlugin: Sendable {
             tasks.addTask {
                 while (try? await Task.sleep(for: .seconds(1))) != nil {
                     await proxy.tick()
+                    recorder?.flush()
                     wake.yield()
                 }
             }
@@ -120,7 +123,10 @@ public struct IngressPlugin: Sendable {
                 var isAccepting = false
                 for await _ in compiler.results {
                     let (results, isComplete) = compiler.takeResults()
-                    for routes in results { plan.update(routes) }
+                    for routes in results {
+                        plan.update(routes)
+                        recorder?.follow(routes)
+                    }
                     await proxy.update(plan.router)
                     await secrets.follow(results)
                     await status.plan(results)
@@ -137,6 +143,7 @@ public struct IngressPlugin: Sendable {
         }
         for listener in listeners { try? await listener.close().get() }
         await proxy.drain()
+        recorder?.flush()
         await secrets.stop()
         await compiler.stop()
     }

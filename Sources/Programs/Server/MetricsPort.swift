@@ -5,12 +5,12 @@ import NIOCore
 import NIOPosix
 import Supervisor
 
-/// Serves a component's `/metrics` on loopback.
+/// Serves components' `/metrics` on loopback.
 enum MetricsPort {
     /// Runs until the task is cancelled. It waits for a busy port, which a predecessor may hold.
-    static func serve(_ source: (any MetricSource)?, on port: Int?) async {
-        guard let source, let port else { return }
-        let sources: [any MetricSource] = [source, ProcessMetrics()]
+    static func serve(_ components: [(any MetricSource)?], on port: Int?) async {
+        guard let port, components.contains(where: { $0 != nil }) else { return }
+        let sources: [any MetricSource] = components.compactMap { $0 } + [ProcessMetrics()]
         let handler = AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
             guard request.head.path == "/metrics" else { return writer.respond(status: 404) }
             writer.respond(

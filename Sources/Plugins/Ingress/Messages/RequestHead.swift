@@ -138,6 +138,8 @@ package struct RequestHead {
         return name.allSatisfy { $0 == $0.lowered } ? name.string : name.string.lowercased()
     }
 
+    var method: String { text.withWindow { $0.part(to: $0.find(.space)).string } }
+
     mutating func removeAuthorization() { text.removeFields { $0 == "authorization" } }
 
     mutating func setTarget(_ target: String) {

@@ -73,6 +73,12 @@ final class Exchange {
     let worker: Worker
     private(set) var policy: RoutePolicy?
     private var bodyBytes = 0
+    /// For the recorder, and nil without one.
+    private var start: MonotonicTime?
+    private var backend: Backend?
+    /// What nginx logs for a client that leaves before the response.
+    private var status = 499
+    private var responseBytes = 0
     /// Nil once the exchange is over.
     private var downstream: (any Downstream)?
     private var upstream: (any Upstream)?
@@ -100,6 +106,7 @@ final class Exchange {
         self.request = request
         self.downstream = downstream
         self.worker = worker
+        if worker.recorder != nil { start = .now() }
     }
 
     var isOver: Bool { downstream == nil }
@@ -112,6 +119,7 @@ final class Exchange {
         do {
             guard let backend = try worker.router.route(host: request.host, path: request.path)
             else { return refuse(Refusal(404, "no Ingress rule matches this host and path")) }
+            self.backend = backend
             policy = backend.policy
             (request, addedHeaders) = (original, nil)
             if backend.isClosed { return refuse(RoutePolicy.closed) }
@@ -135,6 +143,7 @@ final class Exchange {
 
     func connect(_ pool: EndpointPool, of backend: Backend) {
         attempts += 1
+        self.backend = backend
         endpoint = pool.endpoint
         usesHTTP2 =
             backend.list.speaksHTTP2
@@ -229,17 +238,20 @@ final class Exchange {
     func responseHead(_ head: ResponseHead) {
         idleSeconds = 0
         hasResponse = true
+        status = head.status
         forgetBody()
         downstream?.sendHead(addedHeaders.map(head.adding) ?? head)
     }
 
     func responseBody(_ bytes: ByteBuffer) {
         idleSeconds = 0
+        responseBytes += bytes.readableBytes
         downstream?.sendBody(bytes)
     }
 
     func responseEnded(trailers: HTTPHeaders) {
         upstream = nil
+        record()
         downstream.take()?.endResponse(trailers: trailers)
     }
 
@@ -254,6 +266,7 @@ final class Exchange {
 
     /// The client is gone.
     func cancel() {
+        record()
         downstream = nil
         forgetBody()
         upstream.take()?.abort()
@@ -261,10 +274,19 @@ final class Exchange {
 
     func refuse(_ refusal: Refusal) {
         guard let client = downstream else { return }
+        if !hasResponse { status = refusal.status }
         cancel()
         var refusal = refusal
         for field in addedHeaders ?? [:] { refusal.headers[field.name] = field.value }
         if hasResponse { client.abort() } else { client.send(refusal, answersHead: request.isHead) }
+    }
+
+    private func record() {
+        guard let start = start.take() else { return }
+        worker.recorder?.record(
+            RequestRecorder.Request(
+                head: original, client: origin.address, route: backend?.route ?? RouteName(),
+                endpoint: endpoint, status: status, responseBytes: responseBytes, start: start))
     }
 
     /// The backend's timeouts count only while the proxy waits for the backend.

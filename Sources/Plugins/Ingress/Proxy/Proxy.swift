@@ -13,13 +13,13 @@ package final class Proxy: Sendable {
     private let workers: [Worker]
     private let log: Logger
 
-    package init(group: any EventLoopGroup, log: Logger) {
+    package init(group: any EventLoopGroup, recorder: RequestRecorder? = nil, log: Logger) {
         let throttled = ThrottledLog(log)
         let log = Logger(lines: throttled.line)
         self.group = group
         self.log = log
         workers = group.makeIterator().map { [passwords] in
-            Worker(loop: $0, passwords: passwords, log: log)
+            Worker(loop: $0, passwords: passwords, recorder: recorder, log: log)
         }
     }
 

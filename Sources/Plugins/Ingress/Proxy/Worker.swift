@@ -37,6 +37,7 @@ final class Worker: @unchecked Sendable {
     let loop: any EventLoop
     let log: Logger
     let passwords: PasswordFiles
+    let recorder: RequestRecorder?
     let passwordChecks: PasswordChecks
     private(set) var router = Router()
     private var date: (seconds: Int, text: String) = (0, "")
@@ -45,9 +46,10 @@ final class Worker: @unchecked Sendable {
     private var drained: EventLoopPromise<Void>?
     private(set) var isDraining = false
 
-    init(loop: any EventLoop, passwords: PasswordFiles, log: Logger) {
+    init(loop: any EventLoop, passwords: PasswordFiles, recorder: RequestRecorder?, log: Logger) {
         self.loop = loop
         self.passwords = passwords
+        self.recorder = recorder
         passwordChecks = PasswordChecks(loop: loop)
         self.log = log
     }

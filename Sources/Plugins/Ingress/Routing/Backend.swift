@@ -28,9 +28,10 @@ struct EndpointList: Sendable {
 /// The Service port behind one route. It has no endpoints if the Service or port is missing.
 package final class Backend: Sendable {
     /// Stands in where another route would serve requests without their restrictions.
-    static let closed: Backend = Backend(name: "", list: EndpointList())
+    static let closed: Backend = Backend(name: "", route: RouteName(), list: EndpointList())
 
     package let name: String
+    let route: RouteName
     let list: EndpointList
     let policy: RoutePolicy?
     let rewritePattern: PathPattern?
@@ -40,11 +41,12 @@ package final class Backend: Sendable {
     private let turn: Atomic<UInt> = Atomic(UInt.random(in: 0..<1 << 32))
 
     init(
-        name: String, list: EndpointList, policy: RoutePolicy? = nil,
+        name: String, route: RouteName, list: EndpointList, policy: RoutePolicy? = nil,
         rewritePattern: PathPattern? = nil, cookiePath: String = "/",
         canary: (rule: Canary, backend: Backend)? = nil
     ) {
         self.name = name
+        self.route = route
         self.list = list
         self.policy = policy
         self.rewritePattern = rewritePattern

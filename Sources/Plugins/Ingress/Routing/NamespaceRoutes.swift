@@ -202,25 +202,29 @@ package struct NamespaceRoutes: Sendable {
         of ingress: CompiledIngress, _ lookup: inout ServiceLookup
     ) -> Backend {
         let policy: RoutePolicy? = ingress.policy
-        func find(_ target: CompiledIngress.Target, for owner: Object) -> (String, EndpointList) {
+        func find(_ target: CompiledIngress.Target, for owner: Object) -> (
+            String, RouteName, EndpointList
+        ) {
             let (list, problem) = lookup.find(target, for: policy)
             if let problem { warn(owner, problem.reason, problem.message) }
-            return ("\(namespace)/\(target.service):\(target.port)", list)
+            let route = RouteName(
+                namespace: namespace, ingress: owner.name, service: target.service)
+            return ("\(namespace)/\(target.service):\(target.port)", route, list)
         }
-        let (name, list) = find(target, for: ingress.identity)
+        let (name, route, list) = find(target, for: ingress.identity)
         var canary: (rule: Canary, backend: Backend)?
         if let place = places.first(where: { shares[$0] != nil }),
             let share = shares.removeValue(forKey: place)
         {
-            let (name, list) = find(share.target, for: share.ingress)
-            canary = (share.rule, Backend(name: name, list: list, policy: policy))
+            let (name, route, list) = find(share.target, for: share.ingress)
+            canary = (share.rule, Backend(name: name, route: route, list: list, policy: policy))
         }
         guard let path else {
-            return Backend(name: name, list: list, policy: policy, canary: canary)
+            return Backend(name: name, route: route, list: list, policy: policy, canary: canary)
         }
         let cookiePath: Bytes = path.asksForPatterns ? [] : path.withoutSlash
         return Backend(
-            name: name, list: list, policy: policy,
+            name: name, route: route, list: list, policy: policy,
             rewritePattern: policy?.rewriteTarget == path.text ? nil : path.pattern,
             cookiePath: cookiePath.isEmpty ? "/" : String(decoding: cookiePath, as: UTF8.self),
             canary: canary)

@@ -43,6 +43,7 @@ struct KubernetesFlags: ParsableArguments {
         options.kubeletArguments = node.kubeletArg
         options.schedulerMetricsPort = metrics.schedulerMetricsPort
         options.proxyMetricsPort = metrics.proxyMetricsPort
+        options.logsIngressRequests = metrics.ingressAccessLog
         return options
     }
 

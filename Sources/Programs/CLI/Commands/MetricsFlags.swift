@@ -7,6 +7,9 @@ struct MetricsFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Serve the proxy's metrics on 127.0.0.1.", valueName: "port"))
     var proxyMetricsPort: Int?
 
+    @Flag(help: "Log each request of the ingress in the network process's log.")
+    var ingressAccessLog: Bool = false
+
     private var given: [(flag: String, port: Int)] {
         var all: [(flag: String, port: Int)] = []
         if let port: Int = schedulerMetricsPort { all.append(("--scheduler-metrics-port", port)) }
@@ -14,7 +17,9 @@ struct MetricsFlags: ParsableArguments {
         return all
     }
 
-    var arguments: [String] { given.map { "\($0.flag)=\($0.port)" } }
+    var arguments: [String] {
+        given.map { "\($0.flag)=\($0.port)" } + (ingressAccessLog ? ["--ingress-access-log"] : [])
+    }
 
     func validate() throws {
         for (flag, port) in given where port < 1 || port > 65_535 {

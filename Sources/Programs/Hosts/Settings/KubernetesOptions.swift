@@ -19,6 +19,7 @@ package struct KubernetesOptions: Sendable {
     package var schedulerFile: String?
     package var schedulerMetricsPort: Int?
     package var proxyMetricsPort: Int?
+    package var logsIngressRequests: Bool = false
     /// The flags that give a child process these options.
     package var arguments: [String] = []
     /// The node settings, each `NAME=VALUE`.

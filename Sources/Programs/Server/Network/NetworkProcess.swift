@@ -72,7 +72,9 @@ package struct NetworkProcess: Sendable {
                 tasks.addTask { await followNodes(cache, overlay, stop) }
                 tasks.addTask { await ingress?.run() }
                 tasks.addTask {
-                    await MetricsPort.serve(network.proxy?.metrics, on: kubernetes.proxyMetricsPort)
+                    await MetricsPort.serve(
+                        [network.proxy?.metrics, ingress?.recorder], on: kubernetes.proxyMetricsPort
+                    )
                 }
                 tasks.addTask { await follow(cache, network) }
                 tasks.addTask { await network.proxy?.run(group: group, report: report) }
@@ -107,8 +109,12 @@ package struct NetworkProcess: Sendable {
             listenAddresses: [host],
             port: ports.plain, tlsPort: ports.tls,
             statusAddresses: [host], hostName: hostName())
+        let recorder: RequestRecorder? =
+            kubernetes.logsIngressRequests || kubernetes.proxyMetricsPort != nil
+            ? RequestRecorder(accessLog: kubernetes.logsIngressRequests ? log : nil) : nil
         let ingress: IngressPlugin = await IngressPlugin.start(
             joinedIngressOptions ?? local, store: store, cache: cache, group: group,
+            recorder: recorder,
             log: log)
         for failure in ingress.failures {
             let flag: String = failure.isTLS ? "--ingress-tls-port" : "--ingress-port"

@@ -96,7 +96,7 @@ package struct PluginsProcess: Sendable {
         let controllerService = ControllerService(store: store, controllers)
         let schedulerService = SchedulerService(store: store, scheduler)
         await withTaskGroup(of: Void.self) { tasks in
-            tasks.addTask { await MetricsPort.serve(metrics, on: metricsPort) }
+            tasks.addTask { await MetricsPort.serve([metrics], on: metricsPort) }
             if kubernetes.isEnabled(.controllers) {
                 tasks.addTask { await controllerService.run() }
             }
