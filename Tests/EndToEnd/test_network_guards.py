@@ -31,8 +31,7 @@ class NetworkGuards(unittest.TestCase):
         cls.addClassCleanup(cls.ssh.close)
         cls.ssh.bind(("", 22))
         cls.ssh.listen()
-        cls.agent.run("sh", "-c", "iptables -P FORWARD DROP;"
-                      " ip address add 192.0.2.102/24 dev eth0")
+        cls.agent.run("iptables", "-P", "FORWARD", "DROP")
         cls.server.start("server", "--cluster-init", "--runtime", "process",
                          "--ingress-tls-port", "30443").ready()
         cls.agent.join("agent", cls.server, "--runtime", "process", "--node-ip", cls.agent.address,
@@ -60,8 +59,9 @@ class NetworkGuards(unittest.TestCase):
     def test_0_services_fit_a_host_with_docker_and_two_addresses(self):
         spec = self.expose("local", 5000, type="LoadBalancer",
                            externalTrafficPolicy="Local")["spec"]
-        HOST.wait("web", "192.0.2.102", spec["ports"][0]["nodePort"])
         self.assertEqual(HOST.wait("web", self.agent.address, 5000)[1], SWITCH)
+        self.agent.run("ip", "address", "add", "192.0.2.102/24", "dev", "eth0")
+        HOST.wait("web", "192.0.2.102", spec["ports"][0]["nodePort"])
         wait_for("the server's rule", lambda: "5000/loadbalancer" in self.server.run(
             "nft", "list", "ruleset").out)
         self.assertEqual(self.server.ask(self.agent.address, 5000)[0], "web")

@@ -32,6 +32,13 @@ public final class ProxyPlugin: Sendable {
         var conflicts: [String: String] = [:]
     }
 
+    /// What compiles a Service again when the host's addresses change.
+    private struct Source {
+        let service: CoreV1.Service
+        let slices: [DiscoveryV1.EndpointSlice]
+        let cost: Int
+    }
+
     private static let checkInterval: Duration = .seconds(5)
 
     public let metrics: ProxyMetrics = ProxyMetrics()
@@ -43,6 +50,9 @@ public final class ProxyPlugin: Sendable {
     /// What the other hosts report, by node.
     private let remotePorts: Locked<[String: TakenPorts]> = Locked([:])
     private let problems: Locked<Problems> = Locked(Problems())
+    /// Of the exposed Services, if `nodePortRanges` is set. Whoever compiles holds this lock until
+    /// the result is posted, so that an older one never follows a newer.
+    private let sources: Locked<[String: Source]> = Locked([:])
     private let work: Locked<Work> = Locked(Work())
     private let wakeups: Mailbox<Void> = Mailbox()
 
@@ -51,6 +61,8 @@ public final class ProxyPlugin: Sendable {
         host: HostTopology, backend: any ProxyBackend,
         servers: @escaping @Sendable () -> [AddressPort], log: Logger
     ) {
+        var host: HostTopology = host
+        host.nodePortAddresses = HostInterface.addresses(in: host.nodePortRanges)
         self.host = Locked(host)
         self.backend = backend
         self.servers = servers
@@ -70,6 +82,12 @@ public final class ProxyPlugin: Sendable {
 
     /// Takes the changes of a view of Services, EndpointSlices and Nodes.
     public func observe(_ view: ClusterView, _ changes: [Change]) {
+        sources.withLock { observe(view, changes, &$0) }
+    }
+
+    private func observe(
+        _ view: ClusterView, _ changes: [Change], _ sources: inout [String: Source]
+    ) {
         let old: HostTopology = host.withLock { $0 }
         var topology: HostTopology = old
         for (index, node) in old.nodes.enumerated() {
@@ -86,7 +104,7 @@ public final class ProxyPlugin: Sendable {
             host.withLock { [topology] in $0 = topology }
             keys.formUnion(view.all(.service).map { ObjectReference($0) })
         }
-        let compiled: [String: ServiceQueue.Entry] = compile(keys, view, topology)
+        let compiled: [String: ServiceQueue.Entry] = compile(keys, view, topology, &sources)
         post { work in
             if work.services == nil { work.services = [:] }
             if work.changed == nil, !compiled.isEmpty { work.changed = MonotonicTime.now() }
@@ -95,7 +113,8 @@ public final class ProxyPlugin: Sendable {
     }
 
     private func compile(
-        _ keys: Set<ObjectReference>, _ view: ClusterView, _ topology: HostTopology
+        _ keys: Set<ObjectReference>, _ view: ClusterView, _ topology: HostTopology,
+        _ sources: inout [String: Source]
     ) -> [String: ServiceQueue.Entry] {
         typealias Input = (
             key: ObjectReference, object: Object?, slices: [DiscoveryV1.EndpointSlice], cost: Int,
@@ -131,12 +150,31 @@ public final class ProxyPlugin: Sendable {
             }
             let name: String = "\(key.namespace)/\(key.name)"
             compiled[name] = entry
+            sources[name] = nil
+            if let object, exposure != nil, !topology.nodePortRanges.isEmpty {
+                sources[name] = Source(service: CoreV1.Service(object), slices: slices, cost: cost)
+            }
             problems.withLock { [refusal, exposure] in
                 $0.refusals[name] = refusal
                 $0.exposed[name] = exposure
             }
         }
         return compiled
+    }
+
+    /// Moves the node ports with the host's addresses.
+    private func followAddresses(_ sources: [String: Source]) {
+        var topology: HostTopology = host.withLock { $0 }
+        let addresses: [IPAddress] = HostInterface.addresses(in: topology.nodePortRanges)
+        guard addresses != topology.nodePortAddresses else { return }
+        topology.nodePortAddresses = addresses
+        host.withLock { [topology] in $0 = topology }
+        let compiled: [String: ServiceQueue.Entry] = sources.mapValues {
+            ServiceQueue.Entry(
+                namespace: $0.service.metadata.namespace, cost: $0.cost,
+                service: RouteCompiler.compile($0.service, slices: $0.slices, host: topology))
+        }
+        post { $0.services?.merge(compiled) { _, new in new } }
     }
 
     /// Runs until the task is cancelled, and leaves the rules in place.
@@ -235,6 +273,7 @@ public final class ProxyPlugin: Sendable {
     /// Its last post wakes `run` after a cancellation.
     private func scheduleChecks() async {
         while (try? await Task.sleep(for: Self.checkInterval)) != nil {
+            sources.withLock { followAddresses($0) }
             post { $0.isCheckDue = true }
         }
         wakeups.post(())

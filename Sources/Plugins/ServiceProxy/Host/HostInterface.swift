@@ -43,7 +43,8 @@ public struct HostInterface: Sendable {
     }
 
     /// The host's addresses in these ranges, except on loopback and the clusters' interfaces.
-    public static func addresses(in ranges: [IPNetwork]) -> [IPAddress] {
+    static func addresses(in ranges: [IPNetwork]) -> [IPAddress] {
+        guard !ranges.isEmpty else { return [] }
         let devices: [NIONetworkDevice] = (try? System.enumerateDevices()) ?? []
         return devices.filter { !$0.name.hasPrefix(HostTopology.interfacePrefix) }
             .compactMap { $0.address?.ipAddress.flatMap(IPAddress.init(routable:)) }

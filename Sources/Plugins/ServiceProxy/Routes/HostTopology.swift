@@ -26,8 +26,10 @@ public struct HostTopology: Sendable, Hashable {
     public var nodes: [Node]
     /// Where other machines reach this host. Node ports are open there too.
     public var externalAddress: IPAddress?
-    /// Further addresses with node ports.
-    public var nodePortAddresses: [IPAddress] = []
+    /// Node ports are also open on the host's addresses in these ranges.
+    public var nodePortRanges: [IPNetwork] = []
+    /// Those addresses, as the proxy last found them.
+    var nodePortAddresses: [IPAddress] = []
     /// The endpoint of the `kubernetes` Service, where its port is not the API's own.
     public var apiRelay: AddressPort?
     /// The source of the host's own packets to Services, where all hosts share `hostAddress`.

@@ -37,8 +37,8 @@ struct HostNetwork: Sendable {
         }
         let everywhere: [IPNetwork?] =
             settings.proxyMode == .iptables ? [IPNetwork("0.0.0.0/0")] : []
-        host.nodePortAddresses = HostInterface.addresses(
-            in: process.kubernetes.network.nodePortRanges ?? everywhere.compactMap { $0 })
+        host.nodePortRanges =
+            process.kubernetes.network.nodePortRanges ?? everywhere.compactMap { $0 }
         await startProxy(settings, host)
         await openForwarding(settings, host)
         await startRelay(settings, group)
