@@ -244,9 +244,15 @@ class Access(PodTools, unittest.TestCase):
     def test_a_node_gets_only_its_own_credentials(self):
         base = self.cluster.directory + "/pki/node-1"
         node = Client(self.cluster, pair=(base + ".crt", base + ".key"))
-        for name in ("node-0", "node-1"):
-            self.request_certificate(node, name, "/O=system:nodes/CN=system:node:" + name,
-                                     "kube-apiserver-client-kubelet")
+        stranger = self.account(
+            "stranger", rule("create", "certificatesigningrequests", "certificates.k8s.io"),
+            kind="ClusterRole")
+        for client, name, status in [(node, "node-0", 403), (stranger, "node-0", 201),
+                                     (node, "node-1", 201)]:
+            answer = self.request_certificate(
+                client, name, "/O=system:nodes/CN=system:node:" + name,
+                "kube-apiserver-client-kubelet")
+            self.assertEqual(answer[0], status, answer)
         self.assertEqual(self.certified_user("node-1")["username"], "system:node:node-1")
         self.assertEqual(self.admin.ask("GET", CSRS + "/node-0")[1]["status"], {})
         other = self.admin.create(CORE + "/pods", pod("far", container("true"), nodeName="node-0"))
