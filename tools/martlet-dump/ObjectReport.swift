@@ -61,15 +61,15 @@ struct ObjectReport {
             }
             return .object(json)
         } catch {
-            // Written by kube-apiserver, or by etcd clients, who may write what they like.
+            if let provider = UpstreamValue.provider(of: keyValue.value) {
+                return .hidden("the value is encrypted by \(provider)")
+            }
+            if var json = try? UpstreamValue.decode(keyValue.value) {
+                if isSecret || json["kind"] == "Secret", !showsSecrets { Self.hide(in: &json) }
+                return .object(json)
+            }
+            // Not an object of the API: etcd clients may write what they like.
             if case .foreign = error {
-                if let provider = UpstreamValue.provider(of: keyValue.value) {
-                    return .hidden("the value is encrypted by \(provider)")
-                }
-                if var json = try? UpstreamValue.decode(keyValue.value) {
-                    if isSecret || json["kind"] == "Secret", !showsSecrets { Self.hide(in: &json) }
-                    return .object(json)
-                }
                 if isSecret && !showsSecrets {
                     return .hidden("the value may be a Secret: --show-secrets shows it")
                 }
