@@ -108,16 +108,16 @@ struct StorageTests {
         #expect(cluster.all(.pod).map { $0.spec["nodeName"] } == ["n1", "n2", "n1", "n1"])
     }
 
-    @Test func `A local volume counts as used once a pod has started with it`() {
+    @Test func `A local volume counts as used once a pod has started with it`() throws {
         var cluster = TestCluster.storage(local: true)
         cluster.addClaim("data")
         cluster.addUser("a", of: "data")
         cluster.wait(seconds: 1)
         let key = "martlet.io/volume-use"
         #expect(cluster.all(.persistentVolume).map { $0.annotation(key) } == ["unused"])
-        cluster.update(.pod, "a") {
-            $0.set([["name": "c", "containerID": "x://1"]], at: "status", "containerStatuses")
-        }
+        var pod = try #require(cluster.get(.pod, "a"))
+        pod.json.set([["name": "c", "containerID": "x://1"]], at: "status", "containerStatuses")
+        cluster.put(pod)
         cluster.settle()
         #expect(cluster.all(.persistentVolume).map { $0.annotation(key) } == ["used"])
     }
