@@ -50,7 +50,7 @@ def costly_policies():
 def costly_services():
     """Each has nearly the size 50,000, by its addresses or by its ports. Six fill the namespace."""
     for number in range(7):
-        ports, addresses = (250, 195) if number % 2 else (9_900, 0)
+        ports, addresses = (250, 195) if number % 2 else (4_950, 5)
         yield item("Service", f"s{number}", spec={
             "selector": {"app": "running"},
             "externalIPs": [f"198.18.{number}.{n + 1}" for n in range(addresses)],
