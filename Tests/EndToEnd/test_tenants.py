@@ -136,19 +136,32 @@ class MemoryCap(threading.Thread):
 
     def family(self, pid):
         yield pid
-        for path in pathlib.Path(f"/proc/{pid}/task").glob("*/children"):
-            for child in path.read_text().split():
-                yield from self.family(int(child))
-
-    def measure(self):
         # A process or thread may end at any time.
         with contextlib.suppress(OSError):
-            for pid in self.family(self.root):
+            for task in os.listdir(f"/proc/{pid}/task"):
+                with contextlib.suppress(OSError):
+                    children = pathlib.Path(f"/proc/{pid}/task/{task}/children").read_text()
+                    for child in children.split():
+                        yield from self.family(int(child))
+
+    def measure(self):
+        for pid in self.family(self.root):
+            with contextlib.suppress(OSError):
                 status = pathlib.Path(f"/proc/{pid}/status").read_text()
                 if peak := re.match(r"(?s)Name:\tmartlet\n.*VmHWM:\s*(\d+)", status):
                     self.peaks[pid] = int(peak[1])
                     if self.peaks[pid] > MEMORY_CAP_KB:
                         os.kill(pid, signal.SIGKILL)
+
+    def first_by_command(self):
+        """Each Martlet process. A child that has not yet run its program looks like its parent."""
+        found = {}
+        for pid in self.family(self.root):
+            with contextlib.suppress(OSError):
+                if pathlib.Path(f"/proc/{pid}/comm").read_text() == "martlet\n":
+                    found.setdefault(pathlib.Path(f"/proc/{pid}/cmdline").read_bytes(), pid)
+        found.pop(b"", None)
+        return found
 
     def run(self):
         while not self.done.wait(0.2):
@@ -217,8 +230,7 @@ class Tenants(unittest.TestCase):
     def test_the_costliest_objects_do_not_stop_another_namespace(self):
         self.work_quietly("before")
         cap = MemoryCap(self.server)
-        cap.measure()
-        processes = set(cap.peaks)
+        processes = cap.first_by_command()
         self.assertGreaterEqual(len(processes), 5)
         cap.start()
         self.addCleanup(cap.done.set)
@@ -238,4 +250,4 @@ class Tenants(unittest.TestCase):
         cap.measure()
         print(f"{rounds} rounds; peak memory in MB:", [kb // 1000 for kb in cap.peaks.values()])
         self.assertLess(max(cap.peaks.values()), MEMORY_CAP_KB)
-        self.assertEqual(set(cap.peaks), processes, self.server.logs())
+        self.assertEqual(cap.first_by_command(), processes, self.server.logs())
