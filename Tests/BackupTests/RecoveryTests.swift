@@ -48,7 +48,7 @@ import Testing
         try history.spoilLog(segment: 0)
         let (result, _) = try recovered(history)
         #expect(result.committed == 50 && result.uncertain == 1)
-        #expect(result.notes.first?.hasSuffix(": nothing is missing all the same") == true)
+        #expect(result.notes.first?.hasSuffix(": no data is missing") == true)
     }
 
     @Test func aStateThatDifferedFromTheOthersIsSaid() throws {

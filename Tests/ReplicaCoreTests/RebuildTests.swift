@@ -174,7 +174,7 @@ import WriteAheadLog
     @Test func aSnapshotFileThatIsDamagedIsPassedOver() throws {
         try damage(6) { $0 / 2 }
         #expect(try open() == 3)
-        #expect(notices.withLock { $0.contains { $0.contains("6.snapshot is passed over") } })
+        #expect(notices.withLock { $0.contains { $0.contains("6.snapshot is skipped") } })
     }
 
     @Test func damageThatShowsOnlyAtTheEndLeavesNothingOfTheFile() throws {

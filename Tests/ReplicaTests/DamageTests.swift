@@ -215,7 +215,7 @@ import Testing
                 cluster[index].status.alarms == [ClusterAlarm(memberID: 0, kind: .corrupt)])
             #expect(try await cluster.mustGet(index, "a") == "1")
         }
-        #expect(notices.withLock { $0.contains { $0.contains("nobody can say") } })
+        #expect(notices.withLock { $0.contains { $0.contains("the correct state is unknown") } })
         #expect(cluster.failures.withLock { $0.isEmpty })
         // The operator says which one is right: the other is rebuilt from it.
         cluster.stop(1)
