@@ -27,7 +27,7 @@ import Testing
             == ["spec.volumeMode", "spec.persistentVolumeReclaimPolicy"])
 }
 
-@Test func `An account that limits its Secrets is told that nothing enforces it`() {
+@Test func `An account that limits its Secrets is told that this is deprecated`() {
     let annotations: JSON = ["kubernetes.io/enforce-mountable-secrets": "true"]
     let account: JSON = ["metadata": ["annotations": annotations]]
     #expect(Strategy.warnings(.serviceAccount, account, old: nil).count == 1)

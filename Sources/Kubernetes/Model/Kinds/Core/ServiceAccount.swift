@@ -13,7 +13,7 @@ extension ResourceKind {
             Field.warnings(in: account) {
                 let key: String = "kubernetes.io/enforce-mountable-secrets"
                 $0["metadata"]["annotations"][key: key].present?
-                    .warn("is not implemented by Martlet; pods may use any Secret of the namespace")
+                    .warn("is deprecated; keep Secrets that a pod must not use in other namespaces")
             }
         }
         rules.table = .nameAndAge
