@@ -190,7 +190,7 @@ class Tenants(unittest.TestCase):
 
     def send_costly_bodies(self):
         user, maps = self.costly, self.costly.path("ConfigMap")
-        aliases = "a0: &a0 [x, x]\n" + "".join(
+        aliases = "apiVersion: v1\nkind: A\nmetadata: {name: a}\na0: &a0 [x, x]\n" + "".join(
             f"a{n}: &a{n} [*a{n - 1}, *a{n - 1}]\n" for n in range(1, 16))
         documents = "---\n".join([aliases] * 100)
         status, answer = user.ask("POST", "/martlet/v1/parse", documents, "yaml")
