@@ -151,3 +151,9 @@ class NetworkGuards(unittest.TestCase):
         os.kill(int((self.agent.data / "node/pods" / uid / "shim.pid").read_text()), signal.SIGKILL)
         wait_for("the endpoint to leave", lambda: f"{self.web}:8080" not in self.agent.run(
             "nft", "list", "table", "ip", "martlet-10.244.0.0").out)
+
+        # The pod gets a new shim. Its lost container must not hold up a reset.
+        containers = self.agent.data / "node/pods" / uid / "containers"
+        wait_for("a second container", lambda: len(list(containers.glob("*/state"))) > 1)
+        self.agent.stop()
+        self.agent.run("martlet", "reset")

@@ -96,6 +96,10 @@ extension ProcessRuntime {
         let hasNetwork = isIsolated && !pod.usesHostNetwork
         do {
             try directory.make()
+            // What an earlier shim ran must not count as running under the new one.
+            for container in directory.containers(isAlive: false) where container.state == .lost {
+                try directory.markStopped(container)
+            }
             // The agent fills it once it has the address.
             try Files.write([], to: directory.hosts, mode: 0o644)
             try directory.save(sandbox, usesHostNetwork: pod.usesHostNetwork)
