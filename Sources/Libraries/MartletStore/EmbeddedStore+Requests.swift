@@ -1,3 +1,4 @@
+import LocalStore
 import Replica
 import Store
 
