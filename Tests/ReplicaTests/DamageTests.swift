@@ -157,7 +157,7 @@ import Testing
         for index in 0..<3 { try cluster.start(index) }
         // It may lead for a few milliseconds only.
         try await eventually("the handover") {
-            notices.withLock { $0.contains { $0.contains("leadership goes to member") } }
+            notices.withLock { $0.contains { $0.contains("transferring leadership to member") } }
         }
         try await mended(cluster, 1, notices)
         #expect(cluster[1].status.role != .leader)

@@ -148,10 +148,11 @@ import WriteAheadLog
         let old = try await cluster.leader()
         let other = (old + 1) % 3
         let id = cluster[old].status.memberID
-        let removed = try await eventually("removal") {
-            try? await cluster.change(other, .remove(id)).get()
+        // The answer can be lost with the leader, and a repeated request then finds no member.
+        let answers: [Result<UInt64, StoreError>] = [.success(id), .failure(.memberNotFound)]
+        try await eventually("removal") {
+            await answers.contains(cluster.change(other, .remove(id)))
         }
-        #expect(removed == id)
         try await cluster.mustPut(other, "a", "2")
         #expect(cluster[other].status.members.count == 2)
         try await eventually("the end of the old leader") {
