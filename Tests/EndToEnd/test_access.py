@@ -245,7 +245,7 @@ class Access(PodTools, unittest.TestCase):
         base = self.cluster.directory + "/pki/node-1"
         node = Client(self.cluster, pair=(base + ".crt", base + ".key"))
         stranger = self.account(
-            "stranger", rule("create", "certificatesigningrequests", "certificates.k8s.io"),
+            "impostor", rule("create", "certificatesigningrequests", "certificates.k8s.io"),
             kind="ClusterRole")
         for client, name, status in [(node, "node-0", 403), (stranger, "node-0", 201),
                                      (node, "node-1", 201)]:
