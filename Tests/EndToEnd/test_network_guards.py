@@ -127,6 +127,8 @@ class NetworkGuards(unittest.TestCase):
             os.kill(agent, signal.SIGCONT)
 
     def test_5_a_host_serves_what_it_last_knew(self):
+        self.server.pod("again", "agent")
+        wait_for("the pod", lambda: self.server.get("pod", "again")["status"]["phase"] == "Running")
         cluster_ip = self.server.get("service", "ssh")["spec"]["clusterIP"]
         self.server.kubectl("create", "ingress", "web", "--rule", "web.test/*=ssh:22")
 
@@ -152,8 +154,11 @@ class NetworkGuards(unittest.TestCase):
         wait_for("the endpoint to leave", lambda: f"{self.web}:8080" not in self.agent.run(
             "nft", "list", "table", "ip", "martlet-10.244.0.0").out)
 
-        # The pod gets a new shim. Its lost container must not hold up a reset.
-        containers = self.agent.data / "node/pods" / uid / "containers"
-        wait_for("a second container", lambda: len(list(containers.glob("*/state"))) > 1)
+        # This pod gets a new shim. Its lost container must not hold up a reset.
+        uid = next(record["uid"] for record in records if record["name"] == "again")
+        folder = self.agent.data / "node/pods" / uid
+        first = set(folder.glob("containers/*/state"))
+        os.kill(int((folder / "shim.pid").read_text()), signal.SIGKILL)
+        wait_for("a second container", lambda: set(folder.glob("containers/*/state")) - first)
         self.agent.stop()
         self.agent.run("martlet", "reset")

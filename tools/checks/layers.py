@@ -54,7 +54,8 @@ LAYERS = [
     "martlet",
 ]
 # What only a process with a replica needs. Everything else works through the Store protocol.
-ENGINE = set("Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica Backup LocalStore EtcdAPI".split())
+ENGINE = {"Raft", "LMDB", "WriteAheadLog", "Keyspace", "ReplicaCore", "Replica", "Backup",
+          "LocalStore", "EtcdAPI"}
 # The dashboard lists the replica's backups.
 ENGINE_USERS = ENGINE | {"Dashboard", "MartletStore", *FOLDERS["Programs"].split()}
 
