@@ -44,6 +44,10 @@ class Machine(Place):
     def run(self, *command, **options):
         return run([*self.enter, *command], **options)
 
+    def install(self, program):
+        """Later commands run the `martlet` at this path."""
+        self.enter[-1] = self.enter[-1].replace("PATH=", f"PATH={os.path.dirname(program)}:", 1)
+
     def start(self, *arguments):
         """Starts `martlet ARGUMENTS`, by default as the last time."""
         self.arguments = arguments or self.arguments

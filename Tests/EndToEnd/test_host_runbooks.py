@@ -238,3 +238,37 @@ class MixedReleaseTests(unittest.TestCase):
             for leader in servers:
                 write_and_read(servers)
                 cluster.store("transfer-leader", str(leader))
+
+    def upgrade_hosts(self, order):
+        lan = Lan()
+        self.addCleanup(lan.close)
+        hosts = {name: lan.add(name) for name in order}
+        server, agent = hosts["server"], hosts["agent"]
+        for host in hosts.values():
+            host.install(PREVIOUS)
+        server.start("server", "--cluster-init", "--runtime", "process").ready()
+        agent.join("agent", server, "--runtime", "process").ready()
+
+        def serve(name):
+            server.pod(name, "agent")
+            service = server.create("Service", name, {
+                "selector": {"app": name}, "ports": [{"port": 80, "targetPort": 8080}]})
+            for host in hosts.values():
+                host.wait(name, service["spec"]["clusterIP"])
+
+        serve("first")
+        for name, host in hosts.items():
+            host.stop()
+            host.install(MARTLET)
+            host.start().ready()
+            serve("after-" + name)
+            server.kubectl("delete", "pod", "after-" + name, "--grace-period=1", "--timeout=60s")
+        status = server.get("pod", "first")["status"]
+        self.assertEqual((status["phase"], status["containerStatuses"][0]["restartCount"]),
+                         ("Running", 0))
+
+    def test_an_old_agent_works_with_a_new_server(self):
+        self.upgrade_hosts(["server", "agent"])
+
+    def test_a_new_agent_works_with_an_old_server(self):
+        self.upgrade_hosts(["agent", "server"])
