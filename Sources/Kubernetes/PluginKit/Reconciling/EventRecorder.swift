@@ -140,7 +140,7 @@ public struct EventRecorder: Sendable {
 
     /// Names sort by time. The random digits keep two sources apart within one microsecond.
     private mutating func name(_ record: EventRecord, _ now: WallTime, _ noise: UInt64) -> String {
-        let nanoseconds: UInt64 = UInt64(clamping: now.microseconds) &* 1000 &+ noise % 1000
+        let nanoseconds = UInt64(clamping: now.microseconds) &* 1000 &+ noise % 1000
         lastNumber = max(lastNumber &+ 1, nanoseconds)
         var stem: Substring = record.regarding.name.prefix(236)
         while stem.last == "-" || stem.last == "." { stem.removeLast() }

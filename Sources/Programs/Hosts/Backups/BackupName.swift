@@ -13,7 +13,7 @@ package struct BackupName: Sendable, Hashable {
 
     /// Also reads the name of an encrypted copy.
     package init?(_ text: String) {
-        let plain: Bytes = Bytes(text.utf8.dropLast(text.hasSuffix(".age") ? 4 : 0))
+        let plain = Bytes(text.utf8.dropLast(text.hasSuffix(".age") ? 4 : 0))
         guard plain.count > 24, plain[16] == UInt8(ascii: "-"),
             plain.suffix(7).elementsEqual(".backup".utf8)
         else { return nil }
