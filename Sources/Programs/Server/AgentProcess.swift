@@ -52,6 +52,7 @@ package struct AgentProcess {
             joined?.nodeNetwork ?? NodeNetwork(), group)
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
+        if joined != nil { configuration.kubeletRoot = "/var/lib/kubelet" }
         configuration.clusterDNS = network.nameserver(kubernetes)
         configuration.servedPorts = network.servedPorts(layout, joined, kubernetes)
         configuration.awaitsPolicies =

@@ -17,6 +17,9 @@ public final class NodeAgent: Sendable {
         public var nodeName: String
         /// The node's own directory.
         public var directory: String
+        /// The folder that holds `pods`, `plugins`, `plugins_registry`, `device-plugins` and
+        /// `pod-resources`. A hostPath at or under /var/lib/kubelet resolves into it.
+        public var kubeletRoot: String
         /// What hostPath volumes must not show.
         public var hiddenPaths: [String]
         /// More labels for the Node object.
@@ -40,6 +43,7 @@ public final class NodeAgent: Sendable {
         public init(nodeName: String, directory: String, hiddenPaths: [String]) {
             self.nodeName = nodeName
             self.directory = directory
+            kubeletRoot = directory + "/kubelet"
             self.hiddenPaths = hiddenPaths
         }
     }
