@@ -107,7 +107,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Admission": ["HostState", "Pipeline"],
         "DynamicAdmission": ["Admission", "RBAC"],
         "CustomResources": ["Pipeline"],
-        "History": ["Pipeline"],
+        "History": ["CustomResources"],
     ],
     "Kubernetes/Access": [
         "Identity": ["Objects"],

@@ -7,11 +7,36 @@ public import Store
 /// Every commit overwrites one key, so the journal is that key's history and is compacted with
 /// the changes that it describes.
 public struct JournalEntry: Sendable, Equatable {
+    /// One run of a client, which may make many commits.
+    public struct Session: Sendable, Hashable {
+        private static let commandBytesMax: Int = 48
+
+        public let id: Int64
+        /// Such as `kubectl apply`, as the client gave it. May be empty.
+        public let command: String
+
+        /// Keeps a checksum of `name`, and the start of `command` as printable ASCII.
+        public init(name: String, command: String) {
+            id = Int64(CRC32C.checksum(Bytes(name.utf8)))
+            let shown: Bytes = command.utf8.prefix(Self.commandBytesMax).filter {
+                (0x20..<0x7f).contains($0)
+            }
+            self.command = String(decoding: shown, as: UTF8.self)
+        }
+
+        init?(author json: JSON) {
+            guard let number: Int64 = json["session"]?.intValue else { return nil }
+            id = number
+            command = json["command"]?.stringValue ?? ""
+        }
+    }
+
     public struct Author: Sendable, Hashable {
         public let user: String
         public let manager: String
         /// A component of the cluster, as opposed to an API client.
         public let isController: Bool
+        public var session: Session?
 
         public init(user: String, manager: String, isController: Bool) {
             self.user = user
@@ -23,6 +48,7 @@ public struct JournalEntry: Sendable, Equatable {
             user = json["user"]?.stringValue ?? ""
             manager = json["manager"]?.stringValue ?? ""
             isController = json["controller"] == true
+            session = Session(author: json)
         }
     }
 
@@ -76,6 +102,9 @@ public struct JournalEntry: Sendable, Equatable {
         }
     }
 
+    /// The API client that made the commit; nil if components of the cluster did.
+    public var client: Author? { shares.first { !$0.author.isController }?.author }
+
     public func author(of key: Bytes) -> Author? {
         let hash = Int64(CRC32C.checksum(key))
         return shares.first { $0.keyHashes.contains(hash) }?.author
@@ -97,6 +126,10 @@ public struct JournalEntry: Sendable, Equatable {
                 index == 0 ? #","authors":[{"user":"# : #"},{"user":"#, .string(share.author.user))
             write(#","manager":"#, .string(share.author.manager))
             write(#","controller":"#, .bool(share.author.isController))
+            if let session: Session = share.author.session {
+                write(#","session":"#, .integer(session.id))
+                write(#","command":"#, .string(session.command))
+            }
             write(#","keys":"#, .array(share.keyHashes.map(JSON.integer)))
         }
         text += "}]}".utf8

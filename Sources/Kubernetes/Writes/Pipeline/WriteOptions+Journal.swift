@@ -8,6 +8,7 @@ extension JournalEntry.Author {
     public init(_ options: WriteOptions, isController: Bool) {
         self.init(
             user: options.user.name, manager: options.fieldManager, isController: isController)
+        session = options.session
     }
 }
 

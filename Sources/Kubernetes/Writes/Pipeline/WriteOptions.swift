@@ -1,5 +1,6 @@
 public import Basics
 public import Identity
+public import Journal
 public import Objects
 public import Store
 
@@ -7,6 +8,8 @@ public import Store
 public struct WriteOptions: Sendable {
     public var user: UserInfo
     public var fieldManager: String
+    /// For the journal, if the client names its run.
+    public var session: JournalEntry.Session?
     public var isDryRun = false
     /// The object comes from server-side apply and already carries its `managedFields`.
     public var isApply = false

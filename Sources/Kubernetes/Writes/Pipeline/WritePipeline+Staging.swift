@@ -1,4 +1,5 @@
 import Basics
+import Documents
 import Kinds
 public import Objects
 public import Store
@@ -29,12 +30,36 @@ extension WritePipeline {
         return write
     }
 
+    /// Admits an update that also cancels the deletion of `old`, which no REST request can do.
+    public func stage(
+        _ new: Object, reviving old: Object, _ options: WriteOptions, _ session: AdmissionSession
+    ) async throws(APIError) -> AdmittedWrite {
+        var live: Object = old
+        for key in ["deletionTimestamp", "deletionGracePeriodSeconds"] { live.metadata[key] = nil }
+        var write: AdmittedWrite = try await stage(new, over: live, uid: old.uid, options, session)
+        write.effect = .put
+        return write
+    }
+
+    /// Admits the deletion of `old` and a create under its name as one write. The finalizers of
+    /// `old` are not waited for.
+    public func stage(
+        _ new: Object, replacing old: Object, _ options: WriteOptions, _ session: AdmissionSession
+    ) async throws(APIError) -> AdmittedWrite {
+        let deletion: AdmissionRequest = try await reviewDelete(old, options, session)
+        var write: AdmittedWrite = try await stage(new, over: nil, uid: new.uid, options, session)
+        write.guards[0] = .modRevision(key: write.key, equals: old.revision)
+        write.guards += deletion.guards
+        return write
+    }
+
+    /// Stores staged writes in one commit with a journal entry.
     public func commit(
         staged writes: [AdmittedWrite], _ options: WriteOptions, _ session: AdmissionSession
     ) async throws(APIError) -> CommitResponse {
         var request: CommitRequest = session.commit(writes)
         // A staged quota that was also charged appears twice. The first has both changes.
-        var seen: Set<Bytes> = []
+        var seen: Set<Bytes> = Set(writes.filter { $0.effect == .remove }.map(\.key))
         request.mutations = request.mutations.filter { mutation in
             guard case .put(let key, _, _) = mutation else { return true }
             return seen.insert(key).inserted

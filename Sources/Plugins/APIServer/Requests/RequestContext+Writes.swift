@@ -1,6 +1,7 @@
 import Documents
 import HTTP
 import Identity
+import Journal
 import Objects
 import Pipeline
 
@@ -18,6 +19,10 @@ extension RequestContext {
     func writeOptions() throws(APIError) -> WriteOptions {
         var options = WriteOptions(user: identity.info, fieldManager: try fieldManager())
         options.isDryRun = try isDryRun()
+        if let name: String = request.head.headers.first("kubectl-session") {
+            let command: String = request.head.headers.first("kubectl-command") ?? ""
+            options.session = JournalEntry.Session(name: name, command: command)
+        }
         if kind.storageKind != kind { options.requestKind = kind }
         options.isApply = info.verb == "patch" && mediaType == PatchBody.applyType
         options.authorized = AccessRequest(
