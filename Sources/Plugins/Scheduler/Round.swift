@@ -25,6 +25,8 @@ struct Round {
 
     let view: ClusterView
     let now: WallTime
+    /// For back-offs: it does not step with the wall clock.
+    let steadyNow: WallTime
     var random: SeededRandom
     var plan: Plan = Plan()
     /// How the latest attempt ended. Nil if it waits for something.
@@ -47,6 +49,7 @@ struct Round {
     init(_ context: ReconcileContext) {
         view = context.view
         now = context.now
+        steadyNow = context.view.clockSteps.steady(context.now)
         random = context.random
     }
 

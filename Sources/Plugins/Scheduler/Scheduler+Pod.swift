@@ -47,7 +47,7 @@ extension Scheduler {
             round.failures = [:]
         }
         if let error: String = answer?.error {
-            backOff(reference, now: round.now)
+            backOff(reference, now: round.steadyNow)
             return explain(pod, .error, error, &round)
         }
         let volumes: PodVolumes
@@ -109,7 +109,7 @@ extension Scheduler {
         guard let message: String = preempt(&attempt, diagnosis, &round) else { return }
         if attempt.isTypical { round.failures[attempt.search.needs] = message }
         // An extender can change its mind without any change in the cluster.
-        if attempt.answer != nil { backOff(attempt.reference, now: round.now) }
+        if attempt.answer != nil { backOff(attempt.reference, now: round.steadyNow) }
         explain(attempt.pod, .unschedulable, message, &round)
     }
 

@@ -174,7 +174,7 @@ public struct Scheduler: Reconciler {
             round.plan.record(EventRecord(.warning, "AffinityIgnored", reason, about: pod))
         }
         ignoredTerms = [:]
-        pending.wake(now: round.now)
+        pending.wake(now: round.steadyNow)
         reserveRoom(&round)
         while !round.isFull, let (reference, needs) = pending.take() {
             // A nominated pod keeps its room from pods of equal or lower priority.
@@ -193,7 +193,7 @@ public struct Scheduler: Reconciler {
         round.writeBudgets()
         for pod in round.deferred + extenders.takeNextInLine() { pending.enqueue(pod) }
         if pending.hasQueued { round.plan.requeue(afterMilliseconds: 0) }
-        if let time: WallTime = pending.nextRetry { round.plan.requeue(at: time, now: round.now) }
+        if let time: WallTime = pending.nextRetry { round.plan.requeue(at: time, now: round.steadyNow) }
         context.random = round.random
         return round.plan
     }
@@ -210,7 +210,7 @@ public struct Scheduler: Reconciler {
                 pending.entries[reference]?.errors += 1
                 pending.enqueue(reference)
             } else {
-                backOff(reference, now: round.now)
+                backOff(reference, now: round.steadyNow)
             }
         }
         written = []
@@ -256,7 +256,7 @@ public struct Scheduler: Reconciler {
             if let node: String = result.answer.boundTo {
                 round.recordBinding(result.pod, to: node)
                 // The extender may not have bound the pod after all.
-                pending.delay(reference, until: round.now.adding(seconds: 30))
+                pending.delay(reference, until: round.steadyNow.adding(seconds: 30))
             } else {
                 if pending.entries[reference]?.uid == result.pod.uid {
                     extenders.answers[reference] = result.answer

@@ -17,6 +17,8 @@ public struct ClusterView: Sendable {
     /// The clock for silences and countdowns. It never jumps, and it stands still while the store
     /// is unreachable. It starts again, as the reconcilers do, when a plugin starts leading.
     public package(set) var uptime: MonotonicTime = MonotonicTime(nanoseconds: 0)
+    /// For countdowns that start at a stored timestamp, and so go on under the next leader.
+    public package(set) var clockSteps: ClockSteps = ClockSteps()
     private let namesOnly: [ResourceKind]
     private var tables: [ResourceKind: ObjectTable] = [:]
     /// Objects of any kind that have an owner.

@@ -84,6 +84,7 @@ extension PluginHost {
         var batch = CommitBatch()
         let now = WallTime.now()
         let monotonic = MonotonicTime.now()
+        view.clockSteps.note(wall: now, monotonic: monotonic)
         var context = ReconcileContext(view: view, now: now, random: random)
         defer { random = context.random }
         let plansMax = store.commitsWhole ? configuration.batchPlansMax : Self.plansInPartsMax

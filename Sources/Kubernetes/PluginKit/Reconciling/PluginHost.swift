@@ -198,6 +198,7 @@ public final class PluginHost {
         try Task.checkCancellation()
         if renewal.isLost { throw LeadershipLost() }
         view.uptime = renewal.uptime
+        view.clockSteps.note(wall: .now(), monotonic: .now())
         for update in updates.take() { observe(view.follow(update)) }
     }
 

@@ -59,7 +59,7 @@ package struct Autoscaler: Reconciler {
         if let planned: ScalingHistory.Entry = states[key]?.planned,
             change.new?.status.time("lastScaleTime")?.seconds == planned.time.seconds
         {
-            states[key]?.history.record(planned)
+            states[key]?.history.record((view.clockSteps.steady(planned.time), planned.replicas))
             states[key]?.planned = nil
         }
         dirty.mark(key)
@@ -72,12 +72,15 @@ package struct Autoscaler: Reconciler {
         let metrics: Metrics = metrics
         return WorkloadPlan.make(key, &context) { work in
             let now: WallTime = work.now
-            if let last: WallTime = state.evaluated, last <= now,
-                !work.isDue(last.adding(seconds: Self.periodSeconds))
+            let steady: WallTime = work.steadyNow
+            if let last: WallTime = state.evaluated,
+                !work.isDue(
+                    WallTime(microseconds: now.microseconds - steady.microseconds + last.microseconds)
+                        .adding(seconds: Self.periodSeconds))
             {
                 return nil
             }
-            var round = ScalingRound(work.owner, history: state.history, now: now)
+            var round = ScalingRound(work.owner, history: state.history, now: now, steady: steady)
             let result: Int64? = round.run(
                 &work, selectors: &selectors[key.namespace, default: [:]]
             ) {
@@ -88,7 +91,7 @@ package struct Autoscaler: Reconciler {
                 return nil
             }
             states[key] = State(
-                history: round.history, evaluated: now, planned: change == 0 ? nil : (now, change))
+                history: round.history, evaluated: steady, planned: change == 0 ? nil : (now, change))
             work.requeue(at: now.adding(seconds: Self.periodSeconds))
             return round.status.json
         }

@@ -9,15 +9,18 @@ import Views
 struct ScalingRound {
     private let spec: AutoscalingV2.HorizontalPodAutoscalerSpec
     private let now: WallTime
+    /// The history's clock, which does not step.
+    private let steady: WallTime
     private(set) var status: AutoscalingV2.HorizontalPodAutoscalerStatus
     private(set) var history: ScalingHistory
     private var cause: String = "outside minReplicas and maxReplicas"
 
-    init(_ scaler: Object, history: ScalingHistory, now: WallTime) {
+    init(_ scaler: Object, history: ScalingHistory, now: WallTime, steady: WallTime) {
         spec = .init(scaler.spec)
         status = .init(scaler.status)
         self.history = history
         self.now = now
+        self.steady = steady
     }
 
     /// Returns the planned change in replicas, or nil while `metrics` has no result yet.
@@ -147,13 +150,13 @@ struct ScalingRound {
     private mutating func limit(_ recommended: Int64, current: Int64) -> Int64 {
         let grows: Bool = recommended > current
         let direction: String = grows ? "ScaleUp" : "ScaleDown"
-        let stable = history.stabilize(recommended, current: current, spec.behavior, now: now)
+        let stable = history.stabilize(recommended, current: current, spec.behavior, now: steady)
         if stable == recommended {
             set("AbleToScale", true, "ReadyForNewScale", "the latest recommendation applies")
         } else {
             set("AbleToScale", true, "\(direction)Stabilized", "an earlier recommendation applies")
         }
-        let reach: ClosedRange<Int64> = history.reach(from: current, spec.behavior, now: now)
+        let reach: ClosedRange<Int64> = history.reach(from: current, spec.behavior, now: steady)
         let desired: Int64 = min(max(bounded(stable), reach.lowerBound), reach.upperBound)
         if desired != bounded(stable) {
             set("ScalingLimited", true, "\(direction)Limit", "a policy limits the rate of change")

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Objects
+import Reconciling
 
 /// What controllers ask of a pod.
 extension Object {
@@ -25,10 +26,10 @@ extension Object {
     }
 
     /// When the pod, ready without a break, counts as available; nil while it is not ready.
-    func podAvailableAt(minReadySeconds: Int64) -> WallTime? {
+    func podAvailableAt(minReadySeconds: Int64, _ steps: ClockSteps) -> WallTime? {
         guard podIsReady else { return nil }
         if minReadySeconds == 0 { return WallTime(seconds: 0) }
-        return podReadySince?.adding(seconds: minReadySeconds)
+        return podReadySince.map(steps.corrected)?.adding(seconds: minReadySeconds)
     }
 
     var podRestarts: Int64 {

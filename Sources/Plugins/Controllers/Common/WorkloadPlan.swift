@@ -17,6 +17,8 @@ struct WorkloadPlan {
 
     var view: ClusterView { context.view }
     var now: WallTime { context.now }
+    /// For times that are kept in memory: it does not step with the wall clock.
+    var steadyNow: WallTime { view.clockSteps.steady(now) }
 
     /// `decide` returns the workload's new status, or nil to keep it.
     static func make(
@@ -157,11 +159,17 @@ struct WorkloadPlan {
         return time <= now
     }
 
+    /// Whether so much time has really passed since a stored timestamp. If not, the workload is
+    /// reconciled again then.
+    mutating func hasPassed(seconds: Int64, since stamp: WallTime) -> Bool {
+        isDue(view.clockSteps.corrected(stamp).adding(seconds: seconds))
+    }
+
     /// The UIDs of the active pods that have been ready for long enough.
     mutating func available(_ pods: [Object], minReadySeconds: Int64) -> Set<String> {
         var uids: Set<String> = []
         for pod in pods where pod.podIsActive {
-            if let time = pod.podAvailableAt(minReadySeconds: minReadySeconds), isDue(time) {
+            if let time = pod.podAvailableAt(minReadySeconds: minReadySeconds, view.clockSteps), isDue(time) {
                 uids.insert(pod.uid)
             }
         }

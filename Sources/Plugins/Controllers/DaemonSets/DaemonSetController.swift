@@ -112,18 +112,20 @@ struct DaemonSetController: Reconciler {
         _ pod: Object, _ key: ObjectReference, _ work: inout WorkloadPlan
     ) {
         guard !pod.isBeingDeleted else { return }
-        var backoff = Backoff(uid: pod.uid, seconds: 0, due: work.now)
+        var backoff = Backoff(uid: pod.uid, seconds: 0, due: work.steadyNow)
         if let last: Backoff = backoffs[key]?[pod.podNode] {
             if work.view.object(uid: last.uid) != nil {
                 backoff = last
-            } else if work.now < last.due.adding(seconds: Self.backoffSecondsMax) {
+            } else if work.steadyNow < last.due.adding(seconds: Self.backoffSecondsMax) {
                 backoff.seconds = min(max(1, last.seconds * 2), Self.backoffSecondsMax)
                 backoff.due = last.due.adding(seconds: backoff.seconds)
             }
         }
-        backoff.due = max(backoff.due, work.now)
+        backoff.due = max(backoff.due, work.steadyNow)
         backoffs[key, default: [:]][pod.podNode] = backoff
-        guard work.isDue(backoff.due), work.delete(pod), pod.podPhase == "Failed" else { return }
+        let wait: Int64 = backoff.due.microseconds - work.steadyNow.microseconds
+        let due = WallTime(microseconds: work.now.microseconds + wait)
+        guard work.isDue(due), work.delete(pod), pod.podPhase == "Failed" else { return }
         work.record(.warning, "FailedDaemonPod", "Pod \(pod.name) failed on node \(pod.podNode)")
     }
 }

@@ -62,6 +62,7 @@ public struct DeploymentController: Reconciler {
             controlled: context.view.controlled(.replicaSet, by: deployment),
             orphans: context.view.orphans(.replicaSet, in: deployment.namespace))
         var rollout = Rollout(deployment: deployment, claims: claims, now: context.now)
+        rollout.clockSteps = context.view.clockSteps
         if deployment.isBeingDeleted {
             rollout.syncStatusOnly()
         } else if let namespace = context.view.object(.namespace, "", deployment.namespace),

@@ -127,7 +127,7 @@ extension Rollout {
         if reason == DeploymentKeys.complete { return false }
         if reason == DeploymentKeys.timedOut { return true }
         guard let from = condition.time("lastUpdateTime") else { return false }
-        return from.adding(seconds: deadline) < now
+        return clockSteps.corrected(from).adding(seconds: deadline) < now
     }
 
     private mutating func updateReplicaFailure() {
@@ -155,6 +155,6 @@ extension Rollout {
         else { return }
         let reason = condition["reason"]?.stringValue
         if reason == DeploymentKeys.complete || reason == DeploymentKeys.timedOut { return }
-        plan.requeue(at: from.adding(seconds: deadline + 1), now: now)
+        plan.requeue(at: clockSteps.corrected(from).adding(seconds: deadline + 1), now: now)
     }
 }

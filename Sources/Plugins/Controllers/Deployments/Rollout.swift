@@ -10,6 +10,7 @@ struct Rollout {
     let deployment: Object
     let limits: DeploymentLimits
     let now: WallTime
+    var clockSteps: ClockSteps = ClockSteps()
     /// Every ReplicaSet that the Deployment owns, and the one that the plan makes.
     var sets: [ReplicaSetState]
     /// Position in `sets` of the one with the Deployment's template.

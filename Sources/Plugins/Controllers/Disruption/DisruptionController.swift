@@ -67,7 +67,7 @@ struct DisruptionController: Reconciler {
         for pod in pods where pod.podIsActive {
             if let time: WallTime = announced.time(pod.name),
                 time >= pod.creationTimestamp ?? time,
-                !work.isDue(time.adding(seconds: Self.timeoutSeconds))
+                !work.hasPassed(seconds: Self.timeoutSeconds, since: time)
             {
                 disrupted[pod.name] = announced[pod.name]
             } else if pod.podIsReady {

@@ -16,12 +16,13 @@ struct StaleDisruptionCleaner: Reconciler {
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
-        if change.kind == .pod, let pod = change.new, expiry(pod) != nil { dirty.mark(pod) }
+        if change.kind == .pod, let pod = change.new, announcement(pod) != nil { dirty.mark(pod) }
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         WorkloadPlan.make(key, &context) { work in
-            guard let due: WallTime = expiry(work.owner), work.isDue(due) else { return nil }
+            guard let since: WallTime = announcement(work.owner),
+ work.hasPassed(seconds: DisruptionController.timeoutSeconds, since: since) else { return nil }
             var status: JSON = work.owner.status
             let cleared = Condition(
                 type: Self.type, status: "False", reason: "NotDeleted",
@@ -32,11 +33,10 @@ struct StaleDisruptionCleaner: Reconciler {
     }
 
     /// A node ends a pod without deleting it, and may take its whole grace period.
-    private func expiry(_ pod: Object) -> WallTime? {
+    private func announcement(_ pod: Object) -> WallTime? {
         guard let condition: JSON = pod.status.condition(Self.type), pod.podIsActive,
             condition["status"] == "True", condition["reason"] != "TerminationByKubelet"
         else { return nil }
-        return condition.time("lastTransitionTime")?
-            .adding(seconds: DisruptionController.timeoutSeconds)
+        return condition.time("lastTransitionTime")
     }
 }

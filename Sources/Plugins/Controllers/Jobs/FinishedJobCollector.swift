@@ -13,12 +13,12 @@ struct FinishedJobCollector: Reconciler {
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
-        if change.kind == .job, let job = change.new, expiry(job) != nil { dirty.mark(job) }
+        if change.kind == .job, let job = change.new, expiry(job, view.clockSteps) != nil { dirty.mark(job) }
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         var plan = Plan()
-        guard let job: Object = context.view[key], let due = expiry(job) else { return plan }
+        guard let job: Object = context.view[key], let due = expiry(job, context.view.clockSteps) else { return plan }
         if due > context.now {
             plan.requeue(at: due, now: context.now)
         } else {
@@ -29,9 +29,9 @@ struct FinishedJobCollector: Reconciler {
         return plan
     }
 
-    private func expiry(_ job: Object) -> WallTime? {
+    private func expiry(_ job: Object, _ steps: ClockSteps) -> WallTime? {
         guard !job.isBeingDeleted, let seconds = BatchV1.Job(job).spec.ttlSecondsAfterFinished
         else { return nil }
-        return job.jobResult?.lastTransitionTime?.adding(seconds: seconds)
+        return job.jobResult?.lastTransitionTime.map(steps.corrected)?.adding(seconds: seconds)
     }
 }

@@ -53,7 +53,7 @@ struct JobController: Reconciler {
             setSuspended(job.spec.suspend == true, &status, &work)
             var isOverdue: Bool = false
             if let start = status.startTime, let seconds = job.spec.activeDeadlineSeconds {
-                isOverdue = work.isDue(start.adding(seconds: seconds))
+                isOverdue = work.hasPassed(seconds: seconds, since: start)
             }
             if let new = JobVerdict.decide(ledger, active: workers.active, isOverdue: isOverdue) {
                 setCondition(new, &status, now: work.now)

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Kinds
 import Objects
+import Reconciling
 import Views
 
 /// Starts and stops the pods of a Job.
@@ -43,7 +44,7 @@ struct JobWorkers {
         stop(surplus(target: target, now: work.now), countsAsFailure: false, &work)
         let occupying: [Object] = spec.waitsForTermination ? active + terminating : active
         guard occupying.count < target,
-            spec.backoffLimitPerIndex != nil || work.isDue(backoffEnd)
+            spec.backoffLimitPerIndex != nil || work.isDue(backoffEnd(work.view.clockSteps))
         else { return }
         let count: Int = work.allowedPods(
             existing: active.count + terminating.count, wanted: target - occupying.count)
@@ -77,14 +78,15 @@ struct JobWorkers {
     }
 
     /// Derived from the pods that failed since the last success, so a new leader knows it too.
-    private var backoffEnd: WallTime {
+    private func backoffEnd(_ steps: ClockSteps) -> WallTime {
         let never = WallTime(seconds: 0)
         let failed: [Object] = pods.filter { $0.podPhase == "Failed" && !$0.isBeingDeleted }
         guard !failed.isEmpty else { return never }
         let success: WallTime =
             pods.filter { $0.podPhase == "Succeeded" }.map(\.podFinishTime).max() ?? never
         let times: [WallTime] = failed.map(\.podFinishTime).filter { $0 > success }
-        return times.max()?.adding(seconds: Self.backoff(failures: Int64(times.count))) ?? never
+        let last: WallTime? = times.map(steps.corrected).max()
+        return last?.adding(seconds: Self.backoff(failures: Int64(times.count))) ?? never
     }
 
     private static func backoff(failures: Int64) -> Int64 {
@@ -104,7 +106,7 @@ struct JobWorkers {
             // An index keeps its place while it backs off, which bounds the failed pods held.
             if let failure: PodFailure = ledger.retries[index] {
                 let delay: Int64 = Self.backoff(failures: failure.counted + failure.ignored)
-                if !work.isDue(failure.pod.podFinishTime.adding(seconds: delay)) { continue }
+                if !work.hasPassed(seconds: delay, since: failure.pod.podFinishTime) { continue }
             }
             result.append(index)
         }

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Kinds
 import Objects
+import Reconciling
 
 /// The counts of a ReplicaSet's pods.
 struct ReplicaSetStatus {
@@ -14,7 +15,7 @@ struct ReplicaSetStatus {
     /// When the next ready pod has been so for long enough.
     private(set) var nextAvailable: WallTime?
 
-    init(set: Object, pods: PodCensus, now: WallTime) {
+    init(set: Object, pods: PodCensus, now: WallTime, steps: ClockSteps) {
         self.set = set
         (replicas, ready, terminating) = (pods.active, pods.ready, pods.terminating)
         let template = LabelSelector(stored: [
@@ -28,7 +29,7 @@ struct ReplicaSetStatus {
         }
         var available = 0
         for (since, count) in pods.readySince {
-            let time: WallTime = since.adding(seconds: minimum)
+            let time: WallTime = steps.corrected(since).adding(seconds: minimum)
             if time <= now {
                 available += count
             } else {

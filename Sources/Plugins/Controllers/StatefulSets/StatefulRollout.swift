@@ -65,7 +65,7 @@ struct StatefulRollout {
             if pod.podHasEnded {
                 // A node may reject every replacement at once.
                 let created: WallTime = pod.creationTimestamp ?? WallTime(seconds: 0)
-                if work.isDue(created.adding(seconds: 2)) { work.delete(pod) }
+                if work.hasPassed(seconds: 2, since: created) { work.delete(pod) }
             } else if members.ordinals.contains(ordinal) {
                 work.update(pod, to: members.labelled(pod, ordinal))
                 if pod.podPhase == "Pending" { members.createClaims(ordinal, &work) }

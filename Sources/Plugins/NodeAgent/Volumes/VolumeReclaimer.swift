@@ -139,7 +139,8 @@ package final class VolumeReclaimer: Sendable {
         await sweeps.wait { $0 > 0 }
         let pause = UInt64(min(max(retentionSeconds / 10, 1), 60)) * 1_000
         while !Task.isCancelled {
-            _ = await purge(through: WallTime.now().seconds.saturatingSubtract(retentionSeconds))
+            let cutoff = ClockSteps.ofProcess().cutoff(seconds: retentionSeconds, now: .now())
+            _ = await purge(through: cutoff.seconds)
             try? await Task.sleep(for: .milliseconds(pause))
         }
     }

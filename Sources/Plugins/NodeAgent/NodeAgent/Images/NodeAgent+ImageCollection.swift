@@ -4,6 +4,7 @@ import Host
 import Objects
 import PodRules
 import PodRuntime
+import Reconciling
 import Resources
 import Views
 
@@ -25,12 +26,13 @@ extension NodeAgent {
 
     /// Returns whether it removed any.
     func collectImages(disk: Supply, isUnderPressure: Bool) async -> Bool {
+        let steps: ClockSteps = .ofProcess()
         guard let images = runtime.images,
             let collection = ImageCollection(
                 configuration.settings, disk: disk, isUnderPressure: isUnderPressure)
         else { return false }
         do {
-            let ids: [String] = collection.choose(from: try await unused(images), now: .now())
+            let ids: [String] = collection.choose(from: try await unused(images, steps), now: .now())
             for id in ids {
                 try await images.remove(id: id)
                 Files.remove(record(of: id))
@@ -43,7 +45,7 @@ extension NodeAgent {
         }
     }
 
-    private func unused(_ images: ImageStore) async throws -> [ImageCollection.Candidate] {
+    private func unused(_ images: ImageStore, _ steps: ClockSteps) async throws -> [ImageCollection.Candidate] {
         var used: Set<String> = [BuiltInImages.sandbox, BuiltInImages.busybox]
         for pod in currentPods {
             let view = CoreV1.Pod(pod)
@@ -60,7 +62,7 @@ extension NodeAgent {
             else { return nil }
             return ImageCollection.Candidate(
                 id: image.id, bytes: Int64(clamping: image.bytes),
-                lastUsed: WallTime(rfc3339: text) ?? WallTime(seconds: 0))
+                lastUsed: WallTime(rfc3339: text).map(steps.corrected) ?? WallTime(seconds: 0))
         }
     }
 }

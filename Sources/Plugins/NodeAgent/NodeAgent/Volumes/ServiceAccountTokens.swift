@@ -13,6 +13,8 @@ public final class ServiceAccountTokens: Sendable {
         var text: String
         var renewAt: WallTime
         var expiresAt: WallTime
+        /// The server judges a token by its wall clock, but this node's may be behind or step back.
+        var renewBy: MonotonicTime
     }
 
     private let post: Post
@@ -22,17 +24,16 @@ public final class ServiceAccountTokens: Sendable {
     public init(post: @escaping Post) { self.post = post }
 
     /// The current token of each `serviceAccountToken` source of the pod.
-    public func current(for pod: Object, now: WallTime) async throws(RuntimeError) -> [JSON: String]
-    {
+    public func current(for pod: Object, now: WallTime, clock: MonotonicTime = .now()) async throws(RuntimeError) -> [JSON: String] {
         var result: [JSON: String] = [:]
         let uid: String = pod.uid
         for projection in CoreV1.Pod(pod).spec.volumes.flatMap(\.projected.sources) {
             guard let source = projection.serviceAccountToken.ifPresent else { continue }
             let held: Token? = tokens.withLock { $0[uid]?[source.json] }
             result[source.json] = held?.text
-            if let held, now < held.renewAt { continue }
+            if let held, now < held.renewAt, clock < held.renewBy { continue }
             do {
-                let fresh: Token = try await request(source, pod, now: now)
+                let fresh: Token = try await request(source, pod, now: now, clock: clock)
                 tokens.withLock { $0[uid, default: [:]][source.json] = fresh }
                 result[source.json] = fresh.text
             } catch {
@@ -46,7 +47,7 @@ public final class ServiceAccountTokens: Sendable {
     func forget(pod uid: String) { tokens.withLock { $0[uid] = nil } }
 
     private func request(
-        _ source: CoreV1.ServiceAccountTokenProjection, _ pod: Object, now: WallTime
+        _ source: CoreV1.ServiceAccountTokenProjection, _ pod: Object, now: WallTime, clock: MonotonicTime
     ) async throws -> Token {
         let kind: JSON = ["apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest"]
         var request = AuthenticationV1.TokenRequest(kind)
@@ -65,7 +66,9 @@ public final class ServiceAccountTokens: Sendable {
         }
         // After 80% of its life, and at least daily.
         let seconds: Int64 = min(expiry.seconds.saturatingSubtract(now.seconds) / 5 * 4, 86_400)
+        let asked: Int64 = min((source.expirationSeconds ?? 3_600) / 5 * 4, 86_400)
         return Token(
-            text: response.status.token, renewAt: now.adding(seconds: seconds), expiresAt: expiry)
+            text: response.status.token, renewAt: now.adding(seconds: seconds), expiresAt: expiry,
+ renewBy: clock.advanced(milliseconds: asked.secondsAsMilliseconds))
     }
 }
