@@ -92,6 +92,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "EtcdAPI": ["Bolt", "CCrypt", "EtcdMessages", "LocalStore", crypto, cryptoExtras],
     ],
     "Kubernetes/Model": [
+        "ClusterMutants": [],
         "Views": ["Documents"],
         "Objects": ["Store", "Views"],
         "CEL": ["Objects", "RE2"],
@@ -119,7 +120,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "NodeGate": ["Pipeline"],
     ],
     "Kubernetes/PluginKit": [
-        "ObjectCache": ["Kinds"],
+        "ObjectCache": ["ClusterMutants", "Kinds"],
         "HostState": ["Host", "Kinds", crypto],
         "Reconciling": ["CCrashGuard", "CustomResources", "DynamicAdmission"],
         "ViewRules": ["Reconciling"],
@@ -135,7 +136,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     ],
     "Plugins/NodeAgent": [
         "Resources": ["Host", "Kinds"],
-        "AgentCore": ["Resources"],
+        "AgentCore": ["ClusterMutants", "HostState", "Resources"],
         "CRIClient": ["HTTP", protobuf],
         "PodRuntime": ["AgentCore", "CNode", "CRIClient", "Streams"],
         "Volumes": ["PodRuntime", "Reconciling"],

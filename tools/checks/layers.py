@@ -10,7 +10,7 @@ FOLDERS = {
     "Storage": "Store RemoteStore LocalStore Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica "
                "Backup",
     "Etcd": "Bolt EtcdMessages EtcdAPI",
-    "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules Kinds Migration",
+    "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules Kinds Migration ClusterMutants",
     "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
                          "CustomResources History",
     "Kubernetes/Access": "Identity Tokens RBAC Audit Encryption Fairness NodeGate",
@@ -23,7 +23,7 @@ FOLDERS = {
 }
 # From the bottom up.
 LAYERS = [
-    "Basics RE2",
+    "Basics RE2 ClusterMutants",
     "Host Documents Store Raft LMDB Bolt HTTP PKI",
     "WriteAheadLog Keyspace EtcdMessages Streams Views",
     "ReplicaCore Backup RemoteStore",

@@ -42,6 +42,13 @@ public struct ControllerService: Sendable {
 
     /// Runs until the task is cancelled.
     public func run() async {
+        await PluginHost(
+            store: store, configuration: hostConfiguration, seed: .random(in: .min ... .max),
+            reconcilers: { allReconcilers }
+        ).run()
+    }
+
+    package var hostConfiguration: PluginHost.Configuration {
         var host = PluginHost.Configuration(
             plugin: "controllers", kinds: Kinds.all.filter { $0.custom == nil })
         // Tools that ignore the fields of controllers know them by this name.
@@ -51,10 +58,7 @@ public struct ControllerService: Sendable {
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
         host.log = configuration.log
-        await PluginHost(
-            store: store, configuration: host, seed: .random(in: .min ... .max),
-            reconcilers: { allReconcilers }
-        ).run()
+        return host
     }
 
     package var allReconcilers: [any Reconciler] {

@@ -193,7 +193,9 @@ public struct Scheduler: Reconciler {
         round.writeBudgets()
         for pod in round.deferred + extenders.takeNextInLine() { pending.enqueue(pod) }
         if pending.hasQueued { round.plan.requeue(afterMilliseconds: 0) }
-        if let time: WallTime = pending.nextRetry { round.plan.requeue(at: time, now: round.steadyNow) }
+        if let time: WallTime = pending.nextRetry {
+            round.plan.requeue(at: time, now: round.steadyNow)
+        }
         context.random = round.random
         return round.plan
     }

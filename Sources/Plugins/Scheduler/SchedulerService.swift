@@ -29,17 +29,20 @@ public struct SchedulerService: Sendable {
     /// Runs until the task is cancelled.
     public func run() async {
         guard let settings: SchedulerConfiguration = await readSettings() else { return }
-        var host = PluginHost.Configuration(
-            plugin: "scheduler", kinds: Scheduler.kinds)
+        let metrics: SchedulerMetrics? = configuration.metrics
+        await PluginHost(
+            store: store, configuration: hostConfiguration, seed: .random(in: .min ... .max),
+            reconcilers: { [Scheduler(settings).measured(by: metrics)] }
+        ).run()
+    }
+
+    package var hostConfiguration: PluginHost.Configuration {
+        var host = PluginHost.Configuration(plugin: "scheduler", kinds: Scheduler.kinds)
         host.fieldManager = "kube-scheduler"
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
         host.log = configuration.log
-        let metrics: SchedulerMetrics? = configuration.metrics
-        await PluginHost(
-            store: store, configuration: host, seed: .random(in: .min ... .max),
-            reconcilers: { [Scheduler(settings).measured(by: metrics)] }
-        ).run()
+        return host
     }
 
     /// Waits for a broken file to be fixed: the defaults could put pods where it forbids them.

@@ -90,7 +90,8 @@ struct GatedCommit {
             let revision: Int64 = writes.first?.object.revision ?? 0
             return isCurrent ? .committed(first: revision, last: revision) : nil
         }
-        let journaled: CommitRequest = commit.journaled(client.writeOptions, isController: true)
+        let journaled: CommitRequest = commit.journaled(
+            client.writeOptions, isController: true, at: pipeline.cache.wallTime)
         guard case .committed(let start, let last) = try await store.commit(journaled) else {
             return nil
         }
@@ -105,7 +106,7 @@ struct GatedCommit {
         _ mutation: CommitRequest.Mutation, _ kind: ResourceKind, _ stored: KeyValue?,
         _ session: AdmissionSession
     ) async throws(APIError) -> AdmittedWrite? {
-        let now = WallTime.now()
+        let now: WallTime = pipeline.cache.wallTime
         let old: Object? = stored.flatMap { try? Object.decode($0, as: kind) }
         if stored != nil, old == nil { return nil }
         guard case .put(let key, let value, let lease) = mutation else {

@@ -19,6 +19,8 @@ struct FeedState: Sendable {
     var woken: [Wakeup] = []
     /// The set of kinds changed, which the feed's task must learn.
     var needsTask: Bool = false
+    /// The feed is given all objects, so a kind that it does not hold has none.
+    var isDriven: Bool = false
     private var version: UInt64 = 0
     /// A definition that is recreated with another scope gives a prefix a second kind.
     private var prefixes: [BytesKey: [ResourceKind]] = [:]
@@ -38,6 +40,10 @@ struct FeedState: Sendable {
         if let known: CachedKind = kinds[kind] { return known }
         let cached = CachedKind()
         kinds[kind] = cached
+        if isDriven {
+            (cached.isLoaded, cached.version) = (true, max(1, version))
+            return cached
+        }
         missing.append(kind)
         prefixes[BytesKey(kind.prefix().start), default: []].append(kind)
         needsTask = true
@@ -69,6 +75,7 @@ struct FeedState: Sendable {
     }
 
     mutating func dropUnused() {
+        if isDriven { return }
         for (kind, cached) in kinds.all where cached.sweepsLeft == 0 && cached.watches.isEmpty {
             if subscriptions.values.contains(where: { $0.contains(kind) }) { continue }
             kinds[kind] = nil

@@ -42,10 +42,12 @@ public final class ObjectCache: Sendable {
 
     private struct Running: Sendable {
         let feed: Feed
-        let task: Task<Void, Never>
+        let task: Task<Void, Never>?
     }
 
     public let store: any Store
+    /// Set for a driven cache.
+    package let simulation: SimulatedInputs?
     private let scope: Scope
     private let namesOnly: [ResourceKind]
     private let limits: Limits
@@ -62,10 +64,18 @@ public final class ObjectCache: Sendable {
         self.namesOnly = namesOnly
         self.limits = limits
         self.log = log
+        simulation = nil
+    }
+
+    /// A cache that its owner drives, with `install` and `apply`.
+    package init(store: any Store, simulation: SimulatedInputs) {
+        self.store = store
+        self.simulation = simulation
+        (scope, namesOnly, limits, log) = (.registry, [], Limits(), .silent)
     }
 
     deinit {
-        for running in feeds.withLock({ $0 }).values { running.task.cancel() }
+        for running in feeds.withLock({ $0 }).values { running.task?.cancel() }
     }
 
     public func object(
@@ -154,7 +164,7 @@ public final class ObjectCache: Sendable {
     private func revision(
         _ freshness: Freshness, _ kind: ResourceKind
     ) async throws(StoreError) -> Int64 {
-        if freshness == .cached { return 0 }
+        if freshness == .cached || simulation != nil { return 0 }
         if freshness == .local, let newest: Int64 = store.newestRevision { return newest }
         // No object has the bare prefix as its key, so this reads only the revision.
         let start: Bytes = kind.prefix().start
@@ -170,7 +180,9 @@ public final class ObjectCache: Sendable {
             let feed = Feed(
                 store: store, range: key?.prefix() ?? .prefix(Bytes("/registry/".utf8)),
                 namesOnly: namesOnly, limits: limits, log: log)
-            feeds[key] = Running(feed: feed, task: Task { await feed.run() })
+            if simulation != nil { feed.withState { $0.isDriven = true } }
+            feeds[key] = Running(
+                feed: feed, task: simulation == nil ? Task { await feed.run() } : nil)
             return feed
         }
     }

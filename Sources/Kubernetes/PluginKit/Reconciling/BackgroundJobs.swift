@@ -26,6 +26,11 @@ final class BackgroundJobs {
         running[count] = (key, task)
     }
 
+    /// Returns once no job runs.
+    func finish() async {
+        for job in running.values { await job.task.value }
+    }
+
     /// The keys whose jobs have ended since the last call.
     func takeFinished() -> [WorkKey] {
         let numbers: [Int] = finished.withLock { numbers in

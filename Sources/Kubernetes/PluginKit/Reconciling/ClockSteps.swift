@@ -1,4 +1,5 @@
 public import Basics
+import ClusterMutants
 
 /// Remembers the steps of the wall clock, so that a countdown from a stored timestamp counts only
 /// time that has really passed. Steps from before the first reading are unknown. Pure.
@@ -51,7 +52,9 @@ public struct ClockSteps: Sendable {
     /// What a timestamp would be had the clock been set then as it is now. Of a time that the
     /// clock has shown twice, the later moment counts, so that no countdown ends early.
     public func corrected(_ stamp: WallTime) -> WallTime {
-        guard periods.count > 1, let current: Period = periods.last else { return stamp }
+        guard periods.count > 1, !ClusterMutant.isOn(.deadlineOnWallClock),
+            let current: Period = periods.last
+        else { return stamp }
         let time: Int64 = stamp.microseconds
         // Timestamps are cut to whole seconds.
         let slack: Int64 = Self.toleranceMicroseconds

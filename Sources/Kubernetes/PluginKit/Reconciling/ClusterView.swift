@@ -1,4 +1,5 @@
 public import Basics
+import ClusterMutants
 import Kinds
 public import ObjectCache
 public import Objects
@@ -212,6 +213,7 @@ public struct ClusterView: Sendable {
         _ replaced: [ResourceKind], with listed: [CachedObject]
     ) -> [EntryChange] {
         var gone: [CachedObject] = replaced.flatMap { entries($0) }
+        if ClusterMutant.isOn(.listMissesDeletions) { gone = [] }
         if !gone.isEmpty {
             let kept: Set<BytesKey> = Set(listed.map { BytesKey($0.key) })
             gone.removeAll { kept.contains(BytesKey($0.key)) }

@@ -32,17 +32,18 @@ struct Leadership: Sendable {
     func acquire() async throws -> Term {
         while true {
             try Task.checkCancellation()
-            let response = try await store.range(RangeRequest(.key(key)))
-            guard let current = response.keyValues.first else {
-                if let term = try await claim() { return term }
-                continue
-            }
-            // Our own claim, when its answer was lost or the host starts over.
-            if current.value == identity {
-                return Term(createRevision: current.createRevision, lease: current.lease)
-            }
+            if let term: Term = try await attempt() { return term }
             try await seat.waitForVacancy()
         }
+    }
+
+    /// Leads unless somebody else does.
+    func attempt() async throws -> Term? {
+        let response = try await store.range(RangeRequest(.key(key)))
+        guard let current = response.keyValues.first else { return try await claim() }
+        // Our own claim, when its answer was lost or the host starts over.
+        guard current.value == identity else { return nil }
+        return Term(createRevision: current.createRevision, lease: current.lease)
     }
 
     private func claim() async throws -> Term? {

@@ -1,4 +1,5 @@
 import Basics
+import ClusterMutants
 import Journal
 import Kinds
 import ObjectCache
@@ -42,7 +43,7 @@ extension PluginHost {
     }
 
     private func journaled(_ batch: CommitBatch, _ term: Leadership.Term) -> CommitRequest {
-        var entry: JournalEntry = JournalEntry(time: .now())
+        var entry: JournalEntry = JournalEntry(time: cache.wallTime)
         for member in batch.members {
             var rest: ArraySlice<CommitRequest.Mutation> = member.mutations[...]
             while let first: CommitRequest.Mutation = rest.first {
@@ -69,7 +70,7 @@ extension PluginHost {
                 soloPlans = batch.members.count
                 for member in batch.members { queue.add(member.key) }
             } else {
-                let now = MonotonicTime.now()
+                let now: MonotonicTime = cache.monotonicTime
                 for member in batch.members {
                     log("\(member.key.reference.name): \(error)")
                     queue.addAfterFailure(member.key, now: now)
@@ -82,8 +83,8 @@ extension PluginHost {
     /// Takes ready keys and plans for them, all on the same view.
     private func assemble() async -> CommitBatch {
         var batch = CommitBatch()
-        let now = WallTime.now()
-        let monotonic = MonotonicTime.now()
+        let now: WallTime = cache.wallTime
+        let monotonic: MonotonicTime = cache.monotonicTime
         view.clockSteps.note(wall: now, monotonic: monotonic)
         var context = ReconcileContext(view: view, now: now, random: random)
         defer { random = context.random }
@@ -99,7 +100,9 @@ extension PluginHost {
             }
             if let failure = plan.failure {
                 log("\(key.reference.kind.plural) \(key.reference.name): \(failure)")
-                queue.addAfterFailure(key, now: monotonic)
+                if !ClusterMutant.isOn(.rejectionNotRetried) {
+                    queue.addAfterFailure(key, now: monotonic)
+                }
             }
             if plan.isEmpty {
                 if plan.failure == nil { queue.succeeded(key) }
@@ -136,7 +139,8 @@ extension PluginHost {
         let session = AdmissionSession(cache: cache, freshness: .cached)
         session.callsWebhooks = false
         let events: [Object] = recorder.events(
-            for: plan.events, from: source, now: context.now, clock: .now(), using: &context.random)
+            for: plan.events, from: source, now: context.now, clock: cache.monotonicTime,
+            using: &context.random)
         var mutations: [CommitRequest.Mutation] = []
         for event in events {
             do {
@@ -158,7 +162,7 @@ extension PluginHost {
 
     /// One lease serves the events of five minutes, and lives that much longer than they must.
     private func renewEventLease() async throws {
-        let now = MonotonicTime.now()
+        let now: MonotonicTime = cache.monotonicTime
         if let lease = eventLease, now < lease.until { return }
         let sharedSeconds: Int64 = 300
         let lease = try await store.leaseGrant(

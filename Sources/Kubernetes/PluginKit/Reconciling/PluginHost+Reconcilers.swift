@@ -7,7 +7,7 @@ import Objects
 extension PluginHost {
     /// Decodes one change at a time, because a new view reports every object of the cluster.
     func observe(_ changes: [EntryChange]) {
-        let now: WallTime = .now()
+        let now: WallTime = cache.wallTime
         let skipsAnything: Bool = crashGuard.skipsAnything
         for entry in changes {
             if entry.kind == .customResourceDefinition { hasStaleKinds = true }

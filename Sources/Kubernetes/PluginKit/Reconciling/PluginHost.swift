@@ -150,26 +150,20 @@ public final class PluginHost {
             store: store, lease: term.lease, ttlSeconds: configuration.leaseSeconds)
         try await crashGuard.share(through: store)
         let updates = CacheSubscription(cache, kinds: configuration.kinds, wakeup: renewal.wakeup)
-        reconcilers = makeReconcilers() + [SkipReporter(crashGuard: crashGuard)]
-        parked = ParkedPlans(wakeup: renewal.wakeup)
+        prepare(wakeup: renewal.wakeup)
         defer { forget() }
-        jobs = BackgroundJobs(wakeup: renewal.wakeup)
-        for reconciler in reconcilers { view.register(reconciler.indexes) }
         // A shared cache may not show the last commits of the previous leader or attempt yet.
         try await synchronize(renewal)
         try await advance(to: 1, updates, renewal)
-        for index in reconcilers.indices {
-            for key in reconcilers[index].startKeys {
-                queue.add(WorkKey(reconciler: index, reference: key))
-            }
-        }
+        addStartKeys()
         while true {
             try catchUp(updates, renewal)
-            if !retiredKinds.isEmpty, queue.isEmpty { hasStaleKinds = true }
-            while hasStaleKinds { try await updateKinds(updates, renewal) }
-            for key in jobs?.takeFinished() ?? [] { queue.add(key) }
-            queue.advance(to: .now())
-            for key in parked.collect() { queue.add(key) }
+            while needsKinds() {
+                if try await updateKinds(updates) { continue }
+                await updates.wakeup.wait()
+                try catchUp(updates, renewal)
+            }
+            collectWork()
             if queue.isEmpty {
                 await updates.wakeup.wait(until: queue.nextTime())
             } else {
@@ -177,6 +171,29 @@ public final class PluginHost {
                 try await advance(to: revision, updates, renewal)
             }
         }
+    }
+
+    /// Makes the reconcilers of a new term.
+    func prepare(wakeup: Wakeup) {
+        reconcilers = makeReconcilers() + [SkipReporter(crashGuard: crashGuard)]
+        parked = ParkedPlans(wakeup: wakeup)
+        jobs = BackgroundJobs(wakeup: wakeup)
+        for reconciler in reconcilers { view.register(reconciler.indexes) }
+    }
+
+    func addStartKeys() {
+        for index in reconcilers.indices {
+            for key in reconcilers[index].startKeys {
+                queue.add(WorkKey(reconciler: index, reference: key))
+            }
+        }
+    }
+
+    /// Queues the keys whose jobs, timers or webhooks are done.
+    func collectWork() {
+        for key in jobs?.takeFinished() ?? [] { queue.add(key) }
+        queue.advance(to: cache.monotonicTime)
+        for key in parked.collect() { queue.add(key) }
     }
 
     // MARK: View
@@ -197,26 +214,36 @@ public final class PluginHost {
     private func catchUp(_ updates: CacheSubscription, _ renewal: LeaseRenewal) throws {
         try Task.checkCancellation()
         if renewal.isLost { throw LeadershipLost() }
-        view.uptime = renewal.uptime
-        view.clockSteps.note(wall: .now(), monotonic: .now())
+        follow(updates, uptime: renewal.uptime)
+    }
+
+    func follow(_ updates: CacheSubscription, uptime: MonotonicTime) {
+        view.uptime = uptime
+        view.clockSteps.note(wall: cache.wallTime, monotonic: cache.monotonicTime)
         for update in updates.take() { observe(view.follow(update)) }
+    }
+
+    func needsKinds() -> Bool {
+        if !retiredKinds.isEmpty, queue.isEmpty { hasStaleKinds = true }
+        return hasStaleKinds
     }
 
     /// Nothing is reconciled until the view holds every established kind: otherwise a namespace
     /// could seem empty. A deleted kind stays until its objects' dependents have been reconciled.
-    private func updateKinds(_ updates: CacheSubscription, _ renewal: LeaseRenewal) async throws {
+    /// Returns false if the cache has yet to load a kind.
+    func updateKinds(_ updates: CacheSubscription) async throws -> Bool {
         try await customKinds.synchronize(.cached)
         let current: [ResourceKind] = configuration.kinds + Kinds.all.filter { $0.custom != nil }
         var retired: Set<ResourceKind> = Set(view.kinds).subtracting(current)
         if queue.isEmpty { retired.subtract(retiredKinds) }
         guard let pending: [CacheUpdate] = updates.setKinds(current + retired) else {
-            await updates.wakeup.wait()
-            return try catchUp(updates, renewal)
+            return false
         }
         (hasStaleKinds, retiredKinds) = (false, retired)
         observers = [:]
         view.setKinds(current + retired)
         observe(pending.flatMap { view.follow($0) })
+        return true
     }
 
     /// Waits until the view shows everything up to `revision`.
@@ -240,7 +267,7 @@ public final class PluginHost {
     }
 
     /// What the reconcilers remember belongs to the view, so both go together.
-    private func forget() {
+    func forget() {
         view = ClusterView(kinds: configuration.kinds, namesOnly: configuration.namesOnly)
         queue.removeAll()
         parked.cancel()

@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import Identity
 public import Journal
 public import Store
@@ -14,8 +14,10 @@ extension JournalEntry.Author {
 
 extension CommitRequest {
     /// The commit with a journal entry that names one author.
-    public func journaled(_ options: WriteOptions, isController: Bool = false) -> CommitRequest {
-        var entry = JournalEntry(time: .now())
+    public func journaled(
+        _ options: WriteOptions, isController: Bool = false, at time: WallTime = .now()
+    ) -> CommitRequest {
+        var entry = JournalEntry(time: time)
         entry.add(mutations, by: JournalEntry.Author(options, isController: isController))
         return entry.leading(self)
     }

@@ -21,8 +21,8 @@ extension WritePipeline {
         let isNamed: Bool = !MetaV1.ObjectMeta(json["metadata"] ?? .null).name.isEmpty
         return try await run(options, mustBeNew: isNamed) { session async throws(APIError) in
             let kind: ResourceKind = try await latest(kind, session)
-            var random = BufferedRandom()
-            let now = WallTime.now()
+            var random = BufferedRandom(cache)
+            let now = cache.wallTime
             let begun = try Strategy.beginCreate(
                 kind, json, namespace: namespace, now: now, uid: Names.uid(using: &random),
                 nameSuffix: isNamed ? "" : Names.suffix(using: &random))
@@ -46,7 +46,7 @@ extension WritePipeline {
             }
             let old: Object = try await stored.presented(as: latest(kind, session))
             let request = try await reviewUpdate(
-                old, try edit(old), subresource, options, session, now: .now())
+                old, try edit(old), subresource, options, session, now: cache.wallTime)
             if subresource == Subresource.none {
                 session.warnings += Strategy.warnings(kind, request.object, old: old.json)
             }
@@ -70,8 +70,8 @@ extension WritePipeline {
             }
             let old: Object = try await stored.presented(as: latest(kind, session))
             let decision = try Strategy.prepareDelete(
-                kind, old: old, options: deletion, now: .now())
-            return try await admit(.delete(old, decision), combined, session, now: .now())
+                kind, old: old, options: deletion, now: cache.wallTime)
+            return try await admit(.delete(old, decision), combined, session, now: cache.wallTime)
         }
     }
 
@@ -107,7 +107,7 @@ extension WritePipeline {
             if !options.mutations.isEmpty {
                 request.mutations = options.mutations + request.mutations
             }
-            switch try await commit(request.journaled(options)) {
+            switch try await commit(request.journaled(options, at: cache.wallTime)) {
             case .committed(_, let last):
                 result.revision = last
                 return result

@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Kinds
+import ObjectCache
 public import Objects
 public import Store
 
@@ -12,7 +13,7 @@ extension WritePipeline {
         _ new: Object, over old: Object?, uid: String, _ options: WriteOptions,
         _ session: AdmissionSession
     ) async throws(APIError) -> AdmittedWrite {
-        let now: WallTime = .now()
+        let now: WallTime = cache.wallTime
         let request: AdmissionRequest
         if let old {
             request = try await reviewUpdate(old, new.json, .none, options, session, now: now)
@@ -64,6 +65,6 @@ extension WritePipeline {
             guard case .put(let key, _, _) = mutation else { return true }
             return seen.insert(key).inserted
         }
-        return try await commit(request.journaled(options))
+        return try await commit(request.journaled(options, at: cache.wallTime))
     }
 }

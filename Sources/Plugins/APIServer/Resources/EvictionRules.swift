@@ -1,4 +1,5 @@
 import Basics
+import ClusterMutants
 import Documents
 import Objects
 import Views
@@ -51,6 +52,7 @@ enum EvictionRules {
                 object,
                 "needs \(status.desiredHealthy) healthy pods and has \(status.currentHealthy)")
         }
+        if ClusterMutant.isOn(.evictionNotCharged) { return object.json }
         budget.status.disruptionsAllowed -= 1
         budget.status.disruptedPods[pod.metadata.name] = .string(now.rfc3339)
         if budget.status.disruptionsAllowed == 0,

@@ -75,8 +75,10 @@ package struct Autoscaler: Reconciler {
             let steady: WallTime = work.steadyNow
             if let last: WallTime = state.evaluated,
                 !work.isDue(
-                    WallTime(microseconds: now.microseconds - steady.microseconds + last.microseconds)
-                        .adding(seconds: Self.periodSeconds))
+                    WallTime(
+                        microseconds: now.microseconds - steady.microseconds + last.microseconds
+                    )
+                    .adding(seconds: Self.periodSeconds))
             {
                 return nil
             }
@@ -91,7 +93,8 @@ package struct Autoscaler: Reconciler {
                 return nil
             }
             states[key] = State(
-                history: round.history, evaluated: steady, planned: change == 0 ? nil : (now, change))
+                history: round.history, evaluated: steady,
+                planned: change == 0 ? nil : (now, change))
             work.requeue(at: now.adding(seconds: Self.periodSeconds))
             return round.status.json
         }

@@ -1,4 +1,5 @@
 import Basics
+import ClusterMutants
 import Documents
 import Objects
 
@@ -40,7 +41,7 @@ extension JSON {
         if updateTime { entry["lastUpdateTime"] = .string(now.rfc3339) }
         var transition: JSON = .string(now.rfc3339)
         if let old, old["status"]?.stringValue == condition.status,
-            let kept = old["lastTransitionTime"]
+            !ClusterMutant.isOn(.statusAlwaysRewritten), let kept = old["lastTransitionTime"]
         {
             transition = kept
         }

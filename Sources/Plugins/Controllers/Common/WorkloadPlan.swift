@@ -169,7 +169,9 @@ struct WorkloadPlan {
     mutating func available(_ pods: [Object], minReadySeconds: Int64) -> Set<String> {
         var uids: Set<String> = []
         for pod in pods where pod.podIsActive {
-            if let time = pod.podAvailableAt(minReadySeconds: minReadySeconds, view.clockSteps), isDue(time) {
+            if let time = pod.podAvailableAt(minReadySeconds: minReadySeconds, view.clockSteps),
+                isDue(time)
+            {
                 uids.insert(pod.uid)
             }
         }

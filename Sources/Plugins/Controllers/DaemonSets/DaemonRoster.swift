@@ -94,7 +94,9 @@ struct DaemonRoster {
         var active: [Pod] = []
         for pod in all where pod.podIsActive {
             var isAvailable: Bool = false
-            if let time: WallTime = pod.podAvailableAt(minReadySeconds: seconds, work.view.clockSteps) {
+            if let time: WallTime = pod.podAvailableAt(
+                minReadySeconds: seconds, work.view.clockSteps)
+            {
                 isAvailable = time <= work.now
                 if !isAvailable { maturing[time, default: []].insert(name) }
             }

@@ -22,7 +22,8 @@ struct StaleDisruptionCleaner: Reconciler {
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         WorkloadPlan.make(key, &context) { work in
             guard let since: WallTime = announcement(work.owner),
- work.hasPassed(seconds: DisruptionController.timeoutSeconds, since: since) else { return nil }
+                work.hasPassed(seconds: DisruptionController.timeoutSeconds, since: since)
+            else { return nil }
             var status: JSON = work.owner.status
             let cleared = Condition(
                 type: Self.type, status: "False", reason: "NotDeleted",

@@ -1,4 +1,5 @@
 import Basics
+import ClusterMutants
 import Documents
 import Kinds
 import ObjectCache
@@ -27,7 +28,9 @@ struct ServiceMember {
 
         var endpoint = DiscoveryV1.Endpoint()
         endpoint.addresses = [address.description]
-        let isReady: Bool = object.podIsReady && !object.isBeingDeleted
+        let isReady: Bool =
+            (object.podIsReady || ClusterMutant.isOn(.endpointsIgnoreReadiness))
+            && !object.isBeingDeleted
         endpoint.conditions.ready = isReady || service.spec.publishNotReadyAddresses
         endpoint.conditions.serving = object.podIsReady
         endpoint.conditions.terminating = object.isBeingDeleted

@@ -1,4 +1,5 @@
 public import Basics
+import ClusterMutants
 import Documents
 import Kinds
 import ObjectCache
@@ -31,7 +32,9 @@ public struct GarbageCollector: Reconciler {
         let old = change.old
         // After a new list, a deletion and a creation under the same name arrive as one change.
         if let old, old.uid != change.new?.uid {
-            markDependents(of: old, in: view, &dirty)
+            if !ClusterMutant.isOn(.dependentsForgotten) {
+                markDependents(of: old, in: view, &dirty)
+            }
             markOwners(of: old, in: view, &dirty)
             if let new = change.new { dirty.mark(new) }
         }
@@ -160,7 +163,9 @@ public struct GarbageCollector: Reconciler {
                         + "\(object.namespace), name: \(reference.name), uid: \(reference.uid)] "
                         + "does not exist in namespace \"\(object.namespace)\"", about: object))
         }
-        if !ownership.solid.isEmpty {
+        if !ownership.solid.isEmpty,
+            !(ClusterMutant.isOn(.oneOwnerDecides) && !ownership.dangling.isEmpty)
+        {
             let gone = Set((ownership.dangling + ownership.waiting).map(\.uid))
             guard !gone.isEmpty else { return plan }
             var changed = object

@@ -13,12 +13,15 @@ struct FinishedJobCollector: Reconciler {
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
-        if change.kind == .job, let job = change.new, expiry(job, view.clockSteps) != nil { dirty.mark(job) }
+        if change.kind == .job, let job = change.new, expiry(job, view.clockSteps) != nil {
+            dirty.mark(job)
+        }
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         var plan = Plan()
-        guard let job: Object = context.view[key], let due = expiry(job, context.view.clockSteps) else { return plan }
+        guard let job: Object = context.view[key], let due = expiry(job, context.view.clockSteps)
+        else { return plan }
         if due > context.now {
             plan.requeue(at: due, now: context.now)
         } else {

@@ -1,4 +1,5 @@
 import Basics
+import ClusterMutants
 import Documents
 import Objects
 import Views
@@ -123,7 +124,9 @@ struct JobLedger {
     func settle(_ status: inout BatchV1.JobStatus, _ work: inout WorkloadPlan) -> Bool {
         var remaining: Set<String> = tracked
         for pod in releasable {
-            guard work.update(pod, to: pod.untracked.json) else { break }
+            guard
+                ClusterMutant.isOn(.jobPodCountedAgain) || work.update(pod, to: pod.untracked.json)
+            else { break }
             remaining.remove(pod.uid)
         }
         var uncounted = BatchV1.UncountedTerminatedPods()

@@ -1,4 +1,5 @@
 public import Basics
+import ClusterMutants
 import Documents
 import Kinds
 public import Objects
@@ -93,6 +94,12 @@ public struct NodeLifecycleController: Reconciler {
         var changed = node
         let deadline = seen.advanced(milliseconds: UInt64(Self.graceSeconds) * 1000)
         if plan.isDue(deadline, uptime: context.view.uptime) { declareUnknown(&changed, now: now) }
+        if ClusterMutant.isOn(.clockStepLosesNodes),
+            let lease: Object = context.view.object(.lease, Self.leaseNamespace, node.name),
+            lease.spec.time("renewTime")?.adding(seconds: Self.graceSeconds) ?? now < now
+        {
+            declareUnknown(&changed, now: now)
+        }
         let readiness = Self.readiness(of: changed)
         updateTaints(&changed, readiness, context, &plan)
         let wasReady = Self.readiness(of: node) == "True"

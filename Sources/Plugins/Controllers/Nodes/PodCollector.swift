@@ -1,4 +1,5 @@
 public import Basics
+import ClusterMutants
 import Documents
 import Kinds
 import ObjectCache
@@ -77,6 +78,7 @@ public struct PodCollector: Reconciler {
     /// An administrator has declared that the node is shut down.
     private static func isOutOfService(_ node: Object?) -> Bool {
         guard let node, !node.status.conditionIsTrue("Ready") else { return false }
+        if ClusterMutant.isOn(.lostNodeFreesOrdinal) { return true }
         let taints: [JSON] = node.spec["taints"]?.elements ?? []
         return taints.contains { $0["key"] == "node.kubernetes.io/out-of-service" }
     }

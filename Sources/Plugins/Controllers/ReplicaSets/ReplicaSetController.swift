@@ -120,7 +120,8 @@ public struct ReplicaSetController: Reconciler {
             }
         }
         claims.write(to: &plan, except: deleted)
-        let counts = ReplicaSetStatus(set: set, pods: pods, now: context.now, steps: context.view.clockSteps)
+        let counts = ReplicaSetStatus(
+            set: set, pods: pods, now: context.now, steps: context.view.clockSteps)
         if let next = counts.nextAvailable { plan.requeue(at: next, now: context.now) }
         var changed = set.json
         changed["status"] = counts.json(failure: failure, now: context.now)

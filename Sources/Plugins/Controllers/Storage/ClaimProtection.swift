@@ -1,4 +1,5 @@
 import Basics
+import ClusterMutants
 import Kinds
 import ObjectCache
 import Objects
@@ -50,6 +51,7 @@ struct ClaimProtection: Reconciler {
     }
 
     private func holds(_ pod: Object, _ claim: Object) -> Bool {
+        if ClusterMutant.isOn(.claimInUseRemoved) { return false }
         // In a foreground deletion a stopped pod waits for the claims that it owns.
         let isOwner: Bool = claim.controllerOwner?.uid == pod.uid
         if pod.podNode.isEmpty || (isOwner && pod.deletionGracePeriodSeconds == 0) { return false }

@@ -1,4 +1,5 @@
 import Basics
+import ClusterMutants
 import Documents
 import Kinds
 import ObjectCache
@@ -68,7 +69,9 @@ struct VolumeLifecycle: Reconciler {
         let isSpare: Bool = !chosen.isEmpty && chosen != object.name
         if holder.uid.isEmpty {
             volume.enter("Available")
-        } else if claim?.uid != holder.uid || (isSpare && isDisposable) {
+        } else if claim?.uid != holder.uid || (isSpare && isDisposable)
+            || ClusterMutant.isOn(.boundVolumeReleased) && claim?.isBeingDeleted == true
+        {
             let failure = reclaimFailure(volume)
             if let failure, volume.status.phase != "Failed" {
                 plan.record(EventRecord(.warning, failure.reason, failure.message, about: object))

@@ -1,3 +1,4 @@
+import ClusterMutants
 import Documents
 import Objects
 import PodRules
@@ -50,7 +51,7 @@ struct NodeLoad: Sendable {
     /// `sign` is 1 to add the pod and -1 to remove it.
     mutating func count(_ pod: Footprint, _ sign: Int) {
         if sign > 0 {
-            requested += pod.requests
+            if !ClusterMutant.isOn(.requestsNotCounted) { requested += pod.requests }
             scored += pod.scored
         } else {
             requested -= pod.requests

@@ -1,4 +1,5 @@
 import Basics
+import ClusterMutants
 import HostState
 import Objects
 import Reconciling
@@ -76,7 +77,8 @@ struct AddressBook {
         let reported: [Report] = reports[address].map { Array($0.values) } ?? []
         var owner: PodIdentity?
         contested.remove(address)
-        if let record = records[address] {
+        let trustsStatus: Bool = ClusterMutant.isOn(.staleAddressTrusted) && !reported.isEmpty
+        if let record = records[address], !trustsStatus {
             owner = stored[record.uid] ?? record
             local[address] = owner
             // By name, because a static pod and its mirror have different uids.
@@ -85,7 +87,9 @@ struct AddressBook {
                 contested.insert(address)
             }
         } else {
-            let believed: [Report] = reported.filter { !recordedNodes.contains($0.node) }
+            let believed: [Report] = reported.filter {
+                trustsStatus || !recordedNodes.contains($0.node)
+            }
             owner = believed.count == 1 ? believed[0].pod : nil
             local[address] = believed.filter { nodes.contains($0.node) }.map(\.pod).min {
                 $0.uid < $1.uid

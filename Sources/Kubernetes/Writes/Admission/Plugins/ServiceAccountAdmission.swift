@@ -42,14 +42,14 @@ struct ServiceAccountAdmission: MutatingAdmission {
             spec.serviceAccount = name
             if spec.imagePullSecrets.isEmpty { spec.imagePullSecrets = account.imagePullSecrets }
             if spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true {
-                mountToken(&spec)
+                mountToken(&spec, BufferedRandom(session.cache))
             }
         }
     }
 
-    private func mountToken(_ spec: inout CoreV1.PodSpec) {
+    private func mountToken(_ spec: inout CoreV1.PodSpec, _ random: BufferedRandom) {
         let existing: String? = spec.volumes.first { $0.name.hasPrefix(Self.volumePrefix) }?.name
-        var random = BufferedRandom()
+        var random: BufferedRandom = random
         let name: JSON = .string(existing ?? Self.volumePrefix + Names.suffix(using: &random))
         var mount: JSON = Self.mount
         mount["name"] = name

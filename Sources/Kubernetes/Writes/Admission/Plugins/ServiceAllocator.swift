@@ -219,7 +219,8 @@ private final class ServiceClaims {
         in range: ClosedRange<Int64>, spared: Int64, excluding: Set<Int64>, name: (Int64) -> String
     ) async throws(APIError) -> Int64? {
         let low: Int64 = min(range.lowerBound + spared, range.upperBound)
-        let start: Int64 = Int64.random(in: low...range.upperBound)
+        var random = BufferedRandom(cache)
+        let start: Int64 = Int64.random(in: low...range.upperBound, using: &random)
         let order: [Range<Int64>] = [
             start..<range.upperBound + 1, low..<start, range.lowerBound..<low,
         ]

@@ -1,3 +1,4 @@
+import ClusterMutants
 import Documents
 import Kinds
 import ObjectCache
@@ -66,6 +67,7 @@ struct QuotaLedger {
                 quota.used.merge(known) { _, stored in stored }
             }
             try requireRoom(for: increase, in: quota, request)
+            if ClusterMutant.isOn(.quotaChargeForgotten) { continue }
             quota.used.merge(increase) { $0 + $1 }
             ledger.quotas[index] = quota
             ledger.charged.insert(index)

@@ -14,11 +14,8 @@ import Views
 struct AgentState {
     var pods: [String: PodEntry] = [:]
     var uidOfKey: [String: String] = [:]
-    var hasListed = false
-    /// The pods that the list under way has not shown yet.
-    var unconfirmed: Set<String> = []
-    /// Pods that a restore has brought back while they are being removed, by uid.
-    var revived: [String: Object] = [:]
+    var roster: PodRoster = PodRoster()
+    var hasListed: Bool { roster.hasListed }
     /// Pods rejected in a row, by their controller's uid.
     var rejections: [String: UInt64] = [:]
     /// Pods are being stopped for the end of the whole cluster: nothing is started or written.
@@ -49,11 +46,11 @@ extension NodeAgent {
             await takeStatic(staticPods, &state, &group)
             retryResizes(&state, &group)
         case .pod(let object): await takeWatched(object, &state, &group)
-        case .listing: state.unconfirmed = Set(state.pods.keys)
+        case .listing: state.roster.beginList(known: Array(state.pods.keys))
         case .firstListDue: await takeLastKnown(&state, &group)
         case .podGone(let key):
             mirrors.storeChanged(key, isMirror: false)
-            state.revived = state.revived.filter { $0.value.key != key }
+            state.roster.deleted(key: key)
             guard let uid = state.uidOfKey[key.readable] else { return }
             if state.pods[uid] == nil {
                 state.uidOfKey[key.readable] = nil
@@ -63,13 +60,11 @@ extension NodeAgent {
         case .listed(let stored):
             mirrors.checkAll()
             let uids: Set<String> = stored.union(state.pods.filter(\.value.isStatic).keys)
-            for uid in state.pods.keys.sorted() where !uids.contains(uid) {
+            let isFirst: Bool = !state.hasListed
+            for uid in state.roster.endList(stored: uids, known: Array(state.pods.keys)) {
                 remove(uid, &state, &group)
             }
-            state.unconfirmed = []
-            state.revived = state.revived.filter { stored.contains($0.key) }
-            if !state.hasListed { await removeOrphans(uids.union(state.pods.keys), &group) }
-            state.hasListed = true
+            if isFirst { await removeOrphans(uids.union(state.pods.keys), &group) }
             retryResizes(&state, &group)
         case .runtime(let event): handle(event, &state, &group)
         case .input(let uid, let input): apply(uid, &state, &group, input)
@@ -80,7 +75,7 @@ extension NodeAgent {
         case .written(let uid, let object):
             state.pods[uid]?.isWriting = false
             if let known = state.pods[uid]?.object, known.revision < object.revision {
-                state.unconfirmed.remove(uid)
+                state.roster.confirm(uid)
                 await take(object, &state, &group)
             } else if state.pods[uid]?.object.revision == object.revision {
                 // The stored form of this status may differ; that is no reason to write it again.
@@ -95,7 +90,7 @@ extension NodeAgent {
             remove(uid, &state, &group)
         case .forgotten(let uid):
             forget(uid, &state)
-            if let pod = state.revived.removeValue(forKey: uid) { await take(pod, &state, &group) }
+            if let pod = state.roster.takeRevived(uid) { await take(pod, &state, &group) }
             retryResizes(&state, &group)
         case .stopPods(let done): stopAll(done, &state, &group)
         case .cancelled: break

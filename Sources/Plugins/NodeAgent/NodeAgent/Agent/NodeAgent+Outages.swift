@@ -8,9 +8,6 @@ import Views
 
 /// Running pods while no server answers, and after the store has been restored.
 extension NodeAgent {
-    /// A server that answers within this time keeps deleted pods from starting once more.
-    private static let firstListMilliseconds: UInt64 = 5_000
-
     /// The reads for a pod's start, which do not depend on a server once they have succeeded.
     func access(for pod: Object) -> ObjectAccess {
         access.remembering(in: lastKnown, for: pod.uid)
@@ -20,7 +17,7 @@ extension NodeAgent {
     func keepLastKnown() async {
         await withDiscardingTaskGroup { group in
             group.addTask {
-                let pause: Duration = .milliseconds(Self.firstListMilliseconds)
+                let pause: Duration = .milliseconds(PodRoster.firstListMilliseconds)
                 if (try? await Task.sleep(for: pause)) != nil { self.mailbox.post(.firstListDue) }
             }
             await lastKnown.run(on: runtime.host, log: configuration.log)
@@ -29,49 +26,37 @@ extension NodeAgent {
 
     /// Takes up the pods that an earlier agent saved, unless a server has listed the pods.
     func takeLastKnown(_ state: inout AgentState, _ group: inout DiscardingTaskGroup) async {
-        guard !state.hasListed else { return }
-        let pods: [Object] = lastKnown.pods.filter { state.uidOfKey[$0.key.readable] == nil }
+        let saved: [Object] = lastKnown.pods.filter { state.uidOfKey[$0.key.readable] == nil }
+        let pods: [Object] = state.roster.resume(saved)
         guard !pods.isEmpty else { return }
         configuration.log.warning("no server answers; continuing with the last known pods")
-        for pod in pods {
-            await take(pod, &state, &group)
-            state.unconfirmed.insert(pod.uid)
-        }
+        for pod in pods { await take(pod, &state, &group) }
     }
 
-    /// Takes a pod from the list or the watch. A listed pod counts whatever its revision is,
-    /// because a restore turns revisions back.
+    /// Takes a pod from the list or the watch.
     func takeWatched(
         _ pod: Object, _ state: inout AgentState, _ group: inout DiscardingTaskGroup
     ) async {
-        let uid: String = pod.uid
-        let isListed: Bool = state.unconfirmed.remove(uid) != nil
-        if state.revived[uid] != nil || isListed && state.pods[uid]?.lifecycle.isObjectGone == true
-        {
-            state.revived[uid] = pod
-            return
+        switch state.roster.sight(pod, known: state.pods[pod.uid]?.lifecycle) {
+        case .deferred: return
+        case .listed: state.pods[pod.uid]?.object.revision = 0
+        case .watched: break
         }
-        if isListed { state.pods[uid]?.object.revision = 0 }
         await take(pod, &state, &group)
     }
 
-    /// Whether a restore has undone the pod's end or its deletion. A lifecycle never goes back, so
-    /// the pod then gets a new one.
+    /// Whether a restore has undone the pod's end or its deletion, so that it gets a new lifecycle.
     func startOver(
         _ known: PodEntry, as pod: Object, _ state: inout AgentState,
         _ group: inout DiscardingTaskGroup
     ) async -> Bool {
-        guard !known.lifecycle.isObjectGone else { return false }
-        if known.object.isBeingDeleted, !pod.isBeingDeleted {
-            state.revived[pod.uid] = pod
-            remove(pod.uid, &state, &group)
-            return true
+        switch state.roster.succession(of: known.object, known.lifecycle, to: pod) {
+        case .continues: return false
+        case .removesFirst: remove(pod.uid, &state, &group)
+        case .startsOver:
+            forget(pod.uid, &state)
+            await take(pod, &state, &group)
         }
-        guard known.lifecycle.wasOver, !PodLifecycle.isFinal(CoreV1.Pod(pod).status.phase) else {
-            return false
-        }
-        forget(pod.uid, &state)
-        await take(pod, &state, &group)
         return true
     }
 }

@@ -32,7 +32,8 @@ extension NodeAgent {
                 configuration.settings, disk: disk, isUnderPressure: isUnderPressure)
         else { return false }
         do {
-            let ids: [String] = collection.choose(from: try await unused(images, steps), now: .now())
+            let ids: [String] = collection.choose(
+                from: try await unused(images, steps), now: .now())
             for id in ids {
                 try await images.remove(id: id)
                 Files.remove(record(of: id))
@@ -45,7 +46,9 @@ extension NodeAgent {
         }
     }
 
-    private func unused(_ images: ImageStore, _ steps: ClockSteps) async throws -> [ImageCollection.Candidate] {
+    private func unused(_ images: ImageStore, _ steps: ClockSteps) async throws -> [ImageCollection
+        .Candidate]
+    {
         var used: Set<String> = [BuiltInImages.sandbox, BuiltInImages.busybox]
         for pod in currentPods {
             let view = CoreV1.Pod(pod)

@@ -36,12 +36,8 @@ final class PodAddresses: Sendable {
     /// Keeps the file current until the task is cancelled. `pods` gives the pods by uid, each with
     /// its present status.
     func run(pods: () -> [String: Object]) async {
-        var records: [String: PodRecord] = [:]
-        for var record in PodRecord.read(in: directory) ?? [] {
-            // A reboot may have taken the rules that were confirmed for the old token.
-            record.token = Self.newToken()
-            records[record.pod.uid] = record
-        }
+        var random = SystemRandomNumberGenerator()
+        var ledger = AddressLedger(PodRecord.read(in: directory) ?? [], using: &random)
         var written: [String: PodRecord]?
         var isLast: Bool = false
         while !isLast {
@@ -51,13 +47,12 @@ final class PodAddresses: Sendable {
                 defer { state.starting = [:] }
                 return state.starting
             }
-            records = await current(records, starting.merging(pods()) { _, known in known })
+            await update(&ledger, starting.merging(pods()) { _, known in known })
             var failure: String?
-            if records != written {
+            if ledger.records != written {
                 do {
-                    let sorted: [PodRecord] = records.values.sorted { $0.pod.uid < $1.pod.uid }
-                    try PodRecord.write(sorted, in: directory)
-                    written = records
+                    try PodRecord.write(ledger.sorted, in: directory)
+                    written = ledger.records
                 } catch {
                     failure = "cannot record the pod's address: \(error)"
                 }
@@ -92,58 +87,30 @@ final class PodAddresses: Sendable {
             guard let record = now.published[pod.uid] else {
                 throw Self.notReady("the pod has no address")
             }
-            guard let answer = Clearance.read(in: directory)[record.address.description],
-                answer.token == record.token
-            else { continue }
-            guard let problem = answer.problem else { return }
-            throw Self.notReady(problem)
+            switch AddressLedger.verdict(on: record, Clearance.read(in: directory)) {
+            case .waiting: continue
+            case .cleared: return
+            case .refused(let problem): throw Self.notReady(problem)
+            }
         }
         throw Self.notReady("the host's network process has not confirmed the pod's rules")
     }
 
-    private func current(
-        _ old: [String: PodRecord], _ pods: [String: Object]
-    ) async -> [String: PodRecord] {
+    private func update(_ ledger: inout AddressLedger, _ pods: [String: Object]) async {
         let sandboxes: [PodSandbox] = await runtime.listPodSandboxes()
-        let taken: Set<String> = Set(sandboxes.filter(\.isReady).map(\.ip))
-        var records: [String: PodRecord] = [:]
-        for sandbox in sandboxes {
-            let (before, pod) = (old[sandbox.id], pods[sandbox.id])
-            guard sandbox.isReady else {
-                // Containers can outlive their sandbox.
-                if let before, !taken.contains(before.address.description), await runs(sandbox) {
-                    records[sandbox.id] = before
-                    records[sandbox.id]?.isReady = false
-                }
-                continue
-            }
-            guard let address = IPAddress(sandbox.ip) else { continue }
-            let bare = PodIdentity(
-                uid: sandbox.id, namespace: sandbox.namespace, name: sandbox.name)
-            var record = PodRecord(
-                pod.map(PodIdentity.init) ?? before?.pod ?? bare, address: address,
-                token: before.flatMap { $0.address == address ? $0.token : nil } ?? Self.newToken())
-            if let pod {
-                record.usesHostNetwork = CoreV1.Pod(pod).spec.hostNetwork
-                record.isReady = CoreV1.Pod(pod).status.conditions.contains {
-                    $0.type == "Ready" && $0.status == "True"
-                }
-            } else {
-                record.usesHostNetwork =
-                    sandbox.ip == runtime.host.address
-                    || address == runtime.host.podRange.address(at: 1)
-                record.isReady = await runs(sandbox) && before?.isReady != false
-            }
-            records[sandbox.id] = record
+        var running: Set<String> = []
+        for id in AddressLedger.doubtful(sandboxes, pods: pods)
+        where await runtime.listContainers(sandbox: id).contains(where: { $0.state == .running }) {
+            running.insert(id)
         }
-        return records
+        let own: [IPAddress?] = [
+            IPAddress(runtime.host.address), runtime.host.podRange.address(at: 1),
+        ]
+        var random = SystemRandomNumberGenerator()
+        ledger.update(
+            sandboxes, running: running, pods: pods, hostAddresses: own.compactMap { $0 },
+            using: &random)
     }
-
-    private func runs(_ sandbox: PodSandbox) async -> Bool {
-        await runtime.listContainers(sandbox: sandbox.id).contains { $0.state == .running }
-    }
-
-    private static func newToken() -> String { String(UInt64.random(in: 0 ... .max), radix: 16) }
 
     private static func notReady(_ cause: String) -> RuntimeError {
         RuntimeError("NetworkNotReady", "NetworkPolicies are not in effect: \(cause)")

@@ -24,7 +24,9 @@ public final class ServiceAccountTokens: Sendable {
     public init(post: @escaping Post) { self.post = post }
 
     /// The current token of each `serviceAccountToken` source of the pod.
-    public func current(for pod: Object, now: WallTime, clock: MonotonicTime = .now()) async throws(RuntimeError) -> [JSON: String] {
+    public func current(for pod: Object, now: WallTime, clock: MonotonicTime = .now())
+        async throws(RuntimeError) -> [JSON: String]
+    {
         var result: [JSON: String] = [:]
         let uid: String = pod.uid
         for projection in CoreV1.Pod(pod).spec.volumes.flatMap(\.projected.sources) {
@@ -47,7 +49,8 @@ public final class ServiceAccountTokens: Sendable {
     func forget(pod uid: String) { tokens.withLock { $0[uid] = nil } }
 
     private func request(
-        _ source: CoreV1.ServiceAccountTokenProjection, _ pod: Object, now: WallTime, clock: MonotonicTime
+        _ source: CoreV1.ServiceAccountTokenProjection, _ pod: Object, now: WallTime,
+        clock: MonotonicTime
     ) async throws -> Token {
         let kind: JSON = ["apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest"]
         var request = AuthenticationV1.TokenRequest(kind)
@@ -69,6 +72,6 @@ public final class ServiceAccountTokens: Sendable {
         let asked: Int64 = min((source.expirationSeconds ?? 3_600) / 5 * 4, 86_400)
         return Token(
             text: response.status.token, renewAt: now.adding(seconds: seconds), expiresAt: expiry,
- renewBy: clock.advanced(milliseconds: asked.secondsAsMilliseconds))
+            renewBy: clock.advanced(milliseconds: asked.secondsAsMilliseconds))
     }
 }

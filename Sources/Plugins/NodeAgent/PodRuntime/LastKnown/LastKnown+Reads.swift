@@ -1,3 +1,4 @@
+import AgentCore
 import Basics
 import Crypto
 package import Documents
@@ -33,7 +34,7 @@ extension LastKnown {
             remember(response.keyValues, as: name, for: uid)
             return response.keyValues
         case .failure(let error):
-            guard error.code != .permissionDenied, let values = recall(name, for: uid) else {
+            guard PodRoster.mayRecall(after: error), let values = recall(name, for: uid) else {
                 throw error
             }
             return values
