@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import shutil
 import subprocess
 import tempfile
@@ -9,7 +10,7 @@ import time
 import unittest
 import urllib.request
 
-from cluster import KUBECTL, ROOT, Cluster, run, wait_for
+from cluster import BINARIES, KUBECTL, MARTLET, ROOT, Cluster, run, wait_for
 
 WEB = str(ROOT / "examples" / "web.yaml")
 
@@ -313,6 +314,22 @@ class RestartTests(unittest.TestCase):
             wait_for("the pods serve again", serving)
         finally:
             cluster.close()
+
+    def test_an_agent_killed_before_a_sandbox_has_its_network(self):
+        cluster = Cluster(nodes=1, replicas=1)
+        self.addCleanup(cluster.close)
+        programs = pathlib.Path(cluster.scratch)
+        shutil.copy(MARTLET, programs)
+        shim = programs / "martlet-shim"
+        shim.write_text(f'''#!/bin/sh
+"{BINARIES}/martlet-shim" "$@" || exit
+if mkdir "{programs}/killed" 2>/dev/null; then kill -9 $PPID; fi
+''')
+        shim.chmod(0o755)
+        cluster.up(prefix=("sh", "-c", f'shift; exec "{programs}/martlet" "$@"', "sh"))
+        cluster.kubectl("apply", "-f", WEB)
+        cluster.kubectl("rollout", "status", "deployment/web", "--timeout=50s")
+        self.assertTrue((programs / "killed").is_dir())
 
 
 if __name__ == "__main__":

@@ -13,6 +13,8 @@ package struct PodDirectory: Sendable {
     }
 
     package var volumes: String { path + "/volumes" }
+    /// Exists while the sandbox is being made, when its shim may run without a network.
+    package var startMarker: String { path + "/starting" }
     package var hosts: String { path + "/hosts" }
 
     package func containerPath(_ directory: String) -> String { path + "/containers/" + directory }

@@ -19,7 +19,13 @@ extension ProcessRuntime {
                     sandbox: saved, directory: directory, usesHostNetwork: usesHostNetwork,
                     shimPID: directory.shimPID ?? 0)
             }
-            let connection = await connect(id, directory)
+            var connection = await connect(id, directory)
+            if let unfinished = connection, Files.exists(directory.startMarker) {
+                state.withLock { $0.sandboxes[id]?.isStopping = true }
+                unfinished.send("quit")
+                await unfinished.waitForClose()
+                connection = nil
+            }
             if connection == nil, !martlet_process_exists(directory.shimPID ?? 0) {
                 Files.remove(directory.path + "/shim.sock")
             }
@@ -53,7 +59,11 @@ extension ProcessRuntime {
             ip: PodNetwork.text(address), isReady: true)
         let directory = directory(id)
         do throws(RuntimeError) {
-            let pid = try await blocking { self.startShim(configuration, sandbox, directory) }
+            let pid = try await blocking {
+                let started = self.startShim(configuration, sandbox, directory)
+                if case .success = started { Files.remove(directory.startMarker) }
+                return started
+            }
             state.withLock {
                 var entry = Sandbox(
                     sandbox: sandbox, directory: directory,
@@ -96,6 +106,7 @@ extension ProcessRuntime {
         let hasNetwork = isIsolated && !pod.usesHostNetwork
         do {
             try directory.make()
+            try Files.write([], to: directory.startMarker)
             // What an earlier shim ran must not count as running under the new one.
             for container in directory.containers(isAlive: false) where container.state == .lost {
                 try directory.markStopped(container)

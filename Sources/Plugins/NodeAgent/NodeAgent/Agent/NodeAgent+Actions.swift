@@ -188,7 +188,8 @@ extension NodeAgent {
     /// Writes `hosts` and `resolv.conf` once for each sandbox. Blocking.
     private func writeNameFiles(_ object: Object, podIP: String) throws(FileError) {
         let directory: PodDirectory = runtime.host.pod(object.uid)
-        guard !Files.exists(directory.resolver) else { return }
+        // A killed agent may have left the file empty.
+        guard Files.readText(directory.resolver)?.isEmpty ?? true else { return }
         let hosts: String = PodNames(object, domain: configuration.clusterDomain)
             .hosts(podIP: podIP, hostFile: Files.readText("/etc/hosts") ?? "")
         try Files.write(Bytes(hosts.utf8), to: directory.hosts, mode: 0o644)
