@@ -113,6 +113,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     "Kubernetes/Access": [
         "Identity": ["Objects"],
         "Tokens": ["Pipeline"],
+        "SignIn": ["CEL", "Host", "Identity", "Streams", cryptoExtras],
         "RBAC": ["PKI", "Tokens"],
         "Audit": ["Host", "Identity"],
         "Encryption": ["Kinds", crypto],
@@ -132,7 +133,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "ServiceProxy": ["ViewRules"],
         "ClusterDNS": ["CLDNS", "ViewRules"],
         "Ingress": ["CCrypt", "Reconciling"],
-        "Dashboard": ["Backup", "Pipeline"],
+        "Dashboard": ["Backup", "Pipeline", "SignIn"],
     ],
     "Plugins/NodeAgent": [
         "Resources": ["Host", "Kinds"],
@@ -152,7 +153,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Supervisor": ["Documents", "ReplicaCore"],
         "Hosts": [
             "APIServer", "Backup", "CRI", "ClusterDNS", "Controllers", "Encryption", "LocalStore",
-            "RemoteStore", "ServiceProxy", "Supervisor",
+            "RemoteStore", "ServiceProxy", "SignIn", "Supervisor",
         ],
         "Server": [
             "Dashboard", "EtcdAPI", "Hosts", "Ingress", "MartletPlugin", "Migration", "NodeAgent",
@@ -276,7 +277,7 @@ let cTargets: [Target] = [
 func settings(_ name: String) -> [SwiftSetting] {
     if fuzzed.contains(name) { return house + [.unsafeFlags(["-O", "-sanitize=fuzzer,address"])] }
     let cold: Set<String> = [
-        "CLI", "Hosts", "Supervisor", "Dashboard", "CRIClient",
+        "CLI", "Hosts", "Supervisor", "Dashboard", "CRIClient", "SignIn",
     ]
     let loadTests: Set<String> = [
         "RaftTests", "LMDBTests", "WriteAheadLogTests", "KeyspaceTests", "ReplicaCoreTests",

@@ -2,6 +2,7 @@ import { ApiError, call, connection, isTransient, sleep, token, whenOnline } fro
 import { fill } from './core/dom.js';
 import { capitalized } from './core/format.js';
 import { discover, kindOf, kinds } from './core/kinds.js';
+import { finishSignIn, forgetProvider } from './core/provider.js';
 import { borrowToken } from './core/tabs.js';
 import { draft, remember, route } from './core/route.js';
 import { changesPage, deletedPage } from './pages/changes.js';
@@ -77,6 +78,7 @@ function showSignIn(problem = '') {
   leavePage();
   frame = undefined;
   sessionStorage.removeItem('token');
+  forgetProvider();
   fill(app, signInPage(problem, start));
   app.querySelector('input')?.focus();
 }
@@ -88,10 +90,12 @@ async function start() {
   frame = undefined;
   fill(app, loading());
   try {
+    await finishSignIn();
     const code = route().query.get('code');
     if (code) {
       remember({ code: '' });
       const issued = await call('/dashboard/api/session', { method: 'POST', body: { code } });
+      forgetProvider();
       sessionStorage.setItem('token', issued.token);
     }
     if (!token()) await borrowToken();

@@ -29,7 +29,7 @@ export function whenOnline() {
       setTimeout(() => limit.abort(), 4000);
       if (
         await fetch('/readyz', { signal: limit.signal }).then(
-          one => one.ok,
+          one => one.ok || one.status === 401,
           () => false,
         )
       )
@@ -72,7 +72,7 @@ export async function send(path, { method = 'GET', query = {}, body, accept, sig
     throw lost(signal);
   });
   if (response.ok) return response;
-  if (response.status === 401) connection.dispatchEvent(new Event('expired'));
+  if (response.status === 401 && !path.endsWith('/provider')) connection.dispatchEvent(new Event('expired'));
   const status = await response.json().catch(() => ({}));
   throw new ApiError(response.status, status.message ?? `HTTP status ${response.status}`);
 }

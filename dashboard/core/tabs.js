@@ -10,7 +10,15 @@ channel.onmessage = ({ data }) => {
   if (data.type === 'offer') receive(data.token);
   else if (data.type === 'ask' && token()) channel.postMessage({ type: 'offer', token: token() });
   else if (data.type === 'leave' && data.token === token()) leave();
+  else if (data.type === 'renew' && data.old && data.old === token())
+    sessionStorage.setItem('token', data.token);
 };
+
+/** Also in the tabs that borrowed the old one. @param {string} renewed */
+export function replaceToken(renewed) {
+  channel.postMessage({ type: 'renew', old: token(), token: renewed });
+  sessionStorage.setItem('token', renewed);
+}
 
 export async function borrowToken() {
   channel.postMessage({ type: 'ask' });

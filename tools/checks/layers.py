@@ -13,7 +13,7 @@ FOLDERS = {
     "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules Kinds Migration ClusterMutants",
     "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
                          "CustomResources History",
-    "Kubernetes/Access": "Identity Tokens RBAC Audit Encryption Fairness NodeGate",
+    "Kubernetes/Access": "Identity Tokens SignIn RBAC Audit Encryption Fairness NodeGate",
     "Kubernetes/PluginKit": "ObjectCache HostState Reconciling ViewRules",
     "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Dashboard",
     "Plugins/NodeAgent": "Resources AgentCore CRIClient PodRuntime Volumes CRI ProcessRuntime "
@@ -35,7 +35,7 @@ LAYERS = [
     "Kinds",
     "ObjectCache HostState Audit Encryption Migration",
     "Pipeline",
-    "Admission CustomResources Tokens Fairness",
+    "Admission CustomResources Tokens SignIn Fairness",
     "RBAC",
     "DynamicAdmission",
     "Reconciling NodeGate History",

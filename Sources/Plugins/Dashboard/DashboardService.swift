@@ -4,6 +4,7 @@ public import HTTP
 public import Identity
 import Objects
 import Pipeline
+public import SignIn
 import Store
 
 /// Serves `/dashboard/`: the files, sign-in and the store page. For everything else the browser
@@ -23,12 +24,14 @@ public struct DashboardService: Sendable {
     private let sessions: Sessions
     private let report: StoreReport
     private let authorizer: any Authorizer
+    private let signIn: SignInService?
     private let authenticate: Authenticate
 
     public init(
         sessions: Sessions, report: StoreReport, authorizer: any Authorizer,
-        authenticate: @escaping Authenticate
+        signIn: SignInService? = nil, authenticate: @escaping Authenticate
     ) {
+        self.signIn = signIn
         self.sessions = sessions
         self.report = report
         self.authorizer = authorizer
@@ -37,7 +40,7 @@ public struct DashboardService: Sendable {
 
     /// The handler of the API port, which passes all other paths to `api`.
     public func handler(before api: any HTTPHandler) -> any HTTPHandler {
-        Router(api: api, own: AsyncHTTPHandler(bodyBytesMax: 4096) { await respond($0, $1) })
+        Router(api: api, own: AsyncHTTPHandler(bodyBytesMax: 16_384) { await respond($0, $1) })
     }
 
     private struct Router: HTTPHandler {
@@ -118,6 +121,10 @@ public struct DashboardService: Sendable {
                     message: "This sign-in link has expired or was already used.")
             }
             return ["token": .string(issued)]
+        case ("GET", "/dashboard/api/provider"): return signIn?.browserSettings ?? [:]
+        case ("POST", "/dashboard/api/provider"):
+            guard let signIn else { throw APIError.unknownPath }
+            return try await signIn.redeem((try? JSON.parse(request.body)) ?? [:])
         case ("DELETE", "/dashboard/api/session"):
             try await sessions.end(token ?? "")
             return [:]

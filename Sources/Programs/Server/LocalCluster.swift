@@ -63,6 +63,7 @@ package struct LocalCluster {
         let backups = try BackupSettings.resolve(self.backups, in: directory)
         // Fails here once, rather than in every restart of every server.
         _ = try kubernetes.access.openAuditLog(.process)
+        _ = try kubernetes.access.openSignIn(.process)
         var network: NetworkSettings?
         if !shape.isStoreOnly {
             network = try RangeSelection().settings(

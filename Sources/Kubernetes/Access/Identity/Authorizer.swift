@@ -5,6 +5,8 @@ public import Objects
 public struct AccessRequest: Sendable, Hashable {
     public var verb: String
     public var group = ""
+    /// Only webhooks see it.
+    public var version = ""
     public var resource = ""
     public var subresource = ""
     public var namespace = ""

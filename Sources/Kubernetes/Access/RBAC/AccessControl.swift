@@ -20,10 +20,17 @@ public struct AccessControl: Sendable {
     public let authorizer: ClusterAuthorizer
     public let tokens: TokenService
     private let authenticators: [Authenticator]
+    private let external: (any ExternalAccess)?
+    private let tokenKey: TokenKey
 
-    public init(cache: ObjectCache, tokenKey: TokenKey, authenticators: [Authenticator] = []) {
+    public init(
+        cache: ObjectCache, tokenKey: TokenKey, authenticators: [Authenticator] = [],
+        external: (any ExternalAccess)? = nil
+    ) {
+        self.external = external
+        self.tokenKey = tokenKey
         self.authenticators = authenticators
-        authorizer = ClusterAuthorizer(cache: cache)
+        authorizer = ClusterAuthorizer(cache: cache, external: external)
         tokens = TokenService(key: tokenKey, cache: cache)
     }
 
@@ -41,7 +48,11 @@ public struct AccessControl: Sendable {
             for authenticator in authenticators where audiences.contains(TokenClaims.issuer) {
                 if let user = await authenticator(token) { return (user, [TokenClaims.issuer]) }
             }
-            throw error
+            // A token of this cluster is never shown to another party.
+            guard let external, !tokenKey.hasSigned(token),
+                let found = try await external.authenticate(token, audiences: audiences)
+            else { throw error }
+            return found
         }
     }
 
@@ -68,7 +79,11 @@ public struct AccessControl: Sendable {
         case .selfSubjectRulesReview: json["status"] = try await rulesStatus(json, user)
         default:
             let spec = AuthorizationV1.SubjectAccessReview(json).spec
-            let named = UserInfo(name: spec.user, groups: spec.groups)
+            var named = UserInfo(name: spec.user, groups: spec.groups)
+            named.uid = spec.uid
+            for member in spec.extra {
+                named.extra[member.key] = member.value.elements.compactMap(\.stringValue)
+            }
             json["status"] = try await accessStatus(
                 spec, kind == .selfSubjectAccessReview ? user : named)
         }
@@ -101,11 +116,14 @@ public struct AccessControl: Sendable {
             request = AccessRequest(
                 verb: given.verb, group: given.group, resource: given.resource,
                 subresource: given.subresource, namespace: given.namespace, name: given.name)
+            request.version = given.version
         }
-        guard let reason = try await authorizer.reason(allowing: user, request) else {
-            return ["allowed": false]
-        }
-        return ["allowed": true, "reason": .string(reason)]
+        let decision: AccessDecision = try await authorizer.decide(user, request)
+        var status: JSON = ["allowed": .bool(decision.verdict == .allow)]
+        if decision.verdict == .deny { status["denied"] = true }
+        if !decision.reason.isEmpty { status["reason"] = .string(decision.reason) }
+        status["evaluationError"] = decision.failure.map(JSON.string)
+        return status
     }
 
     private func rulesStatus(_ json: JSON, _ user: UserInfo) async throws(APIError) -> JSON {
@@ -115,9 +133,12 @@ public struct AccessControl: Sendable {
         let policy: RBACPolicy = try await authorizer.policy(.current)
         let resources = policy.rules(of: user, in: namespace).filter { $0.paths.isEmpty }
         let paths = policy.rules(of: user, in: "").filter { !$0.paths.isEmpty }
+        let isIncomplete: Bool = authorizer.steps.contains {
+            if case .external = $0 { true } else { false }
+        }
         return [
             "resourceRules": .array(resources.map(\.json)),
-            "nonResourceRules": .array(paths.map(\.json)), "incomplete": false,
+            "nonResourceRules": .array(paths.map(\.json)), "incomplete": .bool(isIncomplete),
         ]
     }
 }

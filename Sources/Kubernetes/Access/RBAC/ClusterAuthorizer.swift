@@ -5,7 +5,7 @@ public import Objects
 import Pipeline
 import Store
 
-/// Authorizes by RBAC, from the object cache.
+/// Runs the authorizer chain: by default the rules for nodes, then RBAC from the object cache.
 ///
 /// An allowed request reads only memory. Before a refusal the cache catches up with the store,
 /// so that a permission works as soon as its binding is created.
@@ -17,32 +17,63 @@ public final class ClusterAuthorizer: Authorizer {
 
     private let cache: ObjectCache
     private let compiled = Locked<Compiled?>(nil)
+    private let external: (any ExternalAccess)?
 
-    public init(cache: ObjectCache) { self.cache = cache }
-
-    public func allows(_ user: UserInfo, _ request: AccessRequest) async throws(APIError) -> Bool {
-        try await reason(allowing: user, request) != nil
+    public init(cache: ObjectCache, external: (any ExternalAccess)? = nil) {
+        self.cache = cache
+        self.external = external
     }
 
-    /// Why the request is allowed; nil if it is not.
-    public func reason(allowing user: UserInfo, _ request: AccessRequest) async throws(APIError)
+    var steps: [AuthorizerStep] { external?.authorizers ?? AuthorizerStep.standard }
+
+    public func allows(_ user: UserInfo, _ request: AccessRequest) async throws(APIError) -> Bool {
+        try await decide(user, request).isAllowed()
+    }
+
+    /// The verdict of the first authorizer that has one. Administrators and health checks need none.
+    public func decide(_ user: UserInfo, _ request: AccessRequest) async throws(APIError)
+        -> AccessDecision
+    {
+        if user.isMaster { return AccessDecision(allowing: "member of system:masters") }
+        if Self.isPublic(request) { return AccessDecision(allowing: "public path") }
+        var undecided = AccessDecision(.noOpinion)
+        for step in steps {
+            let decision: AccessDecision
+            switch step {
+            case .node: decision = AccessDecision(allowing: try await nodeReason(user, request))
+            case .rbac: decision = AccessDecision(allowing: try await roleReason(user, request))
+            case .external(let ask): decision = await ask(user, request)
+            }
+            if decision.verdict != .noOpinion { return decision }
+            if undecided.reason.isEmpty { undecided.reason = decision.reason }
+            undecided.failure = undecided.failure ?? decision.failure
+        }
+        return undecided
+    }
+
+    /// Why the Node authorizer allows the request; nil if it does not.
+    private func nodeReason(_ user: UserInfo, _ request: AccessRequest) async throws(APIError)
         -> String?
     {
-        if user.isMaster { return "member of system:masters" }
-        if Self.isPublic(request) { return "public path" }
         if request.subresource == "token", request.resource == "serviceaccounts",
             request.group.isEmpty, request.verb == "create", user.nodeName != nil
         {
             // `TokenService` limits a node to the accounts of its own pods.
             return "a node requests tokens for its pods"
         }
+        return nil
+    }
+
+    private func roleReason(_ user: UserInfo, _ request: AccessRequest) async throws(APIError)
+        -> String?
+    {
         if let reason = try await policy(.cached).reason(allowing: user, request) { return reason }
         // Anonymous requests must not be able to load the store.
         if user == .anonymous { return nil }
         return try await policy(.current).reason(allowing: user, request)
     }
 
-    /// Like `reason`, for callers that cannot wait. It decides by the roles as they are now.
+    /// For callers that cannot wait. It decides by the roles as they are now, and by nothing else.
     public func snapshot() async throws(APIError) -> @Sendable (UserInfo, AccessRequest) -> String?
     {
         let roles: RBACPolicy = try await policy(.cached)

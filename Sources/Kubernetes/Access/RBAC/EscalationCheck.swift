@@ -34,7 +34,7 @@ struct EscalationCheck: ValidatingAdmission {
         let exemption = AccessRequest(
             verb: isBinding ? "bind" : "escalate", group: roleKind.group, resource: roleKind.plural,
             namespace: request.namespace, name: isBinding ? role.name : request.name)
-        if policy.reason(allowing: request.user, exemption) != nil { return }
+        if try await authorizer.decide(request.user, exemption).verdict == .allow { return }
         var granted: [PolicyRule] = PolicyRule.all(of: request.object)
         if isBinding {
             guard

@@ -27,8 +27,13 @@ extension APIServer {
         _ audit: RequestAudit?, _ claim: inout FlowControl.Claim?
     ) async throws(APIError) -> UserInfo {
         var user: UserInfo = given ?? UserInfo(name: "", groups: [])
-        do {
+        do throws(APIError) {
             if given == nil { user = try await authenticate(head) }
+            if let external = options.externalAccess, user == .anonymous,
+                !external.allowsAnonymous(path: head.path)
+            {
+                throw APIError.unauthorized
+            }
         } catch {
             audit?.begin(user, action)
             throw error
@@ -44,16 +49,21 @@ extension APIServer {
         // These calls authorize each object that they read or write.
         if action.path?.hasPrefix(HistoryRequest.pathPrefix) == true { return user }
         var checked: AccessRequest = action
-        var reason: String? = try await access.authorizer.reason(allowing: user, checked)
+        var decision: AccessDecision = try await access.authorizer.decide(user, checked)
         let isInteractive: Bool =
             action.resource == "pods" && Self.interactive.contains(action.subresource)
-        if reason != nil, isInteractive {
+        if decision.verdict == .allow, isInteractive {
             checked.verb = "create"
-            reason = try await access.authorizer.reason(allowing: user, checked)
+            decision = try await access.authorizer.decide(user, checked)
         }
-        AuditAnnotations.add("authorization.k8s.io/decision", reason == nil ? "forbid" : "allow")
-        AuditAnnotations.add("authorization.k8s.io/reason", reason ?? "")
-        guard reason != nil else { throw checked.refusal(user) }
+        let isAllowed: Bool = try decision.isAllowed()
+        AuditAnnotations.add("authorization.k8s.io/decision", isAllowed ? "allow" : "forbid")
+        AuditAnnotations.add("authorization.k8s.io/reason", decision.reason)
+        guard isAllowed else {
+            var refusal: APIError = checked.refusal(user)
+            if !decision.reason.isEmpty { refusal.message += ": " + decision.reason }
+            throw refusal
+        }
         if isInteractive || action.verb == "watch" || ["log", "proxy"].contains(action.subresource)
         {
             audit?.record?.write(.started)
@@ -69,6 +79,7 @@ extension RequestInfo {
         var action = AccessRequest(
             verb: verb, group: group, resource: resource, subresource: subresource,
             namespace: namespace, name: name)
+        action.version = version
         if let first = subresource.fields(separator: "/").first { action.subresource = first }
         // A RoleBinding grants nothing on cluster-scoped objects, whatever the path says.
         if let kind, !kind.isNamespaced, kind != .namespace { action.namespace = "" }

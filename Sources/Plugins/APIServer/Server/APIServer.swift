@@ -35,6 +35,8 @@ public final class APIServer: Sendable {
         /// Signs ServiceAccount tokens. All servers of a cluster need the same one.
         public var tokenKey: TokenKey = TokenKey()
         public var authenticators: [AccessControl.Authenticator] = []
+        /// Identity providers and webhooks.
+        public var externalAccess: (any ExternalAccess)?
         public var auditLog: AuditLog?
         /// Without it, aggregated APIs see every request as anonymous.
         public var frontProxy: FrontProxy?
@@ -86,7 +88,8 @@ public final class APIServer: Sendable {
             preconditionFailure("service range \(options.serviceRange) is not an IPv4 range")
         }
         access = AccessControl(
-            cache: cache, tokenKey: options.tokenKey, authenticators: options.authenticators)
+            cache: cache, tokenKey: options.tokenKey, authenticators: options.authenticators,
+            external: options.externalAccess)
         let extensions = DynamicAdmission(cache: cache, backends: backends, log: options.log)
         pipeline = .standard(
             cache: cache, services: allocator, authorizer: access.authorizer, extensions: extensions

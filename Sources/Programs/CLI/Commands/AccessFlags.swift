@@ -1,5 +1,6 @@
 import ArgumentParser
 import Hosts
+import SignIn
 import Supervisor
 
 struct AccessFlags: ParsableArguments {
@@ -21,6 +22,8 @@ struct AccessFlags: ParsableArguments {
     @Flag(help: "Encrypt Secrets in the store. Stays on for the data directory.")
     var secretsEncryption: Bool = false
 
+    @OptionGroup(title: "Sign-in") var identity: IdentityFlags
+
     func validate() throws {
         if auditLogPath == nil, auditPolicyFile != nil {
             throw ValidationError("--audit-policy-file needs --audit-log-path")
@@ -41,11 +44,13 @@ struct AccessFlags: ParsableArguments {
         options.auditLogMegabytesMax = auditLogMaxsize
         options.auditLogBackups = auditLogMaxbackup
         options.encryptsSecrets = secretsEncryption
+        options.signIn = identity.flags
         return options
     }
 
     var arguments: [String] {
         var arguments: [String] = secretsEncryption ? ["--secrets-encryption"] : []
+        arguments += identity.flags.arguments
         guard let path = options.auditLogPath else { return arguments }
         arguments.append("--audit-log-path=\(path)")
         arguments.append("--audit-log-maxsize=\(auditLogMaxsize)")

@@ -4,17 +4,30 @@ import Documents
 import Host
 package import Logging
 import Objects
+package import SignIn
 package import Supervisor
+import Tokens
 
-/// Settings of the audit log and of Secret encryption.
+/// Settings of sign-in, the audit log and of Secret encryption.
 package struct AccessOptions: Sendable {
     package var auditLogPath: String?
     package var auditPolicyPath: String?
     package var auditLogMegabytesMax: Int = 100
     package var auditLogBackups: Int = 10
     package var encryptsSecrets: Bool = false
+    package var signIn: SignInFlags = SignInFlags()
 
     package init() {}
+
+    /// Nil if no flag asks for it.
+    package func openSignIn(_ log: Logger) throws(CommandError) -> SignInService? {
+        guard !signIn.isEmpty else { return nil }
+        do {
+            return try SignInService(signIn, ownIssuer: TokenClaims.issuer, log: log)
+        } catch {
+            throw CommandError(error.description)
+        }
+    }
 
     package func openAuditLog(_ log: Logger) throws(CommandError) -> AuditLog? {
         guard let auditLogPath else { return nil }

@@ -5,6 +5,7 @@ import Hosts
 import NIOCore
 import RBAC
 import RemoteStore
+import SignIn
 import Store
 
 extension ControlPlane {
@@ -15,14 +16,16 @@ extension ControlPlane {
     }
 
     /// The API server's handler with the dashboard in front.
-    func withDashboard(_ server: APIServer, _ group: any EventLoopGroup) -> any HTTPHandler {
+    func withDashboard(_ server: APIServer, _ signIn: SignInService?, _ group: any EventLoopGroup)
+        -> any HTTPHandler
+    {
         guard kubernetes.isEnabled(.dashboard) else { return server.handler }
         let report = StoreReport(store: store, snapshotFolder: snapshotFolder) { [directory] in
             try? await Self.status(of: $0, directory, group)
         }
         let dashboard = DashboardService(
             sessions: Sessions(store: store), report: report, authorizer: server.access.authorizer,
-            authenticate: { try await server.authenticate($0) })
+            signIn: signIn, authenticate: { try await server.authenticate($0) })
         return dashboard.handler(before: server.handler)
     }
 

@@ -12,6 +12,7 @@ import ObjectCache
 import Objects
 import Pipeline
 import RBAC
+import SignIn
 import Store
 import Supervisor
 
@@ -47,6 +48,9 @@ struct ControlPlane {
         options.log = log
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
         options.auditLog = try kubernetes.access.openAuditLog(log)
+        let signIn: SignInService? = try kubernetes.access.openSignIn(log)
+        options.externalAccess = signIn
+        if let signIn { Task { await stop.run(signIn.run) } }
         let cache = ObjectCache(store: store, log: options.log)
         options.frontProxy = try AccessKeys(directory: directory).frontProxy()
         options.agentHandler = { [api] peer, _ in
@@ -62,7 +66,7 @@ struct ControlPlane {
         api.withLock { $0 = server }
         let join: JoinService? = try await joinService(server.pipeline)
         let handler = VolumeTransfer.Relay(
-            tunnels: server.tunnels, next: withDashboard(server, group))
+            tunnels: server.tunnels, next: withDashboard(server, signIn, group))
         var limits: HTTPLimits = self.limits
         limits.connectionsMax = DescriptorLimit.apiConnectionsMax
         let port = try await HTTPServer.start(

@@ -1,0 +1,162 @@
+import Basics
+import Documents
+import FoundationEssentials
+import HTTP
+import NIOCore
+import NIOPosix
+import NIOSSL
+import Streams
+
+/// Why a token or a call was not accepted.
+struct SignInFailure: Error, CustomStringConvertible {
+    let description: String
+
+    init(_ description: String) { self.description = description }
+}
+
+/// A URL that an administrator configured, with the means to call it.
+struct RemoteServer: Sendable {
+    private static let client: BackendClient = BackendClient(
+        group: MultiThreadedEventLoopGroup.singleton)
+    /// Callers without valid credentials cause these calls, so they must not pile up.
+    private static let callsMax: Int = 256
+
+    let url: String
+    let host: String
+    private let port: Int
+    private let authority: String
+    private let target: String
+    private var tls: BackendTLS?
+    private var token: String = ""
+    private var tokenPath: String?
+    private var calls: Locked<Int> = Locked(0)
+
+    /// Nil unless the URL is `https`, or `http` if that is allowed.
+    init?(_ text: String, authorityPEM: String?, allowsHTTP: Bool = false) {
+        guard let parts = URLComponents(string: text), let written = parts.encodedHost,
+            !written.isEmpty, parts.user == nil, parts.fragment == nil,
+            parts.scheme == "https" || allowsHTTP && parts.scheme == "http",
+            (1...65_535).contains(parts.port ?? 1)
+        else { return nil }
+        url = text
+        host = written.filter { $0 != "[" && $0 != "]" }
+        port = parts.port ?? (parts.scheme == "https" ? 443 : 80)
+        authority = written + (parts.port.map { ":\($0)" } ?? "")
+        target =
+            (parts.path.isEmpty ? "/" : parts.percentEncodedPath)
+            + (parts.percentEncodedQuery.map { "?" + $0 } ?? "")
+        tls = parts.scheme == "https" ? BackendTLS(authorityPEM: authorityPEM) : nil
+    }
+
+    /// The server of a kubeconfig file's current context, or its only one.
+    init(kubeconfig path: String) throws(ConfigurationError) {
+        do {
+            try self.init(
+                Setting(parsing: Setting.read(path)),
+                folder: String(path[...(path.lastIndex(of: "/") ?? path.startIndex)]))
+        } catch {
+            throw ConfigurationError("\(path): \(error)")
+        }
+    }
+
+    private init(_ file: Setting, folder: String) throws(ConfigurationError) {
+        func entry(_ kind: String, _ name: String) throws(ConfigurationError) -> Setting {
+            let all: [Setting] = try file[kind + "s"].list()
+            if name.isEmpty { return all.count == 1 ? all[0][kind] : Setting(nil, path: kind) }
+            guard let found = all.first(where: { $0["name"].json?.stringValue == name }) else {
+                throw file[kind + "s"].fault("has no entry \"\(name)\"")
+            }
+            return found[kind]
+        }
+        func path(_ setting: Setting) throws(ConfigurationError) -> String? {
+            let text: String = try setting.text()
+            return text.isEmpty ? nil : text.hasPrefix("/") ? text : folder + text
+        }
+        func pem(_ parent: Setting, _ key: String) throws(ConfigurationError) -> String? {
+            let data: String = try parent[key + "-data"].text()
+            if data.isEmpty {
+                guard let file = try path(parent[key]) else { return nil }
+                return String(decoding: try Setting.read(file), as: UTF8.self)
+            }
+            guard let bytes = try? Base64.decode(data).get() else {
+                throw parent[key + "-data"].fault("is not base64")
+            }
+            return String(decoding: bytes, as: UTF8.self)
+        }
+        let context: Setting = try entry("context", file["current-context"].text())
+        let cluster: Setting = try entry("cluster", context["cluster"].text())
+        let user: Setting = try entry("user", context["user"].text())
+        try cluster.allow(
+            "server", "certificate-authority", "certificate-authority-data", "tls-server-name",
+            "insecure-skip-tls-verify", "extensions", "disable-compression")
+        try user.allow(
+            "client-certificate", "client-certificate-data", "client-key", "client-key-data",
+            "token", "tokenFile", "extensions")
+        let url: String = try cluster["server"].requiredText()
+        guard let server = RemoteServer(url, authorityPEM: nil, allowsHTTP: true) else {
+            throw cluster["server"].fault("must be an https or http URL")
+        }
+        self = server
+        token = try user["token"].text()
+        tokenPath = try path(user["tokenFile"])
+        if let tokenPath { _ = try Setting.read(tokenPath) }
+        guard tls != nil else { return }
+        let roots: String? = try pem(cluster, "certificate-authority")
+        try Self.check(authority: roots, cluster["certificate-authority"])
+        var certificate: TLSCertificate?
+        if let chain = try pem(user, "client-certificate") {
+            guard let key = try pem(user, "client-key") else {
+                throw user["client-key"].fault("is required")
+            }
+            certificate = TLSCertificate(chainPEM: chain, keyPEM: key)
+        }
+        let name: String = try cluster["tls-server-name"].text()
+        tls = BackendTLS(
+            authorityPEM: roots, serverName: name.isEmpty ? nil : name, certificate: certificate,
+            verifies: try cluster["insecure-skip-tls-verify"].flag() != true)
+    }
+
+    static func check(authority pem: String?, _ place: Setting) throws(ConfigurationError) {
+        guard let pem, (try? NIOSSLCertificate.fromPEMBytes(Bytes(pem.utf8)))?.isEmpty != false
+        else { return }
+        throw place.fault("holds no PEM certificate")
+    }
+
+    /// A GET, or with a body a POST. Returns the JSON of a successful response.
+    func call(
+        body: Bytes? = nil, headers: HTTPHeaders = ["content-type": "application/json"],
+        timeoutMilliseconds: UInt64 = 10_000
+    ) async throws(SignInFailure) -> JSON {
+        defer { calls.withLock { $0 -= 1 } }
+        let open: Int = calls.withLock { count in
+            count += 1
+            return count
+        }
+        guard open <= Self.callsMax else { throw SignInFailure("\(url): too many open calls") }
+        var request = HTTPClientRequest(
+            method: body == nil ? "GET" : "POST", target: target,
+            headers: body == nil ? [:] : headers, authority: authority)
+        request.headers.set("accept", "application/json")
+        let secret: Bytes = tokenPath.flatMap { try? Setting.read($0) } ?? Bytes(token.utf8)
+        if case let word = secret.filter({ $0 > 0x20 }), !word.isEmpty {
+            request.headers.set("authorization", "Bearer " + String(decoding: word, as: UTF8.self))
+        }
+        let response: HTTPClientResponse
+        do {
+            response = try await Self.client.request(
+                request, body: body ?? [], to: .address(host: host, port: port), tls: tls,
+                timeoutMilliseconds: timeoutMilliseconds, bodyBytesMax: 1 << 20)
+        } catch {
+            throw SignInFailure("\(url): \(error)")
+        }
+        let json: JSON? = try? JSON.parse(response.body)
+        guard (200..<300).contains(response.status) else {
+            let cause: String = json?["error"]?.stringValue.map { " (\($0.prefix(100)))" } ?? ""
+            throw SignInFailure("\(url): status \(response.status)\(cause)")
+        }
+        guard let json, json.objectValue != nil else {
+            throw SignInFailure("\(url): the response is not a JSON object")
+        }
+        return json
+    }
+}
