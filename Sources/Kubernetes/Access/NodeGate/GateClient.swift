@@ -40,7 +40,7 @@ public enum GateClient: Sendable, Hashable {
         switch self {
         case .agent: [.service, .runtimeClass, .persistentVolume]
         case .network:
-            [.service, .endpointSlice, .node, .ingress, .ingressClass, .networkPolicy, .namespace]
+            [.service, .endpointSlice, .node, .ingress, .ingressClass, .networkPolicy, .namespace, .serviceCIDR]
         }
     }
 }

@@ -51,6 +51,7 @@ final class PodSummaries: WatchStream {
         pod.spec.containers = [container]
         pod.status.phase = whole.status.phase
         pod.status.podIP = whole.status.podIP
+        if whole.status.podIPs.count > 1 { pod.status.podIPs = whole.status.podIPs }
         object.json = pod.json
         result.value = object.encodeStored()
         return result

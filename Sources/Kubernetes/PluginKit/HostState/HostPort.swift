@@ -59,7 +59,7 @@ public struct HostPort: Sendable, Hashable {
         return [servedAnnotation: text(own), listeningAnnotation: text(others)]
     }
 
-    /// The sockets of this network namespace that accept IPv4 clients.
+    /// The listening sockets of this network namespace.
     public static func listening() -> [HostPort] {
         ["tcp", "tcp6", "udp", "udp6"].flatMap { (table: String) -> [HostPort] in
             // The kernel lists listening TCP sockets before the connections.
@@ -80,12 +80,15 @@ public struct HostPort: Sendable, Hashable {
             }
             let local: [Substring] = fields[1].split(separator: ":")
             guard local.count == 2, let number = UInt16(local[1], radix: 16),
-                let last = UInt32(local[0].suffix(8), radix: 16)
+                let value = UInt128(local[0], radix: 16)
             else { continue }
-            let prefix: Substring = local[0].dropLast(8)
-            let isAny: Bool = local[0].allSatisfy { $0 == "0" }
-            guard isAny || prefix.isEmpty || prefix == "0000000000000000FFFF0000" else { continue }
-            ports.append(HostPort(number, isUDP: isUDP, at: IPAddress(v4: last.bigEndian)))
+            // An address is printed as 32-bit words, each in the host's byte order.
+            var words: [UInt32] = [96, 64, 32, 0].map {
+                UInt32(truncatingIfNeeded: value >> $0).bigEndian
+            }
+            if local[0].count == 8 || words.starts(with: [0, 0, 0xffff]) { words.removeFirst(3) }
+            let bytes: Bytes = words.flatMap { IPAddress(v4: $0).bytes }
+            ports.append(HostPort(number, isUDP: isUDP, at: IPAddress(bytes: bytes)))
         }
         return ports
     }

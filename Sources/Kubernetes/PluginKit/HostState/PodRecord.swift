@@ -42,6 +42,8 @@ public struct PodIdentity: Sendable, Hashable {
 public struct PodRecord: Sendable, Hashable {
     public var pod: PodIdentity
     public var address: IPAddress
+    /// Its second address in a dual-stack cluster.
+    public var ipv6Address: IPAddress?
     /// New whenever the pod takes an address, and with each start of the agent.
     public var token: String
     public var usesHostNetwork: Bool = false
@@ -52,6 +54,9 @@ public struct PodRecord: Sendable, Hashable {
         self.address = address
         self.token = token
     }
+
+    /// `address`, and then `ipv6Address` if there is one.
+    public var addresses: [IPAddress] { [address, ipv6Address].compactMap { $0 } }
 
     /// The file in a node's directory.
     public static func path(in directory: String) -> String { directory + "/addresses.json" }
@@ -73,6 +78,7 @@ public struct PodRecord: Sendable, Hashable {
             pod.ports =
                 entry["ports"]?.members { $0.intValue.flatMap(UInt16.init(exactly:)) } ?? [:]
             var record = PodRecord(pod, address: address, token: text("token"))
+            record.ipv6Address = IPAddress(text("ipv6"))
             record.usesHostNetwork = entry["hostNetwork"]?.boolValue ?? false
             record.isReady = entry["ready"]?.boolValue ?? false
             return record
@@ -91,6 +97,7 @@ public struct PodRecord: Sendable, Hashable {
             "address": .string(address.description), "token": .string(token),
             "hostNetwork": .bool(usesHostNetwork), "ready": .bool(isReady),
         ]
+        json["ipv6"] = ipv6Address.map { .string($0.description) }
         json["labels"] = pod.labels.map { JSON(members: $0.mapValues(JSON.string)) }
         json["ports"] = JSON(members: pod.ports.mapValues { .integer(Int64($0)) })
         return json

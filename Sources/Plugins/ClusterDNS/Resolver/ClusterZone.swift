@@ -8,6 +8,7 @@ public struct ClusterZone: Sendable {
     private static let domainLabels: [String] = fixedName(domain).labels
     private static let server: DNSName = fixedName("ns.dns." + domain)
     private static let reverseZone: DNSName = fixedName("in-addr.arpa")
+    private static let ipv6ReverseZone: DNSName = fixedName("ip6.arpa")
     private static let authority: DNSRecord = {
         // Serial, refresh, retry, expiry, and the TTL of negative answers.
         let numbers: [UInt32] = [1, 7200, 1800, 86_400, ttl]
@@ -79,7 +80,10 @@ public struct ClusterZone: Sendable {
         }
         if result.answers.isEmpty {
             var authority: DNSRecord = Self.authority
-            if !isInDomain { authority.name = labels.count == 6 ? Self.reverseZone : key }
+            if !isInDomain {
+                let zone: DNSName = labels.count == 6 ? Self.reverseZone : Self.ipv6ReverseZone
+                authority.name = Self.address(ofReverseName: labels) == nil ? key : zone
+            }
             result.authorities = [authority]
         }
         return result
@@ -97,10 +101,21 @@ public struct ClusterZone: Sendable {
     }
 
     private func isOwnReverseName(_ labels: [String]) -> Bool {
-        guard labels.count == 6, labels[4] == "in-addr", labels[5] == "arpa",
-            let address = IPAddress(labels[..<4].reversed().joined(separator: "."))
-        else { return false }
+        guard let address = Self.address(ofReverseName: labels) else { return false }
         return ranges.contains { $0.contains(address) }
+    }
+
+    private static func address(ofReverseName labels: [String]) -> IPAddress? {
+        if labels.count == 6, labels[4...] == ["in-addr", "arpa"] {
+            return IPAddress(labels[..<4].reversed().joined(separator: "."))
+        }
+        guard labels.count == 34, labels[32...] == ["ip6", "arpa"],
+            labels[..<32].allSatisfy({ $0.utf8.count == 1 })
+        else { return nil }
+        let bytes: Bytes = stride(from: 31, to: 0, by: -2).compactMap {
+            UInt8(labels[$0] + labels[$0 - 1], radix: 16)
+        }
+        return bytes.count == 16 ? IPAddress(bytes: bytes) : nil
     }
 
     private mutating func count(_ name: DNSName, by change: Int) {

@@ -65,10 +65,12 @@ public struct AddressLedger: Sendable {
             guard let address = IPAddress(sandbox.ip) else { continue }
             let bare = PodIdentity(
                 uid: sandbox.id, namespace: sandbox.namespace, name: sandbox.name)
+            let second: IPAddress? = IPAddress(sandbox.ipv6)
+            let isSame: Bool = before?.address == address && before?.ipv6Address == second
             var record = PodRecord(
                 pod.map(PodIdentity.init) ?? before?.pod ?? bare, address: address,
-                token: before.flatMap { $0.address == address ? $0.token : nil }
-                    ?? Self.token(&random))
+                token: (isSame ? before?.token : nil) ?? Self.token(&random))
+            record.ipv6Address = second
             if let pod {
                 record.usesHostNetwork = CoreV1.Pod(pod).spec.hostNetwork
                 record.isReady = CoreV1.Pod(pod).status.conditions.contains {

@@ -19,13 +19,16 @@ public struct PodSandbox: Sendable, Hashable {
     public var namespace: String
     public var name: String
     public var ip: String
+    /// The second address in a dual-stack cluster, or empty.
+    public var ipv6: String
     public var isReady: Bool
 
-    public init(id: String, namespace: String, name: String, ip: String, isReady: Bool) {
+    public init(id: String, namespace: String, name: String, ip: String, ipv6: String = "", isReady: Bool) {
         self.id = id
         self.namespace = namespace
         self.name = name
         self.ip = ip
+        self.ipv6 = ipv6
         self.isReady = isReady
     }
 }

@@ -1,4 +1,5 @@
 public import AgentCore
+import Basics
 import CRIClient
 import Glibc
 public import PodRuntime
@@ -58,11 +59,17 @@ extension CRIRuntime {
     func remember(
         _ id: String, _ metadata: CRIPodSandboxMetadata, isReady: Bool
     ) async throws(CRIError) -> PodSandbox {
-        var address: String = ""
-        if isReady { address = try await client.retrying.sandboxAddress(id) }
+        var addresses: [String] = []
+        if isReady { addresses = try await client.retrying.sandboxAddresses(id) }
+        if isReady, addresses.isEmpty {
+            addresses = [host.address, host.ipv6?.address.description].compactMap { $0 }
+        }
+        // A CNI plugin may list the families in either order.
+        let first: String? = addresses.first { !$0.contains(":") } ?? addresses.first
+        let second: String? = addresses.first { $0.contains(":") && $0 != first }
         let pod = PodSandbox(
             id: metadata.uid, namespace: metadata.namespace, name: metadata.name,
-            ip: isReady && address.isEmpty ? host.address : address, isReady: isReady)
+            ip: first ?? "", ipv6: host.ipv6 == nil ? "" : second ?? "", isReady: isReady)
         let sandbox = Sandbox(runtimeID: id, attempt: metadata.attempt, pod: pod)
         state.update { $0.sandboxes[pod.id] = sandbox }
         return pod

@@ -84,7 +84,7 @@ public final class CRIRuntime: ContainerRuntime {
         host = RuntimeHost(
             isolation: .containers, podRange: network.range, address: PodNetwork.text(address),
             group: group, directory: Files.resolved(directory) ?? directory, hiddenPaths: [],
-            pool: NIOThreadPool(numberOfThreads: 4))
+            pool: NIOThreadPool(numberOfThreads: 4), ipv6: network.ipv6)
         let facts = HostFacts.read(directory: directory)
         let cgroups = PodCgroups(name: "martlet-\(clusterID)-\(nodeName)", isPrivate: daemon != nil)
         cgroups.create(processors: facts.processors)
@@ -119,7 +119,8 @@ public final class CRIRuntime: ContainerRuntime {
         let imageDirectory: String? = try? await client.imageDirectory()
         state.update { $0.imageDirectory = imageDirectory }
         guard let daemon, let images else {
-            return try await client.setPodRange(network.range.description)
+            let ranges: [String] = [network.range, network.ipv6Range].compactMap { $0?.description }
+            return try await client.setPodRange(ranges.joined(separator: ","))
         }
         if network.hasMoved { await stopPods(graceMilliseconds: 1_000) }
         try network.makeBridge()

@@ -35,10 +35,11 @@ extension CRIClient {
     }
 
     /// Empty for a sandbox in the host's network.
-    public func sandboxAddress(_ id: String) async throws(CRIError) -> String {
+    public func sandboxAddresses(_ id: String) async throws(CRIError) -> [String] {
         let response: CRIPodSandboxStatusResponse = try await call(
             "PodSandboxStatus", CRIIdentifier(id))
-        return response.status.network.ip
+        let network: CRIPodSandboxNetworkStatus = response.status.network
+        return ([network.ip] + network.additionalIps.map(\.ip)).filter { !$0.isEmpty }
     }
 
     public func stopSandbox(_ id: String) async throws(CRIError) {

@@ -18,6 +18,8 @@ package struct HostFacts: Sendable {
     package var memoryBytes: Int64
     package var diskBytes: Int64
     package var hostIP: String
+    /// Empty in an IPv4 cluster.
+    package var hostIPv6: String = ""
     package var settings: NodeSettings = NodeSettings()
 
     /// Blocking reads of /proc and /etc.

@@ -33,11 +33,12 @@ package struct PodDirectory: Sendable {
     }
 
     package func save(_ sandbox: PodSandbox, usesHostNetwork: Bool) throws(FileError) {
-        let json: JSON = [
+        var json: JSON = [
             "format": 1, "id": .string(sandbox.id), "namespace": .string(sandbox.namespace),
             "name": .string(sandbox.name), "ip": .string(sandbox.ip),
             "hostNetwork": .bool(usesHostNetwork),
         ]
+        if !sandbox.ipv6.isEmpty { json["ipv6"] = .string(sandbox.ipv6) }
         try Files.replace(path + "/sandbox.json", with: json.bytes())
     }
 
@@ -49,7 +50,7 @@ package struct PodDirectory: Sendable {
         let sandbox = PodSandbox(
             id: id, namespace: json["namespace"]?.stringValue ?? "",
             name: json["name"]?.stringValue ?? "", ip: json["ip"]?.stringValue ?? "",
-            isReady: false)
+            ipv6: json["ipv6"]?.stringValue ?? "", isReady: false)
         return (sandbox, json["hostNetwork"]?.boolValue ?? false)
     }
 

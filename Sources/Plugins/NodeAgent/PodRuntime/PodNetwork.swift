@@ -1,6 +1,7 @@
 package import AgentCore
 package import Basics
 import CMartlet
+import CNode
 import Host
 
 /// A node's bridge, and the addresses that the process runtime hands out.
@@ -12,6 +13,8 @@ package struct PodNetwork: Sendable {
 
     package let isIsolated: Bool
     package let range: IPNetwork
+    /// Nil in an IPv4 cluster, and without root.
+    package let ipv6Range: IPNetwork?
     package let bridge: String
     let node: NodeNetwork
     /// The bridge that all nodes shared in release 0.1, and this node's links on it.
@@ -28,6 +31,7 @@ package struct PodNetwork: Sendable {
         node: NodeNetwork = NodeNetwork()
     ) throws(RuntimeError) {
         self.node = node
+        ipv6Range = isIsolated ? node.ipv6Range : nil
         let hash: UInt64 = Self.hash(clusterID)
         let slot: UInt32 = Self.slot(nodeName)
         let offset = UInt32(hash & 0x3ff) << 12
@@ -45,7 +49,19 @@ package struct PodNetwork: Sendable {
     }
 
     package var gateway: UInt32 { base | 1 }
-    package var prefixLength: Int32 { Int32(range.prefixLength) }
+    private var prefixLength: Int32 { Int32(range.prefixLength) }
+
+    /// The same range with the node's second InternalIP.
+    package var ipv6: (podRange: IPNetwork, address: IPAddress)? {
+        guard let ipv6Range, let address = node.ipv6Address ?? ipv6Address(matching: gateway)
+        else { return nil }
+        return (ipv6Range, address)
+    }
+
+    /// The address with the same offset in the node's IPv6 range.
+    package func ipv6Address(matching address: UInt32) -> IPAddress? {
+        ipv6Range?.address(at: UInt128(address & hostMask))
+    }
 
     /// Whether an earlier agent left the bridge with another range.
     package var hasMoved: Bool {
@@ -55,11 +71,29 @@ package struct PodNetwork: Sendable {
 
     package func makeBridge() throws(RuntimeError) {
         guard isIsolated, node.cni == nil else { return }
-        let error: Int32 = unsafe martlet_net_bridge(bridge, gateway, prefixLength)
+        var error: Int32 = unsafe martlet_net_bridge(bridge, gateway, prefixLength)
+        if error == 0, let own = ipv6Address(matching: gateway) {
+            error = unsafe martlet_add_ipv6(0, bridge, own.bytes, 64, nil)
+        }
         guard error == 0 else {
             throw RuntimeError(
                 "NetworkNotReady", "making the bridge \(bridge): \(errnoText(error))")
         }
+    }
+
+    /// Connects the network namespace of a process to the bridge. Returns 0 or an errno.
+    package func attach(_ pid: Int32, address: UInt32) -> Int32 {
+        let link: String = linkName(address)
+        var error: Int32 = unsafe martlet_net_attach(
+            pid, bridge, link, address, prefixLength, gateway)
+        if let mtu = node.mtu.map(Int32.init(clamping:)), mtu != 1_500 {
+            if error == 0 { error = unsafe martlet_set_mtu(0, link, mtu) }
+            if error == 0 { error = unsafe martlet_set_mtu(pid, "eth0", mtu) }
+        }
+        guard error == 0, let own = ipv6Address(matching: address),
+            let router = ipv6Address(matching: gateway)
+        else { return error }
+        return unsafe martlet_add_ipv6(pid, "eth0", own.bytes, 64, router.bytes)
     }
 
     /// Removes host ends that no pod of `addresses` owns, and a legacy bridge without pods.

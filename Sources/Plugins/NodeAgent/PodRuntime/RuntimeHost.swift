@@ -11,6 +11,8 @@ public struct RuntimeHost: Sendable {
     public let podRange: IPNetwork
     /// The node's InternalIP.
     public let address: String
+    /// In a dual-stack cluster, the pods' second range and the node's second InternalIP.
+    public let ipv6: (podRange: IPNetwork, address: IPAddress)?
     public let group: any EventLoopGroup
     package let directory: String
     /// What hostPath volumes must not show.
@@ -19,8 +21,10 @@ public struct RuntimeHost: Sendable {
 
     package init(
         isolation: Isolation, podRange: IPNetwork, address: String, group: any EventLoopGroup,
-        directory: String, hiddenPaths: [String], pool: NIOThreadPool
+        directory: String, hiddenPaths: [String], pool: NIOThreadPool,
+        ipv6: (podRange: IPNetwork, address: IPAddress)? = nil
     ) {
+        self.ipv6 = ipv6
         self.isolation = isolation
         self.podRange = podRange
         self.address = address

@@ -54,9 +54,10 @@ extension ProcessRuntime {
             return present
         }
         let address = try address(for: configuration)
+        let second: IPAddress? = state.withLock { $0.network.ipv6Address(matching: address) }
         let sandbox = PodSandbox(
             id: id, namespace: configuration.namespace, name: configuration.name,
-            ip: PodNetwork.text(address), isReady: true)
+            ip: PodNetwork.text(address), ipv6: second?.description ?? "", isReady: true)
         let directory = directory(id)
         do throws(RuntimeError) {
             let pid = try await blocking {
@@ -126,10 +127,7 @@ extension ProcessRuntime {
                     "CreatePodSandboxError", "\(path) ended with \(code) \(log.suffix(300))"))
         }
         guard hasNetwork, let address = PodNetwork.parse(sandbox.ip) else { return .success(pid) }
-        let network = state.withLock { $0.network }
-        let error = unsafe martlet_net_attach(
-            pid, network.bridge, network.linkName(address), address, network.prefixLength,
-            network.gateway)
+        let error: Int32 = state.withLock { $0.network }.attach(pid, address: address)
         guard error == 0 else {
             Files.remove(directory.path + "/shim.sock")
             return .failure(

@@ -86,13 +86,13 @@ public final class ProcessRuntime: ContainerRuntime {
         martlet_become_subreaper()
         let network = try PodNetwork(
             clusterID: configuration.clusterID, nodeName: configuration.nodeName,
-            range: configuration.podRange, isIsolated: isIsolated)
+            range: configuration.podRange, isIsolated: isIsolated, node: configuration.node)
         host = RuntimeHost(
             isolation: isIsolated ? .namespaces : .unprivileged, podRange: network.range,
             address: configuration.node.address?.description
                 ?? PodNetwork.text(isIsolated ? network.gateway : martlet_net_host_address()),
             group: group, directory: configuration.directory,
-            hiddenPaths: configuration.hiddenPaths, pool: pool)
+            hiddenPaths: configuration.hiddenPaths, pool: pool, ipv6: network.ipv6)
         state = Locked(State(network: network))
         pool.start()
         await adopt()

@@ -1,12 +1,21 @@
-// System calls for running containerd and for mounting volumes.
+// System calls for running containerd, mounting volumes and configuring interfaces.
 #pragma once
 
 #include <stdbool.h>
+#include <stdint.h>
 
 // Starts a program in its own session, appending its output to `log`. The kernel kills it when
 // the calling thread ends. Returns its process id or a negative errno.
 int martlet_spawn_tied(
     const char *const *arguments, const char *const *environment, const char *log);
+
+// These act in the network namespace of process `pid`, or in the caller's for 0. They return 0 or
+// an errno.
+int martlet_set_mtu(int32_t pid, const char *name, int mtu);
+// Adds an address of 16 bytes without duplicate detection, and a default route unless `gateway` is
+// NULL.
+int martlet_add_ipv6(
+    int32_t pid, const char *name, const uint8_t *address, int prefix, const uint8_t *gateway);
 
 // Whether the path is on an overlay file system, which cannot hold overlay layers.
 bool martlet_is_on_overlay(const char *path);

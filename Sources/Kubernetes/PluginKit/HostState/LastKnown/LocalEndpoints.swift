@@ -23,7 +23,9 @@ package struct LocalEndpoints {
     package func corrected(_ stored: KeyValue) -> KeyValue {
         guard var object = try? Object.decode(stored, as: .endpointSlice) else { return stored }
         var slice = DiscoveryV1.EndpointSlice(object)
-        guard slice.addressType == "IPv4", slice.endpoints.contains(where: isLocal) else {
+        guard let family = IPFamily(rawValue: slice.addressType),
+            slice.endpoints.contains(where: isLocal)
+        else {
             return stored
         }
         let key: Bytes = ResourceKind.service.key(
@@ -33,11 +35,13 @@ package struct LocalEndpoints {
             service.map { CoreV1.Service($0).spec.publishNotReadyAddresses } == true
         slice.endpoints = slice.endpoints.compactMap { (old) -> DiscoveryV1.Endpoint? in
             guard isLocal(old) else { return old }
-            guard let record = records["\(object.namespace)/\(old.targetRef.name)"] else {
+            guard let record = records["\(object.namespace)/\(old.targetRef.name)"],
+                let address = record.addresses.first(where: { $0.family == family })
+            else {
                 return nil
             }
             var endpoint: DiscoveryV1.Endpoint = old
-            endpoint.addresses = [record.address.description]
+            endpoint.addresses = [address.description]
             endpoint.conditions.serving = record.isReady
             endpoint.conditions.ready =
                 listsAll || record.isReady && old.conditions.terminating != true

@@ -9,6 +9,9 @@ public struct PodFacts: Sendable {
     public var pod: Object
     public var podIP: String
     public var hostIP: String
+    /// The second addresses in a dual-stack cluster, or empty.
+    public var podIPv6: String = ""
+    public var hostIPv6: String = ""
     public var nodeName: String
     /// `cpu` in millicores and `memory`, `ephemeral-storage` in bytes, for limits not set.
     public var allocatable: [String: Int64]
@@ -35,8 +38,10 @@ public struct PodFacts: Sendable {
         case "spec.nodeName": return nodeName
         case "spec.serviceAccountName":
             return pod.spec["serviceAccountName"]?.stringValue ?? ""
-        case "status.hostIP", "status.hostIPs": return hostIP
-        case "status.podIP", "status.podIPs": return podIP
+        case "status.hostIP": return hostIP
+        case "status.hostIPs": return hostIPv6.isEmpty ? hostIP : "\(hostIP),\(hostIPv6)"
+        case "status.podIP": return podIP
+        case "status.podIPs": return podIPv6.isEmpty ? podIP : "\(podIP),\(podIPv6)"
         default: return subscripted(path)
         }
     }

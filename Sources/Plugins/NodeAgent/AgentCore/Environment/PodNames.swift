@@ -31,7 +31,7 @@ public struct PodNames: Sendable {
     }
 
     /// A pod in the host's network starts from `hostFile`.
-    public func hosts(podIP: String, hostFile: String) -> String {
+    public func hosts(podIP: String, podIPv6: String = "", hostFile: String) -> String {
         var lines: [String] = ["# Kubernetes-managed hosts file."]
         if spec.hostNetwork {
             lines = ["# Kubernetes-managed hosts file (host network).", hostFile]
@@ -39,8 +39,10 @@ public struct PodNames: Sendable {
             lines += [
                 "127.0.0.1\tlocalhost", "::1\tlocalhost ip6-localhost ip6-loopback",
                 "ff02::1\tip6-allnodes", "ff02::2\tip6-allrouters",
-                Self.words([podIP, fullName ?? "", shortName]).joined(separator: "\t"),
             ]
+            for address in podIPv6.isEmpty ? [podIP] : [podIP, podIPv6] {
+                lines.append(Self.words([address, fullName ?? "", shortName]).joined(separator: "\t"))
+            }
         }
         for alias in spec.hostAliases {
             lines.append(Self.words([alias.ip] + alias.hostnames).joined(separator: "\t"))

@@ -76,9 +76,10 @@ extension PodLifecycle {
         return (events ?? []) + advance(now: now)
     }
 
-    public mutating func sandboxStarted(ip: String, now: MonotonicTime) -> [PodAction] {
+    public mutating func sandboxStarted(ip: String, ipv6: String = "", now: MonotonicTime) -> [PodAction] {
         sandbox = .done
         podIP = ip
+        podIPv6 = ipv6
         stepFailures = 0
         return advance(now: now)
     }

@@ -22,21 +22,25 @@ extension PodLifecycle {
 
     /// The pod's status; `stored` is the one in the store, whose foreign parts and unchanged
     /// transition times are kept.
-    public func status(stored: JSON, hostIP: String, wall: WallTime) -> JSON {
+    public func status(stored: JSON, hostIP: String, hostIPv6: String = "", wall: WallTime) -> JSON {
         guard !wasOver else { return stored }
         var shown: PodLifecycle = self
         for (index, record) in replaced { shown.records[index] = record }
-        return shown.statusOfRecords(stored: stored, hostIP: hostIP, wall: wall)
+        return shown.statusOfRecords(stored: stored, hostIPs: [hostIP, hostIPv6], wall: wall)
     }
 
-    private func statusOfRecords(stored: JSON, hostIP: String, wall: WallTime) -> JSON {
+    private static func addressList(_ addresses: [String]) -> JSON {
+        .array(addresses.filter { !$0.isEmpty }.map { ["ip": .string($0)] })
+    }
+
+    private func statusOfRecords(stored: JSON, hostIPs: [String], wall: WallTime) -> JSON {
         var status = stored
         let phase = phase
         status["phase"] = .string(phase)
         status["observedGeneration"] = pod.generation > 0 ? .integer(pod.generation) : nil
         status["startTime"] = .string(startTime)
-        status["hostIP"] = .string(hostIP)
-        status["hostIPs"] = [["ip": .string(hostIP)]]
+        status["hostIP"] = .string(hostIPs[0])
+        status["hostIPs"] = Self.addressList(hostIPs)
         var hasLostAddress: Bool = podIP.isEmpty
         if case .failed = sandbox { hasLostAddress = true }
         if hasLostAddress, !Self.isFinal(phase) {
@@ -45,7 +49,7 @@ extension PodLifecycle {
             status["podIPs"] = nil
         } else if !podIP.isEmpty {
             status["podIP"] = .string(podIP)
-            status["podIPs"] = [["ip": .string(podIP)]]
+            status["podIPs"] = Self.addressList([podIP, podIPv6])
         }
         if let failure {
             status["reason"] = .string(failure.reason)

@@ -18,6 +18,8 @@ public struct PodLifecycle: Sendable {
     public internal(set) var pod: PodDescription
     public internal(set) var records: [ContainerRecord]
     public internal(set) var podIP = ""
+    /// The second address in a dual-stack cluster, or empty.
+    public internal(set) var podIPv6: String = ""
     /// When the agent accepted the pod, RFC 3339.
     public internal(set) var startTime: String
     var volumes = Step.idle
@@ -81,6 +83,7 @@ public struct PodLifecycle: Sendable {
         }
         if let observed {
             podIP = observed.ip
+            podIPv6 = observed.ipv6
             if observed.isReady { sandbox = .done }
         }
         for index in records.indices {

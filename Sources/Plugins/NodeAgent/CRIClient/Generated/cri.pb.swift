@@ -769,12 +769,26 @@ public nonisolated struct CRIRunPodSandboxRequest: Sendable {
   fileprivate var _config: CRIPodSandboxConfig? = nil
 }
 
+public nonisolated struct CRIPodIP: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var ip: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 public nonisolated struct CRIPodSandboxNetworkStatus: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var ip: String = String()
+
+  public var additionalIps: [CRIPodIP] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2767,8 +2781,8 @@ nonisolated extension CRIRunPodSandboxRequest: SwiftProtobuf.Message, SwiftProto
   }
 }
 
-nonisolated extension CRIPodSandboxNetworkStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  public static let protoMessageName: String = _protobuf_package + ".PodSandboxNetworkStatus"
+nonisolated extension CRIPodIP: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".PodIP"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ip\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -2790,8 +2804,43 @@ nonisolated extension CRIPodSandboxNetworkStatus: SwiftProtobuf.Message, SwiftPr
     try unknownFields.traverse(visitor: &visitor)
   }
 
+  public static func ==(lhs: CRIPodIP, rhs: CRIPodIP) -> Bool {
+    if lhs.ip != rhs.ip {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRIPodSandboxNetworkStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".PodSandboxNetworkStatus"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ip\0\u{3}additional_ips\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.ip) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.additionalIps) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.ip.isEmpty {
+      try visitor.visitSingularStringField(value: self.ip, fieldNumber: 1)
+    }
+    if !self.additionalIps.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.additionalIps, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
   public static func ==(lhs: CRIPodSandboxNetworkStatus, rhs: CRIPodSandboxNetworkStatus) -> Bool {
     if lhs.ip != rhs.ip {return false}
+    if lhs.additionalIps != rhs.additionalIps {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

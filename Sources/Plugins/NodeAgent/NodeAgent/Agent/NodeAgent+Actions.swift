@@ -80,10 +80,12 @@ extension NodeAgent {
         }
     }
 
-    private func podFacts(_ object: Object, podIP: String) -> PodFacts {
-        PodFacts(
-            pod: object, podIP: podIP, hostIP: facts.hostIP, nodeName: configuration.nodeName,
-            allocatable: facts.allocatable)
+    private func podFacts(_ object: Object, _ lifecycle: PodLifecycle) -> PodFacts {
+        var result = PodFacts(
+            pod: object, podIP: lifecycle.podIP, hostIP: facts.hostIP,
+            nodeName: configuration.nodeName, allocatable: facts.allocatable)
+        (result.podIPv6, result.hostIPv6) = (lifecycle.podIPv6, facts.hostIPv6)
+        return result
     }
 
     func volumeDirectory(_ uid: String) -> VolumeDirectory {
@@ -133,7 +135,7 @@ extension NodeAgent {
         let isRefresh: Bool = entry.lifecycle.isRefreshingVolumes
         var failure: String?
         do throws(RuntimeError) {
-            let facts = podFacts(object, podIP: podIP)
+            let facts = podFacts(object, entry.lifecycle)
             let directory = volumeDirectory(object.uid)
             if !isRefresh { try await mountImages(of: object, isObsolete: entry.arePullsObsolete) }
             var sources: ConfigSources = try await sources(object)
@@ -186,12 +188,12 @@ extension NodeAgent {
     }
 
     /// Writes `hosts` and `resolv.conf` once for each sandbox. Blocking.
-    private func writeNameFiles(_ object: Object, podIP: String) throws(FileError) {
+    private func writeNameFiles(_ object: Object, podIP: String, ipv6: String) throws(FileError) {
         let directory: PodDirectory = runtime.host.pod(object.uid)
         // A killed agent may have left the file empty.
         guard Files.readText(directory.resolver)?.isEmpty ?? true else { return }
         let hosts: String = PodNames(object, domain: configuration.clusterDomain)
-            .hosts(podIP: podIP, hostFile: Files.readText("/etc/hosts") ?? "")
+            .hosts(podIP: podIP, podIPv6: ipv6, hostFile: Files.readText("/etc/hosts") ?? "")
         try Files.write(Bytes(hosts.utf8), to: directory.hosts, mode: 0o644)
         try Files.write(
             Bytes(sandbox(object).resolver.text.utf8), to: directory.resolver, mode: 0o644)
@@ -212,9 +214,9 @@ extension NodeAgent {
                 sandbox.handler = NodeV1.RuntimeClass(found).handler
             }
             let started = try await runtime.runPodSandbox(sandbox)
-            try await guarded(object) { try self.writeNameFiles(object, podIP: started.ip) }
+            try await guarded(object) { try self.writeNameFiles(object, podIP: started.ip, ipv6: started.ipv6) }
             report(object.uid) { lifecycle, now, _ in
-                lifecycle.sandboxStarted(ip: started.ip, now: now)
+                lifecycle.sandboxStarted(ip: started.ip, ipv6: started.ipv6, now: now)
             }
         } catch {
             let message = error.message
@@ -260,7 +262,7 @@ extension NodeAgent {
     private func launch(
         _ container: CoreV1.Container, attempt: Int, _ entry: PodEntry
     ) async throws(RuntimeError) -> RuntimeContainer {
-        let (object, podIP) = (entry.sized, entry.lifecycle.podIP)
+        let (object, lifecycle) = (entry.sized, entry.lifecycle)
         try await requireConfinement(of: container.name, in: object)
         let image: RuntimeImage? = try await ensureImage(
             container, of: object, isObsolete: entry.arePullsObsolete)
@@ -273,9 +275,9 @@ extension NodeAgent {
         defer { VolumeTree.unpinAll(in: pins) }
         let configuration: ContainerConfiguration = try await guarded(object) {
             VolumeTree.unpinAll(in: pins)
-            try self.writeNameFiles(object, podIP: podIP)
+            try self.writeNameFiles(object, podIP: lifecycle.podIP, ipv6: lifecycle.podIPv6)
             let assembly = ContainerAssembly(
-                facts: self.podFacts(object, podIP: podIP), sources: sources,
+                facts: self.podFacts(object, lifecycle), sources: sources,
                 volumes: self.volumeDirectory(object.uid), sandbox: self.sandbox(object),
                 image: image, pins: pins, features: self.runtime.features)
             return try assembly.configuration(container.json, attempt: attempt)

@@ -83,6 +83,7 @@ public final class NodeAgent: Sendable {
         lastKnown = LastKnown(directory: configuration.directory + "/last-known")
         var facts = HostFacts.read(directory: configuration.directory)
         facts.hostIP = runtime.host.address
+        facts.hostIPv6 = runtime.host.ipv6?.address.description ?? ""
         facts.settings = configuration.settings
         self.facts = facts
         addresses = PodAddresses(directory: configuration.directory, runtime: runtime)

@@ -142,7 +142,7 @@ struct NodeReporter: Sendable {
         for (key, value) in allLabels { labels[key] = .string(value) }
         var spec = CoreV1.NodeSpec()
         spec.podCIDR = runtime.host.podRange.description
-        spec.podCIDRs = [spec.podCIDR]
+        spec.podCIDRs = [spec.podCIDR, runtime.host.ipv6?.podRange.description].compactMap { $0 }
         let json: JSON = [
             "apiVersion": "v1", "kind": "Node",
             "metadata": ["name": .string(nodeName), "labels": .object(labels)], "spec": spec.json,
@@ -170,10 +170,11 @@ struct NodeReporter: Sendable {
             resources[name] = .string(quantityText(amount, of: name))
         }
         status["allocatable"] = resources
-        status["addresses"] = [
-            ["type": "InternalIP", "address": .string(facts.hostIP)],
-            ["type": "Hostname", "address": .string(nodeName)],
-        ]
+        let addresses: [JSON] = [facts.hostIP, facts.hostIPv6].filter { !$0.isEmpty }.map {
+            ["type": "InternalIP", "address": .string($0)]
+        }
+        let hostName: JSON = ["type": "Hostname", "address": .string(nodeName)]
+        status["addresses"] = .array(addresses + [hostName])
         status["nodeInfo"] = [
             "machineID": .string(facts.machineID), "systemUUID": .string(facts.systemUUID),
             "bootID": .string(facts.bootID), "kernelVersion": .string(facts.kernel),

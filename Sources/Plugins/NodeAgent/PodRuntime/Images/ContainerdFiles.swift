@@ -58,10 +58,14 @@ package struct ContainerdFiles: Sendable {
     }
 
     private func cni(_ network: PodNetwork) -> JSON {
-        let ipam: JSON = [
+        var ipam: JSON = [
             "type": "host-local", "subnet": .string(network.range.description),
             "dataDir": .string(run + "/addresses"),
         ]
+        if let second = network.ipv6Range {
+            ipam["subnet"] = nil
+            ipam["ranges"] = .array([network.range, second].map { [["subnet": .string("\($0)")]] })
+        }
         var bridge: JSON = [
             "type": "bridge", "bridge": .string(network.bridge), "isDefaultGateway": true,
             "hairpinMode": true, "ipMasq": false, "ipam": ipam,
