@@ -82,6 +82,7 @@ public struct ControllerService: Sendable {
         let feed = PodMetricsFeed(configuration.podMetrics)
         var all: [any Reconciler] = [Autoscaler { feed.poll($0, selector: $1) }]
         if let ranges = configuration.podRanges { all.append(PodRangeController(ranges)) }
+        all += [ServiceCIDRController(), IPAddressController()]
         if configuration.servesLoadBalancers { all.append(LoadBalancerController()) }
         return all
     }

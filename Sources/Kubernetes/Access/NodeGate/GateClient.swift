@@ -40,7 +40,10 @@ public enum GateClient: Sendable, Hashable {
         switch self {
         case .agent: [.service, .runtimeClass, .persistentVolume]
         case .network:
-            [.service, .endpointSlice, .node, .ingress, .ingressClass, .networkPolicy, .namespace, .serviceCIDR]
+            [
+                .service, .endpointSlice, .node, .ingress, .ingressClass, .networkPolicy,
+                .namespace, .serviceCIDR,
+            ]
         }
     }
 }

@@ -25,7 +25,7 @@ public final class APIServer: Sendable {
     public typealias AgentHandler = @Sendable (PeerIdentity, String) -> any HTTPHandler
 
     public struct Options: Sendable {
-        /// Where Services get their addresses from.
+        /// Where Services get their addresses from: `V4` or `V4,V6`.
         public var serviceRange = "10.96.0.0/16"
         public var network: SystemNetwork?
         /// The port that clients reach this server on, for the Service `default/kubernetes`.
@@ -45,7 +45,8 @@ public final class APIServer: Sendable {
 
         public init() {}
 
-        /// Whether this is an IPv4 range with a prefix length from 12 to 28.
+        /// Whether this is an IPv4 range from /12 to /28, and optionally an IPv6 range from /64 to
+        /// /124 after a comma.
         public static func isValid(serviceRange: String) -> Bool {
             ServiceAllocator(cidr: serviceRange) != nil
         }
@@ -85,7 +86,7 @@ public final class APIServer: Sendable {
         backends = BackendClient(group: BackendResolver.group) { try await resolver.dial($0) }
         usage = UsageService(cache: cache, tunnels: tunnels)
         guard let allocator = ServiceAllocator(cidr: options.serviceRange) else {
-            preconditionFailure("service range \(options.serviceRange) is not an IPv4 range")
+            preconditionFailure("service range \(options.serviceRange) is not valid")
         }
         access = AccessControl(
             cache: cache, tokenKey: options.tokenKey, authenticators: options.authenticators,

@@ -1,6 +1,7 @@
 import Admission
 public import Basics
 import Documents
+import HostState
 import Kinds
 import ObjectCache
 import Objects
@@ -10,11 +11,17 @@ import Views
 
 /// Where the cluster's own Services lead, and which pod ranges the local nodes have.
 public struct SystemNetwork: Sendable {
+    /// An API server on the host of the Node with this name.
+    public typealias Server = (node: String, address: IPAddress, port: Int)
+
     public var hostAddress: IPAddress
     public var apiPort: Int
     /// The cluster IP of `kube-system/kube-dns`; nil when cluster DNS is off.
     public var dnsServiceAddress: IPAddress?
-    public var podRanges: [String: IPNetwork] = [:]
+    /// By node, one for each family.
+    public var podRanges: [String: [IPNetwork]] = [:]
+    /// Lists the servers, where other hosts can reach them.
+    public var servers: (@Sendable () async throws -> [Server])?
 
     public init(hostAddress: IPAddress, apiPort: Int) {
         self.hostAddress = hostAddress
@@ -23,7 +30,7 @@ public struct SystemNetwork: Sendable {
 }
 
 extension APIServer {
-    /// Restores the `kubernetes` Service and its endpoints until the task is cancelled.
+    /// Keeps the `kubernetes` Service, its endpoints and its range until the task is cancelled.
     /// `kubectl delete all --all` removes them, and pods need them to reach the API.
     public func maintainAPIService() async {
         guard let network = options.network else { return }
@@ -31,7 +38,9 @@ extension APIServer {
             service: service, apiPort: options.port, network: network)
         while (try? await Task.sleep(for: .seconds(5))) != nil {
             // A failure means that the store is unavailable or another server was faster.
-            try? await NetworkBootstrap(bootstrap: bootstrap, network: network).publishAPI()
+            let objects = NetworkBootstrap(bootstrap: bootstrap, network: network)
+            try? await objects.publishAPI()
+            try? await objects.publishServiceRange()
         }
     }
 }
@@ -42,16 +51,22 @@ extension APIServer {
 /// pod range has changed. Some of the fields are immutable for everyone else.
 struct NetworkBootstrap: Sendable {
     private static let managedBy: String = "app.kubernetes.io/managed-by"
+    /// Has the Nodes of agents up to release 0.2 under the empty key.
+    private static let oldAgents: ObjectIndex = ObjectIndex { entry in
+        guard let node = entry.transientObject, node.annotation(HostPort.servedAnnotation) == nil
+        else { return [] }
+        return CoreV1.Node(node).status.nodeInfo.kubeletVersion.hasSuffix("+martlet") ? [""] : []
+    }
 
     let bootstrap: Bootstrap
     let network: SystemNetwork
 
     func run(apiAddress: String) async throws(APIError) {
-        for (name, range) in network.podRanges {
+        for (name, ranges) in network.podRanges {
             guard let old = try await read(.node, "", name) else { continue }
             var node = CoreV1.Node(old)
-            node.spec.podCIDR = range.description
-            node.spec.podCIDRs = [range.description]
+            node.spec.podCIDR = ranges.first?.description ?? ""
+            node.spec.podCIDRs = ranges.map(\.description)
             try await replace(old, with: node.json)
         }
         if let old = try await read(.service, "default", "kubernetes"),
@@ -65,16 +80,44 @@ struct NetworkBootstrap: Sendable {
         try? await publishServiceRange()
     }
 
-    private func publishServiceRange() async throws(APIError) {
-        let range: JSON = .string(bootstrap.service.allocator.range.description)
-        let spec: JSON = ["cidrs": [range]]
+    func publishServiceRange() async throws(APIError) {
+        let ranges: [JSON] = bootstrap.service.allocator.ranges.map { .string($0.description) }
+        let spec: JSON = ["cidrs": .array(ranges)]
         try await ensure(
             .serviceCIDR, "", "kubernetes", labels: ["provider": "kubernetes"], ["spec": spec])
     }
 
     func publishAPI() async throws(APIError) {
         try await bootstrap.ensureAPIService()
-        try await publish("default", "kubernetes", [Self.port("https", "TCP", network.apiPort)])
+        let (addresses, port) = try await apiEndpoints() ?? ([network.hostAddress], network.apiPort)
+        try await publish("default", "kubernetes", [Self.port("https", "TCP", port)], at: addresses)
+    }
+
+    /// The servers whose hosts are up. Nil where the Service must name the hosts' relay instead:
+    /// an old host follows the endpoints, and would lose the relay's failover.
+    private func apiEndpoints() async throws(APIError) -> ([IPAddress], Int)? {
+        guard let list = network.servers else { return nil }
+        let servers: [SystemNetwork.Server]
+        do {
+            let old: CachedList = try await bootstrap.service.pipeline.cache.list(
+                .node, index: Self.oldAgents, key: "", .local)
+            guard old.objects.isEmpty else { return nil }
+            servers = try await list()
+        } catch {
+            throw .internalError("cannot list the servers: \(error)")
+        }
+        var live: [SystemNetwork.Server] = []
+        for server in servers {
+            let node: Object? = try await read(.node, "", server.node)
+            let isSilent: Bool? = node.map { CoreV1.Node($0) }?.status.conditions.contains {
+                $0.type == "Ready" && $0.status == "Unknown"
+            }
+            if isSilent != true { live.append(server) }
+        }
+        if live.isEmpty { live = servers }
+        // A slice has one port.
+        guard let port = live.map(\.port).min() else { return nil }
+        return (Set(live.filter { $0.port == port }.map(\.address)).sorted(), port)
     }
 
     private func publishDNS() async throws(APIError) {
@@ -104,23 +147,23 @@ struct NetworkBootstrap: Sendable {
             if error.reason == "Invalid" || error.reason == "Forbidden" { return }
             throw error
         }
-        try await publish(namespace, name, ports)
+        try await publish(namespace, name, ports, at: [network.hostAddress])
     }
 
-    /// Points a Service at the host address.
-    private func publish(_ namespace: String, _ name: String, _ ports: [JSON])
-        async throws(APIError)
-    {
-        let address: JSON = .string(network.hostAddress.description)
-        let subset: JSON = ["addresses": [["ip": address]], "ports": .array(ports)]
+    /// Points a Service at these addresses.
+    private func publish(
+        _ namespace: String, _ name: String, _ ports: [JSON], at addresses: [IPAddress]
+    ) async throws(APIError) {
+        let texts: [JSON] = addresses.map { .string($0.description) }
+        let subset: JSON = ["addresses": .array(texts.map { ["ip": $0] }), "ports": .array(ports)]
         try await ensure(
             .endpoints, namespace, name,
             labels: ["endpointslice.kubernetes.io/skip-mirror": "true"],
             ["subsets": [subset]])
-        let endpoint: JSON = ["addresses": [address], "conditions": ["ready": true]]
+        let endpoints: [JSON] = texts.map { ["addresses": [$0], "conditions": ["ready": true]] }
         try await ensure(
             .endpointSlice, namespace, name, labels: ["kubernetes.io/service-name": .string(name)],
-            ["addressType": "IPv4", "endpoints": [endpoint], "ports": .array(ports)])
+            ["addressType": "IPv4", "endpoints": .array(endpoints), "ports": .array(ports)])
     }
 
     private func ensure(

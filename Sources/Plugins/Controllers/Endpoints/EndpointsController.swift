@@ -17,6 +17,9 @@ public struct EndpointsController: Reconciler {
 
     /// Services whose deletion was seen; their Endpoints go too, even if a user wrote them.
     private var deleted: [ObjectReference: String] = [:]
+    private var shares: ZoneShares = ZoneShares()
+    /// The Services that ask for hints by annotation, each with what was last reported of them.
+    private var hinted: [ObjectReference: String] = [:]
 
     public init() {}
 
@@ -32,6 +35,12 @@ public struct EndpointsController: Reconciler {
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         for key in change.services { dirty.mark(key) }
+        if change.kind == .service {
+            let isHinted: Bool = change.new.map(ZoneShares.isWanted) == true
+            hinted[change.reference] = isHinted ? hinted[change.reference] ?? "" : nil
+        } else if change.kind == .node, shares.update(change.latest.name, change.new) {
+            for key in hinted.keys.sorted() { dirty.mark(key) }
+        }
         if change.kind == .service, change.isDeletion {
             let key: ObjectReference = change.reference
             deleted[key] = view.object(.endpoints, key.namespace, key.name)?.uid
@@ -83,8 +92,12 @@ public struct EndpointsController: Reconciler {
         let families: [String] = service.spec.ipFamilies
         for (index, family) in (families.isEmpty ? ["IPv4"] : families).enumerated() {
             let isIPv6: Bool = family == "IPv6"
-            let members: [ServiceMember] = pods.compactMap {
+            var members: [ServiceMember] = pods.compactMap {
                 ServiceMember($0, service: service, isIPv6: isIPv6, view: context.view)
+            }
+            if hinted[key] != nil {
+                let problem: String? = shares.assign(&members)
+                if index == 0 { report(problem, of: object, to: &plan) }
             }
             for member in members {
                 packer.add(member.endpoint, ports: member.ports, isIPv6: isIPv6)
@@ -100,6 +113,18 @@ public struct EndpointsController: Reconciler {
         }
         packer.write(to: &plan, &context)
         return plan
+    }
+
+    /// Records an event when hints start, or stop for a new reason.
+    private mutating func report(_ problem: String?, of service: Object, to plan: inout Plan) {
+        let message: String =
+            problem.map { "No topology hints: " + $0 } ?? "Endpoints have topology hints"
+        guard hinted.updateValue(message, forKey: ObjectReference(service)) != message else {
+            return
+        }
+        let reason: String = "TopologyAwareHints" + (problem == nil ? "Enabled" : "Disabled")
+        plan.record(
+            EventRecord(problem == nil ? .normal : .warning, reason, message, about: service))
     }
 
     private func endpoints(

@@ -12,7 +12,7 @@ import Views
 struct ServiceMember {
     let address: IPAddress
     let ports: [CoreV1.EndpointPort]
-    let endpoint: DiscoveryV1.Endpoint
+    var endpoint: DiscoveryV1.Endpoint
 
     /// Nil for a pod that has ended or has no address of the family.
     init?(_ object: Object, service: CoreV1.Service, isIPv6: Bool, view: borrowing ClusterView) {

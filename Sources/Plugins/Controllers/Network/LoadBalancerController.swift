@@ -22,7 +22,7 @@ public struct LoadBalancerController: Reconciler {
 
     private var services: Set<ObjectReference> = []
     /// Of the nodes that may receive traffic.
-    private var addresses: [String: IPAddress] = [:]
+    private var addresses: [String: [IPAddress]] = [:]
     /// The ports that each node's host uses, as in `22/TCP`. An older agent reports none.
     private var hostPorts: [String: Set<String>] = [:]
     /// The last warning for each pending Service, by uid, so that it is recorded once.
@@ -47,9 +47,9 @@ public struct LoadBalancerController: Reconciler {
                 services.remove(change.reference)
             }
         } else if change.kind == .node {
-            let address: IPAddress? = change.new.flatMap(Self.address)
-            if addresses[change.latest.name] != address { dirty.mark(Self.key) }
-            addresses[change.latest.name] = address
+            let own: [IPAddress]? = change.new.flatMap(Self.addresses)
+            if addresses[change.latest.name] != own { dirty.mark(Self.key) }
+            addresses[change.latest.name] = own
             let ports: Set<String>? = change.new.flatMap(Self.hostPorts)
             if hostPorts[change.latest.name] != ports { dirty.mark(Self.key) }
             hostPorts[change.latest.name] = ports
@@ -122,7 +122,7 @@ public struct LoadBalancerController: Reconciler {
 
     /// With the policy `Local`, only nodes that have a serving endpoint can answer.
     private func candidates(_ service: Object, _ view: ClusterView) -> [String] {
-        var eligible: [IPAddress] = Array(addresses.values)
+        var eligible: [IPAddress] = Array(addresses.values.joined())
         if CoreV1.Service(service).spec.externalTrafficPolicy == "Local" {
             let endpoints: [DiscoveryV1.Endpoint] = view.endpointSlices(
                 of: ObjectReference(service)
@@ -130,17 +130,20 @@ public struct LoadBalancerController: Reconciler {
             .flatMap { DiscoveryV1.EndpointSlice($0).endpoints }
             .filter { $0.conditions.ready != false || $0.conditions.serving == true }
             let names: Set<String> = Set(endpoints.compactMap(\.nodeName))
-            eligible = names.compactMap { addresses[$0] }
+            eligible = names.flatMap { addresses[$0] ?? [] }
         }
-        return Set(eligible).sorted().map(\.description)
+        let families: Set<IPFamily> = Set(service.clusterIPs.map(\.family))
+        return Set(eligible).filter { families.contains($0.family) }.sorted().map(\.description)
     }
 
     /// By address. A node that reports no ports is taken to use those of all others.
     private func takenPorts() -> [String: Set<String>] {
         let all: Set<String> = Set(hostPorts.values.joined())
         var taken: [String: Set<String>] = [:]
-        for (node, address) in addresses {
-            taken[address.description, default: []].formUnion(hostPorts[node] ?? all)
+        for (node, own) in addresses {
+            for address in own {
+                taken[address.description, default: []].formUnion(hostPorts[node] ?? all)
+            }
         }
         return taken
     }
@@ -159,13 +162,15 @@ public struct LoadBalancerController: Reconciler {
         ports(service).map { "\(address):\($0)" }
     }
 
-    /// Nil for a node that must not receive traffic.
-    private static func address(_ node: Object) -> IPAddress? {
+    /// One of each family that it has. Nil for a node that must not receive traffic.
+    private static func addresses(_ node: Object) -> [IPAddress]? {
         guard node.status.conditionIsTrue("Ready"), !node.isBeingDeleted,
             node.label("node.kubernetes.io/exclude-from-external-load-balancers") == nil
         else { return nil }
         let all: [CoreV1.NodeAddress] = CoreV1.Node(node).status.addresses
-        return ["ExternalIP", "InternalIP"].flatMap { type in all.filter { $0.type == type } }
-            .compactMap { IPAddress($0.address) }.first { !$0.isIPv6 && !$0.isLoopback }
+        let usable: [IPAddress] = ["ExternalIP", "InternalIP"]
+            .flatMap { type in all.filter { $0.type == type } }
+            .compactMap { IPAddress($0.address) }.filter { !$0.isLoopback }
+        return IPFamily.allCases.compactMap { family in usable.first { $0.family == family } }
     }
 }

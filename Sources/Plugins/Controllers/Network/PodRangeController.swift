@@ -93,7 +93,7 @@ public struct PodRangeController: Reconciler {
             }
             var node = CoreV1.Node(object)
             node.spec.podCIDR = range.description
-            node.spec.podCIDRs = [range.description]
+            node.spec.podCIDRs = ranges.all(matching: range).map(\.description)
             plan.update(object, to: node.json)
         }
         return plan

@@ -1,4 +1,5 @@
 public import Basics
+import Kinds
 
 /// The division of the cluster range into a /24 for each node.
 ///
@@ -6,8 +7,23 @@ public import Basics
 /// ranges without a controller.
 public struct PodRanges: Sendable, Hashable {
     public let cluster: IPNetwork
+    /// In a dual-stack cluster, node number N also has the Nth /64 of this range.
+    public let ipv6: IPNetwork?
 
-    public init(_ cluster: IPNetwork) { self.cluster = cluster }
+    public init(_ cluster: IPNetwork, ipv6: IPNetwork? = nil) {
+        self.cluster = cluster
+        self.ipv6 = ipv6
+    }
+
+    /// The IPv6 range of the node that has this IPv4 range; nil in an IPv4 cluster.
+    public func ipv6Range(matching range: IPNetwork) -> IPNetwork? {
+        ipv6?.nodeRange(matching: range, in: cluster)
+    }
+
+    /// The `podCIDRs` of the node that has this IPv4 range.
+    public func all(matching range: IPNetwork) -> [IPNetwork] {
+        [range, ipv6Range(matching: range)].compactMap { $0 }
+    }
 
     /// How many nodes fit.
     public var capacity: Int { Int(clamping: cluster.hostMask >> 8) }

@@ -23,7 +23,9 @@ public struct PodSandbox: Sendable, Hashable {
     public var ipv6: String
     public var isReady: Bool
 
-    public init(id: String, namespace: String, name: String, ip: String, ipv6: String = "", isReady: Bool) {
+    public init(
+        id: String, namespace: String, name: String, ip: String, ipv6: String = "", isReady: Bool
+    ) {
         self.id = id
         self.namespace = namespace
         self.name = name

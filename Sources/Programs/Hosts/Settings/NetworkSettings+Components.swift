@@ -40,7 +40,9 @@ extension NetworkSettings {
         if directory.isJoinedHost {
             network.apiPort = Int(HostSettings.relayPort)
         } else {
-            for node in layout.nodes { network.podRanges[node] = podRange(ofNode: node) }
+            for node in layout.nodes {
+                network.podRanges[node] = podRange(ofNode: node).map { [$0] }
+            }
         }
         return network
     }

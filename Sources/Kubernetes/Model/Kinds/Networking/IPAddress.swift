@@ -4,6 +4,11 @@ public import Objects
 import Views
 
 extension ResourceKind {
+    /// Marks the IPAddresses that stand for the cluster IPs of Services.
+    package static let clusterIPLabel: (key: String, value: String) = (
+        "ipaddress.kubernetes.io/managed-by", "ipallocator.k8s.io"
+    )
+
     public static let ipAddress: ResourceKind = ResourceKind(
         group: "networking.k8s.io", version: "v1", kind: "IPAddress", plural: "ipaddresses",
         shortNames: ["ip"], isNamespaced: false
@@ -18,7 +23,6 @@ extension ResourceKind {
             for key in ["resource", "name"] { parent[key].require(NameRules.pathSegment) }
         }
         rules.validateUpdate = { $0["spec"].immutable(["parentRef"], $1.old["spec"]) }
-        rules.warnStoredOnly("address allocation through IPAddress objects")
         rules.table = TablePrinter([
             Column<JSON>.name, .text("ParentRef", "The object that holds the address.", parent),
         ])

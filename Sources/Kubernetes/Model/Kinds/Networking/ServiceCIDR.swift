@@ -1,3 +1,4 @@
+package import Basics
 import Documents
 public import Objects
 import Views
@@ -19,12 +20,24 @@ extension ResourceKind {
             guard cidrs.count >= old.count else { return cidrs.invalid("ranges cannot be removed") }
             for (cidr, stored) in zip(cidrs.items, old) { cidr.immutable(stored) }
         }
-        rules.warnStoredOnly("additional Service ranges")
         rules.table = TablePrinter([
             Column<JSON>.name,
             .text("CIDRs", "The address ranges.") {
                 $0.items(at: "spec", "cidrs").compactMap(\.stringValue).cell()
             }, .age,
         ])
+    }
+}
+
+extension Object {
+    /// The ranges of a ServiceCIDR.
+    package var serviceRanges: [IPNetwork] {
+        json.items(at: "spec", "cidrs").compactMap { IPNetwork($0.stringValue ?? "") }
+    }
+
+    /// The addresses of a Service; none if it is headless.
+    package var clusterIPs: [IPAddress] {
+        let spec: CoreV1.ServiceSpec = CoreV1.Service(self).spec
+        return ([spec.clusterIP] + spec.clusterIPs.dropFirst()).compactMap { IPAddress($0) }
     }
 }

@@ -1,8 +1,6 @@
 package import Basics
 import Documents
-import HostState
 import Kinds
-import ObjectCache
 package import Objects
 package import Pipeline
 import Store
@@ -17,27 +15,22 @@ package struct ServiceAllocator: Allocator {
         return allocator
     }()
 
-    package let range: IPNetwork
+    /// The cluster's own ranges, one for each family, IPv4 first. ServiceCIDRs add to them.
+    package let ranges: [IPNetwork]
     private static let nodePorts: ClosedRange<Int64> = 30000...32767
-    private static let apiOffset: Int64 = 1
-    private static let dnsOffset: Int64 = 10
 
-    /// `cidr` is IPv4, such as `10.96.0.0/16`; nil when it is not.
+    /// `cidr` is an IPv4 range from /12 to /28, and optionally a comma and an IPv6 range from /64
+    /// to /124. Nil when it is not.
     package init?(cidr: String) {
-        guard let range = IPNetwork(cidr), !range.base.isIPv6,
-            (12...28).contains(range.prefixLength)
+        let parts: [Substring] = cidr.split(separator: ",", omittingEmptySubsequences: false)
+        ranges = parts.compactMap { IPNetwork(String($0)) }
+        guard ranges.count == parts.count, IPFamily.allCases.starts(with: ranges.map(\.family)),
+            ranges.allSatisfy({ ($0.base.isIPv6 ? 64...124 : 12...28).contains($0.prefixLength) })
         else { return nil }
-        self.range = range
     }
 
     /// The first address, which belongs to `default/kubernetes`.
-    package var apiAddress: String { address(Self.apiOffset) }
-
-    private var offsets: ClosedRange<Int64> { 1...Int64(range.hostMask) - 1 }
-
-    private func address(_ offset: Int64) -> String {
-        range.address(at: UInt128(offset))?.description ?? ""
-    }
+    package var apiAddress: String { ranges[0].address(at: 1)?.description ?? "" }
 
     package func handles(_ request: AdmissionRequest) -> Bool { request.writes(.service) }
 
@@ -47,49 +40,14 @@ package struct ServiceAllocator: Allocator {
         var service = CoreV1.Service(request.object)
         guard service.spec.type != "ExternalName" else { return }
         let claims = ServiceClaims(session, request: request)
-        try await assignAddress(&service, claims)
+        try completeFamilies(&service.spec, old: request.old, claims)
+        try await assignAddresses(&service, claims)
         if service.spec.type != "ClusterIP" { try await assignPorts(&service.spec, claims) }
         request.object = service.json
+        request.guards += claims.guards
         if let revision = claims.revision {
             request.guards.append(.unchanged(ResourceKind.service.prefix(), since: revision))
         }
-    }
-
-    private func assignAddress(_ service: inout CoreV1.Service, _ claims: ServiceClaims)
-        async throws(APIError)
-    {
-        let given: String = service.spec.clusterIP
-        let reserved: [String: String] = [
-            apiAddress: "default/kubernetes", address(Self.dnsOffset): "kube-system/kube-dns",
-        ]
-        func refusal(_ reason: String) -> APIError {
-            claims.invalid(
-                "spec.clusterIPs", [.string(given)], "failed to allocate IP \(given): \(reason)")
-        }
-        if given.isEmpty {
-            let offset: Int64? = try await claims.free(
-                in: offsets, spared: min(max(16, (offsets.upperBound + 2) / 16), 256),
-                excluding: [Self.apiOffset, Self.dnsOffset], name: address)
-            guard let offset else {
-                throw .internalError("failed to allocate a serviceIP: range is full")
-            }
-            service.spec.clusterIP = address(offset)
-        } else if given != "None", !claims.held.contains(given) {
-            guard let parsed = IPAddress(given), parsed.description == given,
-                range.contains(parsed),
-                offsets.contains(Int64(parsed.value - range.base.value))
-            else {
-                throw refusal(
-                    "the provided IP is not in the valid range. The range of valid IPs is \(range)")
-            }
-            if try await claims.isTaken(given) { throw refusal("provided IP is already allocated") }
-            if let owner = reserved[given],
-                owner != "\(service.metadata.namespace)/\(service.metadata.name)"
-            {
-                throw refusal("it is reserved for the Service \(owner)")
-            }
-        }
-        if service.spec.clusterIPs.isEmpty { service.spec.clusterIPs = [service.spec.clusterIP] }
     }
 
     private func assignPorts(_ spec: inout CoreV1.ServiceSpec, _ claims: ServiceClaims)
@@ -147,90 +105,14 @@ package struct ServiceAllocator: Allocator {
 
     private func freePort(_ claims: ServiceClaims, used: Set<Int64>) async throws(APIError) -> Int64
     {
-        var excluded: Set<Int64> = used
-        while let port = try await claims.free(
-            in: Self.nodePorts, spared: 86, excluding: excluded, name: { String($0) })
-        {
-            guard try await claims.isServed(port) else { return port }
-            excluded.insert(port)
+        let port: Int64? = try await claims.free(in: Self.nodePorts, spared: 86) {
+            (port: Int64) async throws(APIError) -> Bool in
+            guard !used.contains(port), try await !claims.isTaken(String(port)) else {
+                return false
+            }
+            return try await !claims.isServed(port)
         }
-        throw .internalError("failed to allocate a nodePort: range is full")
-    }
-}
-
-/// The addresses and node ports that Services hold, as one write sees them.
-private final class ServiceClaims {
-    private static let index: ObjectIndex = ObjectIndex { claims(of: $0.object) }
-    private static let servedIndex: ObjectIndex = ObjectIndex { node in
-        let ports: [HostPort]? = node.object.flatMap {
-            HostPort.listed(HostPort.servedAnnotation, of: $0)
-        }
-        return Set(ports?.map { String($0.number) } ?? []).sorted()
-    }
-
-    /// What the Service held before this write. It keeps these even if the range has changed.
-    let held: Set<String>
-    /// Of the first lookup; nil if the write claims nothing new.
-    private(set) var revision: Int64?
-    private let cache: ObjectCache
-    private let name: String
-
-    /// By earlier writes of the same commit.
-    private let staged: Set<String>
-
-    init(_ session: AdmissionSession, request: AdmissionRequest) {
-        cache = session.cache
-        staged = Set(session.stagedObjects(.service).flatMap { Self.claims(of: $0) })
-        name = request.name
-        held = Set(Self.claims(of: request.old))
-    }
-
-    private static func claims(of service: Object?) -> [String] {
-        guard let service else { return [] }
-        let spec: CoreV1.ServiceSpec = CoreV1.Service(service).spec
-        let ports: Set<Int64> = Set(spec.ports.map(\.nodePort) + [spec.healthCheckNodePort])
-        return ports.subtracting([0]).map { String($0) } + [spec.clusterIP]
-    }
-
-    func isTaken(_ claim: String) async throws(APIError) -> Bool {
-        do {
-            let found: CachedList = try await cache.list(
-                .service, index: Self.index, key: claim, revision == nil ? .current : .cached)
-            revision = revision ?? found.revision
-            return !found.objects.isEmpty || staged.contains(claim)
-        } catch {
-            throw APIError(error)
-        }
-    }
-
-    /// Whether a process of Martlet has this port on some host.
-    func isServed(_ port: Int64) async throws(APIError) -> Bool {
-        do {
-            let nodes: CachedList = try await cache.list(
-                .node, index: Self.servedIndex, key: String(port), .local)
-            return !nodes.objects.isEmpty
-        } catch {
-            throw APIError(error)
-        }
-    }
-
-    /// A random free number. The first `spared` are used last, so people can choose among them.
-    func free(
-        in range: ClosedRange<Int64>, spared: Int64, excluding: Set<Int64>, name: (Int64) -> String
-    ) async throws(APIError) -> Int64? {
-        let low: Int64 = min(range.lowerBound + spared, range.upperBound)
-        var random = BufferedRandom(cache)
-        let start: Int64 = Int64.random(in: low...range.upperBound, using: &random)
-        let order: [Range<Int64>] = [
-            start..<range.upperBound + 1, low..<start, range.lowerBound..<low,
-        ]
-        for number in order.joined() where !excluding.contains(number) {
-            if try await !isTaken(name(number)) { return number }
-        }
-        return nil
-    }
-
-    func invalid(_ field: String, _ value: JSON, _ detail: String) -> APIError {
-        .invalid(.service, name, [.invalid(field, value, detail)])
+        guard let port else { throw .internalError("failed to allocate a nodePort: range is full") }
+        return port
     }
 }

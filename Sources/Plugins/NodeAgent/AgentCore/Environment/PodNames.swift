@@ -41,7 +41,8 @@ public struct PodNames: Sendable {
                 "ff02::1\tip6-allnodes", "ff02::2\tip6-allrouters",
             ]
             for address in podIPv6.isEmpty ? [podIP] : [podIP, podIPv6] {
-                lines.append(Self.words([address, fullName ?? "", shortName]).joined(separator: "\t"))
+                lines.append(
+                    Self.words([address, fullName ?? "", shortName]).joined(separator: "\t"))
             }
         }
         for alias in spec.hostAliases {

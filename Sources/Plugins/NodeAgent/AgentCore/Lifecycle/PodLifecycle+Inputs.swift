@@ -76,7 +76,9 @@ extension PodLifecycle {
         return (events ?? []) + advance(now: now)
     }
 
-    public mutating func sandboxStarted(ip: String, ipv6: String = "", now: MonotonicTime) -> [PodAction] {
+    public mutating func sandboxStarted(ip: String, ipv6: String = "", now: MonotonicTime)
+        -> [PodAction]
+    {
         sandbox = .done
         podIP = ip
         podIPv6 = ipv6

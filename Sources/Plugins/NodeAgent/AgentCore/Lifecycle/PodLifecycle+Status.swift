@@ -22,7 +22,8 @@ extension PodLifecycle {
 
     /// The pod's status; `stored` is the one in the store, whose foreign parts and unchanged
     /// transition times are kept.
-    public func status(stored: JSON, hostIP: String, hostIPv6: String = "", wall: WallTime) -> JSON {
+    public func status(stored: JSON, hostIP: String, hostIPv6: String = "", wall: WallTime) -> JSON
+    {
         guard !wasOver else { return stored }
         var shown: PodLifecycle = self
         for (index, record) in replaced { shown.records[index] = record }

@@ -214,7 +214,9 @@ extension NodeAgent {
                 sandbox.handler = NodeV1.RuntimeClass(found).handler
             }
             let started = try await runtime.runPodSandbox(sandbox)
-            try await guarded(object) { try self.writeNameFiles(object, podIP: started.ip, ipv6: started.ipv6) }
+            try await guarded(object) {
+                try self.writeNameFiles(object, podIP: started.ip, ipv6: started.ipv6)
+            }
             report(object.uid) { lifecycle, now, _ in
                 lifecycle.sandboxStarted(ip: started.ip, ipv6: started.ipv6, now: now)
             }

@@ -330,7 +330,8 @@ extension NodeAgent {
         var object = entry.object
         crashGuard.run(entry.object) {
             object.status = entry.lifecycle.status(
-                stored: entry.object.status, hostIP: facts.hostIP, hostIPv6: facts.hostIPv6, wall: .now())
+                stored: entry.object.status, hostIP: facts.hostIP, hostIPv6: facts.hostIPv6,
+                wall: .now())
         }
         knownPods.withLock { [object] in $0[uid] = object }
         lastKnown.save(object)

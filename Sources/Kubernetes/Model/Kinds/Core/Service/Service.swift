@@ -1,3 +1,4 @@
+import Basics
 import Documents
 public import Objects
 import Views
@@ -57,6 +58,15 @@ private func completeAddresses(_ spec: inout JSON) {
     let view = CoreV1.ServiceSpec(spec)
     if !view.clusterIP.isEmpty { spec.fill(["clusterIPs": [.string(view.clusterIP)]]) }
     guard view.needsClusterIP else { return }
+    let given: [String] = CoreV1.ServiceSpec(spec).clusterIPs
+    let implied: [JSON] = given.prefix(2).compactMap { IPAddress($0) }.map {
+        .string($0.family.rawValue)
+    }
+    let named: [JSON] = spec["ipFamilies"]?.elements ?? []
+    let missing: [JSON] = implied.dropFirst(named.count).filter { !named.contains($0) }
+    if !missing.isEmpty, Set(implied).count == implied.count {
+        spec["ipFamilies"] = .array(named + missing)
+    }
     spec.fill([
         "ipFamilies": ["IPv4"],
         "ipFamilyPolicy": view.isHeadlessWithoutSelector ? "RequireDualStack" : "SingleStack",
@@ -91,6 +101,9 @@ private func keepAllocations(_ spec: inout CoreV1.ServiceSpec, old: CoreV1.Servi
     }
     for key in kept where spec.json[key] == nil { spec.json[key] = old.json[key] }
     if spec.clusterIP != old.clusterIP, spec.clusterIPs == old.clusterIPs { spec.clusterIPs = [] }
+    if spec.ipFamilyPolicy == "SingleStack", spec.clusterIPs == old.clusterIPs {
+        spec.clusterIPs = Array(old.clusterIPs.prefix(1))
+    }
     if spec.ipFamilyPolicy == "SingleStack", spec.ipFamilies == old.ipFamilies {
         spec.ipFamilies = Array(old.ipFamilies.prefix(1))
     }

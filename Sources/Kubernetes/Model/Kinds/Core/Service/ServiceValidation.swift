@@ -1,3 +1,4 @@
+import Basics
 import Documents
 import Objects
 import Views
@@ -30,9 +31,13 @@ enum ServiceValidation {
     private static func validateAddresses(_ spec: Field, _ view: CoreV1.ServiceSpec) {
         let addresses: Field = spec["clusterIPs"]
         if addresses[0].text != view.clusterIP { addresses.invalid("must start with clusterIP") }
-        if addresses.count > 1 { addresses.invalid("the cluster has only an IPv4 Service range") }
         if view.clusterIP != "None" {
-            addresses[0].present?.check(TextRules.ipAddress)
+            for address in addresses.items where addresses.count > 1 || !address.isEmpty {
+                address.check(TextRules.ipAddress)
+            }
+            addresses.checkOnePerFamily(addresses.texts)
+        } else if addresses.count > 1 {
+            addresses.invalid("None must be the only value")
         } else if view.allowsNodePorts {
             addresses[0].invalid("a \(view.type) Service cannot be headless")
         }
@@ -42,15 +47,14 @@ enum ServiceValidation {
         for family in spec["ipFamilies"].items {
             family.oneOf(["IPv4", "IPv6"])
             family.unique(in: &families)
-            if family.text == "IPv6", !view.isHeadlessWithoutSelector {
-                family.invalid("the cluster has only an IPv4 Service range")
+        }
+        for (address, family) in zip(addresses.items, spec["ipFamilies"].texts) {
+            if let actual = IPAddress(address.text)?.family, actual.rawValue != family {
+                address.invalid("must be an \(family) address, as ipFamilies says")
             }
         }
         if policy.text == "SingleStack", Set(spec["ipFamilies"].texts) == ["IPv4", "IPv6"] {
             policy.invalid("allows only one IP family")
-        }
-        if policy.text == "RequireDualStack", !view.isHeadlessWithoutSelector {
-            policy.invalid("the cluster has only an IPv4 Service range")
         }
     }
 
@@ -127,6 +131,13 @@ enum ServiceValidation {
         {
             spec["clusterIPs"][0].holding(spec["clusterIPs"].json).invalid(
                 "may not change once set")
+        } else if new.needsClusterIP, old.clusterIPs.count > 1 {
+            if new.clusterIPs.count < 2, new.ipFamilyPolicy != "SingleStack" {
+                spec["ipFamilyPolicy"].invalid("must be SingleStack to release an address")
+            } else if new.clusterIPs.count > 1, new.clusterIPs[1] != old.clusterIPs[1] {
+                spec["clusterIPs"][1].holding(spec["clusterIPs"].json).invalid(
+                    "may not change once set")
+            }
         }
         if old.isLoadBalancer, new.isLoadBalancer {
             spec.immutable(["loadBalancerClass"], old.json)

@@ -1,0 +1,62 @@
+import Basics
+import Documents
+import Kinds
+import ObjectCache
+import Objects
+import Reconciling
+
+/// Keeps an IPAddress object for each cluster IP. The allocator relies on the Services themselves.
+struct IPAddressController: Reconciler {
+    private static let byAddress: ObjectIndex = ObjectIndex {
+        $0.object?.clusterIPs.map(\.description) ?? []
+    }
+
+    let component: String = "ipallocator-repair-controller"
+
+    var indexes: [ResourceKind: [ObjectIndex]] { [.service: [Self.byAddress]] }
+
+    var observedKinds: [ResourceKind]? { [.service, .ipAddress] }
+
+    func attribution(for kind: ResourceKind) -> Attribution { .apiServer }
+
+    func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        if change.kind == .ipAddress { return dirty.mark(change.reference) }
+        let (old, new) = (change.old?.clusterIPs ?? [], change.new?.clusterIPs ?? [])
+        for address in Set(old).symmetricDifference(new).sorted() {
+            dirty.mark(ObjectReference(.ipAddress, namespace: "", name: address.description))
+        }
+    }
+
+    func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+        var plan = Plan()
+        let label: (key: String, value: String) = ResourceKind.clusterIPLabel
+        let service: Object? = context.view.all(.service, index: Self.byAddress, key: key.name)
+            .first
+        let parent: JSON? = service.map {
+            ["resource": "services", "namespace": .string($0.namespace), "name": .string($0.name)]
+        }
+        if let old = context.view[key] {
+            let isRight: Bool = ["resource", "namespace", "name"].allSatisfy {
+                old.spec["parentRef"]?[$0] == parent?[$0]
+            }
+            // The parent is immutable, so a reused address gets a new object.
+            if !isRight, old.label(label.key) == label.value { plan.delete(old, now: context.now) }
+            return plan
+        }
+        guard let service, let parent, let address = IPAddress(key.name) else { return plan }
+        var labels: JSON = ["ipaddress.kubernetes.io/ip-family": .string(address.family.rawValue)]
+        labels[label.key] = .string(label.value)
+        var json: JSON = ResourceKind.ipAddress.emptyObject
+        json["metadata"] = ["name": .string(key.name), "labels": labels]
+        json["spec"] = ["parentRef": parent]
+        do throws(APIError) {
+            plan.create(try context.make(.ipAddress, json, namespace: ""))
+            plan.require(service)
+        } catch {
+            plan.fail(error.message)
+        }
+        return plan
+    }
+}
