@@ -14,7 +14,10 @@ channel.onmessage = ({ data }) => {
     sessionStorage.setItem('token', data.token);
 };
 
-/** Also in the tabs that borrowed the old one. @param {string} renewed */
+/**
+ * Also in the tabs that borrowed the old one.
+ * @param {string} renewed
+ */
 export function replaceToken(renewed) {
   channel.postMessage({ type: 'renew', old: token(), token: renewed });
   sessionStorage.setItem('token', renewed);

@@ -30,7 +30,7 @@ public final class ClusterAuthorizer: Authorizer {
         try await decide(user, request).isAllowed()
     }
 
-    /// The verdict of the first authorizer that has one. Administrators and health checks need none.
+    /// The verdict of the first authorizer that has one. Masters and health checks need none.
     public func decide(_ user: UserInfo, _ request: AccessRequest) async throws(APIError)
         -> AccessDecision
     {
