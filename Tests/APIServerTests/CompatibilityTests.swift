@@ -108,4 +108,26 @@ struct CompatibilityTests {
             await resize("100m").message.hasSuffix(
                 "minimum cpu usage per Pod is 500m, but request is 100m"))
     }
+
+    @Test func emptyPodLevelResourcesDecideTheClass() async throws {
+        let cluster = try await TestCluster()
+        let one: JSON = ["name": "c", "image": "i", "resources": ["requests": ["cpu": "1"]]]
+        let answer = await cluster.ask(
+            "POST", C.pods,
+            ["metadata": ["name": "p"], "spec": ["resources": [:], "containers": [one]]])
+        #expect(answer.json.path("status", "qosClass") == "BestEffort")
+    }
+
+    @Test func onlyTheProtocolsOfOnePortShareANodePortOfANewService() async throws {
+        let cluster = try await TestCluster()
+        func service(udp: JSON) -> JSON {
+            let first: JSON = ["name": "t", "port": 53, "nodePort": 30053]
+            let second: JSON = ["name": "u", "port": udp, "protocol": "UDP", "nodePort": 30053]
+            return ["metadata": ["name": "s"], "spec": ["type": "NodePort", "ports": [first, second]]]
+        }
+        let refusal = await cluster.ask("POST", base + "services", service(udp: 54))
+        #expect(refusal.status == 422 && refusal.message.contains("already allocated"))
+        try await cluster.create(base + "services", service(udp: 53))
+        #expect(await cluster.ask("PUT", base + "services/s", service(udp: 54)).status == 200)
+    }
 }

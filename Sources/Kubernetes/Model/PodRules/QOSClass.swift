@@ -5,11 +5,18 @@ import Objects
 public enum QOSClass {
     private static let resources = ["cpu", "memory"]
 
+    /// The class that the pod got when it was created, which it keeps for life.
+    public static func assigned(to pod: JSON) -> String {
+        pod.path("status", "qosClass")?.stringValue ?? of(pod)
+    }
+
+    /// The class that the pod's spec asks for.
     public static func of(_ pod: JSON) -> String {
         let spec = pod["spec"]
         var containers: [JSON] = spec?["containers"]?.elements ?? []
         if let others: JSON = spec?["initContainers"] { containers += others.elements }
-        if let spec, let own: JSON = spec["resources"], own != [:] { containers = [spec] }
+        // Even empty pod-level resources take the place of the containers'.
+        if let spec, spec["resources"]?.objectValue != nil { containers = [spec] }
         var isBestEffort = true
         var isGuaranteed = true
         for container in containers {

@@ -90,8 +90,8 @@ public struct Quota: Sendable {
         switch scope.scopeName {
         case "Terminating": return spec.activeDeadlineSeconds != nil
         case "NotTerminating": return spec.activeDeadlineSeconds == nil
-        case "BestEffort": return QOSClass.of(object.json) == "BestEffort"
-        case "NotBestEffort": return QOSClass.of(object.json) != "BestEffort"
+        case "BestEffort": return QOSClass.assigned(to: object.json) == "BestEffort"
+        case "NotBestEffort": return QOSClass.assigned(to: object.json) != "BestEffort"
         case "PriorityClass": return matches(scope, className: spec.priorityClassName)
         case "CrossNamespacePodAffinity":
             return crossesNamespaces(spec.affinity.podAffinity)

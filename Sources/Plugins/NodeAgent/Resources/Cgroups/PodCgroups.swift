@@ -39,7 +39,7 @@ public struct PodCgroups: Sendable {
     }
 
     private static func path(of pod: CoreV1.Pod) -> String {
-        let name: String = QOSClass.of(pod.json).lowercased()
+        let name: String = QOSClass.assigned(to: pod.json).lowercased()
         return (name == "guaranteed" ? "" : "/" + name) + "/pod" + pod.metadata.uid
     }
 

@@ -18,6 +18,7 @@ extension ResourceKind {
         }
         rules.prepareUpdate = prepareUpdate
         rules.validate = ServiceValidation.validate
+        rules.validateCreate = ServiceValidation.validateCreate
         rules.validateUpdate = ServiceValidation.validateUpdate
         rules.validateStatus = ServiceValidation.validateStatus
         rules.warnings = { service, _ in Field.warnings(in: service, ServiceValidation.warn) }

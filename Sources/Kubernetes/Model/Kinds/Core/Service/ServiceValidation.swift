@@ -84,6 +84,20 @@ enum ServiceValidation {
         }
     }
 
+    /// Only the protocols of one Service port may share a node port. An update may join others.
+    static func validateCreate(_ service: Field) {
+        guard CoreV1.ServiceSpec(service["spec"].json).allowsNodePorts else { return }
+        var holders: [Int64: Int64] = [:]
+        for port in service["spec"]["ports"].items where port["nodePort"].number != 0 {
+            let (number, nodePort): (Int64, Field) = (port["port"].number, port["nodePort"])
+            if holders[nodePort.number, default: number] == number {
+                holders[nodePort.number] = number
+            } else {
+                nodePort.invalid("provided port is already allocated")
+            }
+        }
+    }
+
     private static func validateNodePort(_ port: Field) {
         if port.exists, !nodePorts.contains(port.number) {
             port.invalid(
