@@ -16,6 +16,16 @@ extension APIServer {
             didSet { if oldValue, !isReportedAvailable { outages += 1 } }
         }
         var outages: Int = 0
+
+        var isAvailable: Bool {
+            isReportedAvailable || api.health.withLock { $0.condition?.isTrue == true }
+        }
+
+        /// The built-in metrics API stands in while its replacement is down.
+        var isBypassed: Bool {
+            api.spec.group == UsageKinds.group && api.spec.version == UsageKinds.pod.version
+                && !isAvailable
+        }
     }
 
     /// The API that serves this request instead of this server. Throws 503 if it is down.
@@ -27,9 +37,9 @@ extension APIServer {
             let openAPI: String = "/openapi/v3/"
             path = String(info.path.dropFirst(info.path.hasPrefix(openAPI) ? openAPI.count : 1))
         }
-        guard let route: AggregatedRoute = routes[path] else { return nil }
+        guard let route: AggregatedRoute = routes[path], !route.isBypassed else { return nil }
+        if route.isAvailable { return route.api }
         let condition: StatusCondition? = route.api.health.withLock { $0.condition }
-        if route.isReportedAvailable || condition?.isTrue == true { return route.api }
         throw .serviceUnavailable(
             "APIService \(route.api.name) is unavailable: "
                 + (condition?.message ?? "no answer yet")
@@ -40,7 +50,8 @@ extension APIServer {
     func discovery(_ path: String, _ query: QueryParameters, _ headers: HTTPHeaders)
         throws(APIError) -> APIResponse
     {
-        let apis: [AggregatedAPI] = aggregated.withLock { $0 }.values.map { $0.api }
+        let apis: [AggregatedAPI] = aggregated.withLock { $0 }.values.filter { !$0.isBypassed }
+            .map { $0.api }
         let merger = AggregatedDiscovery(apis: apis.sorted { $0.path < $1.path })
         if let group: JSON = merger.group(atPath: path) { return APIResponse(json: group) }
         guard !apis.isEmpty, path == "/apis" || path == "/openapi/v3" else {

@@ -124,15 +124,30 @@ public final class APIServer: Sendable {
     public func respond(
         _ request: HTTPRequest, _ writer: HTTPResponseWriter, as user: UserInfo? = nil
     ) async {
-        guard options.auditLog != nil else { return await serve(request, writer, as: user) }
-        await AuditAnnotations.current.withValue(AuditAnnotations()) {
-            await serve(request, writer, as: user)
+        guard let deadline = RequestDeadline(request.head) else {
+            return await serveAudited(request, writer, as: user, nil)
+        }
+        await deadline.enforce(on: writer) {
+            await self.serveAudited(request, writer, as: user, deadline)
         }
     }
 
-    private func serve(_ request: HTTPRequest, _ writer: HTTPResponseWriter, as given: UserInfo?)
-        async
-    {
+    private func serveAudited(
+        _ request: HTTPRequest, _ writer: HTTPResponseWriter, as user: UserInfo?,
+        _ deadline: RequestDeadline?
+    ) async {
+        guard options.auditLog != nil else {
+            return await serve(request, writer, as: user, deadline)
+        }
+        await AuditAnnotations.current.withValue(AuditAnnotations()) {
+            await serve(request, writer, as: user, deadline)
+        }
+    }
+
+    private func serve(
+        _ request: HTTPRequest, _ writer: HTTPResponseWriter, as given: UserInfo?,
+        _ deadline: RequestDeadline?
+    ) async {
         var request: HTTPRequest = request
         let started = MonotonicTime.now()
         let query = QueryParameters(request.head.query)
@@ -153,21 +168,17 @@ public final class APIServer: Sendable {
                 &request.head, as: given, info.action(query, kind), audit, &claim)
             // A stream needs a seat to start, but does not keep it. Nor does a history call, which
             // waits for its tenant's turn instead.
-            if let claim,
-                info.verb == "watch" || info.subresource == "log" || info.connection != nil
-                    || info.isHistoryCall
-            {
-                flowControl.release(claim)
-            }
+            if let claim, info.isStream || info.isHistoryCall { flowControl.release(claim) }
             turn = try await historyTurn(request, info, user)
             let identity = Identity(info: user)
             let touched: TouchedObjects? = audit?.touched
             if info.isBrief(kind), request.body.count <= Self.briefBodyBytesMax {
-                response = try await route(request, info, query, kind, identity, writer)
+                response = try await route(request, info, query, kind, identity, writer, deadline)
             } else {
                 response = try await withTaskExecutorPreference(offLoop()) {
                     () async throws(APIError) in
-                    try await self.route(request, info, query, kind, identity, writer, touched)
+                    try await self.route(
+                        request, info, query, kind, identity, writer, deadline, touched)
                 }
             }
             if audit?.record?.level == AuditPolicy.Level.requestResponse {
@@ -178,13 +189,18 @@ public final class APIServer: Sendable {
                 isLongList = true
             }
         } catch {
+            // Work that the deadline has cancelled fails in any way.
+            let error: APIError = deadline?.hasPassed == true ? RequestDeadline.error : error
             failure = error
-            if writer.hasStarted { writer.abort() } else { response = APIResponse(error) }
+            if deadline?.claim() != false {
+                if writer.hasStarted { writer.abort() } else { response = APIResponse(error) }
+            }
             if error.code >= 500 {
                 options.log.warning(
                     "\(request.head.method) \(request.head.path): \(error.code) \(error)")
             }
         }
+        if deadline?.claim() == false { (response, failure) = (nil, RequestDeadline.error) }
         if let claim {
             flowControl.release(claim)
             response?.headers.add("x-kubernetes-pf-flowschema-uid", claim.schemaUID)
@@ -208,13 +224,12 @@ public final class APIServer: Sendable {
     private func route(
         _ request: HTTPRequest, _ info: RequestInfo, _ query: QueryParameters,
         _ kind: ResourceKind?, _ identity: Identity, _ writer: HTTPResponseWriter,
-        _ touched: TouchedObjects? = nil
+        _ deadline: RequestDeadline?, _ touched: TouchedObjects? = nil
     ) async throws(APIError) -> APIResponse? {
         if request.isTooLarge { throw .tooLarge() }
-        if info.verb != "watch", info.subresource != "log", info.connection == nil {
-            try query.checkTimeout()
-        }
+        if !info.isStream { _ = try query.timeoutMilliseconds() }
         if let api: AggregatedAPI = try aggregatedAPI(for: info) {
+            guard deadline?.claim() != false else { throw RequestDeadline.error }
             return try await api.forward(request, info, as: identity.info, writer)
         }
         if !info.namespace.isEmpty, info.verb == "list" || info.verb == "watch" {
