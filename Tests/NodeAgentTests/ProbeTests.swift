@@ -109,4 +109,14 @@ import Testing
         #expect(finish(&driver, .startup, true).probes == [.liveness, .readiness])
         #expect(driver.status()["containerStatuses"]?[0]?["started"] == true)
     }
+
+    @Test func aRedirectThatIsNotFollowedSucceedsWithAWarning() {
+        var driver = Driver(pod(["readinessProbe": ["httpGet": ["port": 80]]]))
+        _ = driver.begin()
+        #expect(driver.started("c").probes == [.readiness])
+        let actions = driver.lifecycle.probeFinished(
+            "c", id: "c0", kind: .readiness, succeeded: true, output: "", warning: "redirect",
+            now: driver.now)
+        #expect(actions.events == ["ProbeWarning"] && driver.condition("Ready") == "True")
+    }
 }

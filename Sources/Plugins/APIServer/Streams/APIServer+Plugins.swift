@@ -2,6 +2,7 @@ public import HTTP
 import Identity
 import Objects
 import Streams
+import Views
 
 extension APIServer {
     /// Serves the server's own plugin process, which needs no credentials: connections to pods and

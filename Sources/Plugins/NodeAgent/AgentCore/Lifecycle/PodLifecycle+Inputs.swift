@@ -155,6 +155,11 @@ extension PodLifecycle {
         return [.event(event)] + stopping + advance(now: now)
     }
 
+    /// By the container's waiting reason, where the event's is not `Failed`.
+    private static let startEventReasons: [String: String] = [
+        "ErrImageNeverPull": "ErrImageNeverPull", "InvalidImageName": "InspectFailed",
+    ]
+
     public mutating func containerFailed(
         _ name: String, _ error: RuntimeError, now: MonotonicTime, wall: WallTime
     ) -> [PodAction] {
@@ -165,8 +170,8 @@ extension PodLifecycle {
         }
         let isPull: Bool = error.reason == "ErrImagePull"
         let text = isPull ? error.message : "Error: \(error.message)"
-        let event = PodAction.event(
-            PodEvent("Failed", text, container: name, isWarning: true))
+        let reason: String = Self.startEventReasons[error.reason] ?? "Failed"
+        let event = PodAction.event(PodEvent(reason, text, container: name, isWarning: true))
         if error.reason == "StartError" {
             // The container was made and its command could not be run: that is an end of it.
             records[index].hasRun = true
@@ -219,9 +224,10 @@ extension PodLifecycle {
         records[index].retryAt = now.advanced(milliseconds: delay)
     }
 
+    /// `warning` says what was odd about a success.
     public mutating func probeFinished(
         _ name: String, id: String, kind: Probe.Kind, succeeded: Bool, output: String,
-        now: MonotonicTime
+        warning: String? = nil, now: MonotonicTime
     ) -> [PodAction] {
         guard let index = index(name), records[index].runningID == id,
             var probe = records[index].probes[kind]
@@ -233,6 +239,10 @@ extension PodLifecycle {
             let text = "\(kind.rawValue) probe failed: \(output)"
             actions.append(
                 .event(PodEvent("Unhealthy", text, container: name, isWarning: true)))
+        } else if let warning {
+            let text = "\(kind.rawValue) probe warning: \(warning)"
+            actions.append(
+                .event(PodEvent("ProbeWarning", text, container: name, isWarning: true)))
         }
         if isNew, !records[index].isStopping {
             actions += decide(index, kind, succeeded, now)

@@ -22,6 +22,9 @@ extension PodLifecycle {
             allocated = pod.size
             if case .failed = resizing { resizing = .failed(message: "", retryAt: now) }
             if sandbox != .done, sandbox != .underWay { actuated = allocated }
+            if allocated != actuated {
+                actions.append(.event(PodEvent("ResizeStarted", "The pod is being resized")))
+            }
         }
         return actions + advance(now: now)
     }

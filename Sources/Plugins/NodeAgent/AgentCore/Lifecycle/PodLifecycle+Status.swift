@@ -171,16 +171,13 @@ extension PodLifecycle {
             initialized(phase), containersReady(phase),
         ]
         own.append(ready(own[2], old))
+        own.append(Condition(type: "PodScheduled", isTrue: true))
         own += passingConditions
         let ownTypes: [String] =
             own.map(\.type) + [
                 "PodResizePending", "PodResizeInProgress", "AllContainersRestarting",
             ]
         var result = old.filter { !ownTypes.contains($0["type"]?.stringValue ?? "") }
-        // Scheduled by name, without a scheduler.
-        if !result.contains(where: { $0["type"] == "PodScheduled" }) {
-            own.append(Condition(type: "PodScheduled", isTrue: true))
-        }
         for condition in own {
             let before = old.first { $0["type"]?.stringValue == condition.type }
             let value = condition.isTrue ? "True" : "False"

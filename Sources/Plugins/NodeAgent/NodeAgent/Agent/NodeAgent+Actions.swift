@@ -62,7 +62,7 @@ extension NodeAgent {
                     }
                     return lifecycle.probeFinished(
                         name, id: id, kind: kind, succeeded: outcome.succeeded,
-                        output: outcome.output, now: now)
+                        output: outcome.output, warning: outcome.warning, now: now)
                 }
             }
         }

@@ -17,6 +17,7 @@ struct ProbeRunner: Sendable {
         var output: String
         /// The runtime could not run the command, which says nothing about the container.
         var isError: Bool = false
+        var warning: String?
     }
 
     let runtime: any ContainerRuntime
@@ -175,7 +176,10 @@ struct ProbeRunner: Sendable {
                     redirects: redirects + 1)
             }
             switch code {
-            case .some(200..<400): return Outcome(succeeded: true, output: "")
+            case .some(200..<300): return Outcome(succeeded: true, output: "")
+            case .some(300..<400):
+                let warning: String = "Probe terminated redirects, Response body: " + line.body
+                return Outcome(succeeded: true, output: "", warning: warning)
             case .some(let code):
                 let text = "HTTP probe failed with statuscode: \(code)"
                 return Outcome(succeeded: false, output: text)
@@ -206,18 +210,23 @@ private final class StatusLine: Sendable {
         var code: Int?
         var isDone = false
         var location: String = ""
+        var body: String = ""
         var waiter: CheckedContinuation<Int?, Never>?
     }
     private let state = Locked(State())
 
     var location: String { state.withLock { $0.location } }
 
-    func finish(_ code: Int?, location: String = "") {
+    /// The part of a redirect's body that arrived together with its head.
+    var body: String { state.withLock { $0.body } }
+
+    func finish(_ code: Int?, location: String = "", body: String = "") {
         let waiter = state.withLock { state in
             guard !state.isDone else { return nil as CheckedContinuation<Int?, Never>? }
             state.isDone = true
             state.code = code
             state.location = location
+            state.body = body
             defer { state.waiter = nil }
             return state.waiter
         }
@@ -260,7 +269,9 @@ private final class StatusLineHandler: ChannelInboundHandler {
         guard let last = lines.dropLast().firstIndex(of: "") else { return }
         let header: Substring =
             lines[..<last].first { $0.lowercased().hasPrefix("location:") } ?? ""
-        line.finish(code, location: String(header.dropFirst(9).drop { $0 == " " }))
+        line.finish(
+            code, location: String(header.dropFirst(9).drop { $0 == " " }),
+            body: String(lines[(last + 1)...].joined(separator: "\n").prefix(1024)))
     }
 
     func channelInactive(context: ChannelHandlerContext) {
