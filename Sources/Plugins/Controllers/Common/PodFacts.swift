@@ -32,8 +32,28 @@ extension Object {
         return podReadySince.map(steps.corrected)?.adding(seconds: minReadySeconds)
     }
 
-    var podRestarts: Int64 {
-        (json.path("status", "containerStatuses")?.elements ?? [])
-            .reduce(0) { max($0, $1["restartCount"]?.intValue ?? 0) }
+    /// The highest restart count among the containers, and that among the sidecars.
+    var podRestarts: (main: Int64, sidecars: Int64) {
+        func most(_ statuses: [JSON]) -> Int64 {
+            statuses.reduce(0) { max($0, $1.count("restartCount")) }
+        }
+        let sidecars: [JSON?] = (spec["initContainers"]?.elements ?? [])
+            .filter { $0["restartPolicy"] == "Always" }.map { $0["name"] }
+        let inits: [JSON] = status["initContainerStatuses"]?.elements ?? []
+        return (
+            most(status["containerStatuses"]?.elements ?? []),
+            most(inits.filter { sidecars.contains($0["name"]) })
+        )
+    }
+
+    /// Sets one of the pod's conditions, as of its present generation.
+    mutating func setPodCondition(_ condition: Condition, now: WallTime) {
+        var changed: JSON = status
+        changed.setCondition(condition, now: now)
+        if var entry: JSON = changed.condition(condition.type) {
+            entry.setCount("observedGeneration", generation)
+            changed.setCondition(entry)
+        }
+        status = changed
     }
 }

@@ -35,7 +35,12 @@ struct RevisionHistory {
         // A StatefulSet's pods carry the whole name in a label.
         let prefix: Substring = owner.name.prefix(owner.kind == .statefulSet ? 52 : 242)
         var hash: String = TemplateHash.name(wanted, collisions: collisions)
-        while work.view.object(.controllerRevision, owner.namespace, "\(prefix)-\(hash)") != nil {
+        while let holder = work.view.object(
+            .controllerRevision, owner.namespace, "\(prefix)-\(hash)")
+        {
+            guard work.isDue(NameCollision.retryTime(after: holder, collisions: collisions)) else {
+                return nil
+            }
             collisions &+= 1
             hash = TemplateHash.name(wanted, collisions: collisions)
         }
@@ -64,12 +69,15 @@ struct RevisionHistory {
         revisions.first { $0.name == name }
     }
 
-    /// Deletes the oldest unused revisions beyond the limit.
+    /// Deletes the oldest unused revisions beyond the limit; a negative one keeps all. Old revisions
+    /// that are in use count towards the limit of a DaemonSet, but not of a StatefulSet.
     func prune(limit: Int64?, _ work: inout WorkloadPlan, isUsed: (Object) -> Bool) {
-        let unused: [Object] = revisions.filter { $0.name != latest.name && !isUsed($0) }
-        for revision in unused.dropLast(Int(clamping: max(0, limit ?? 10))) {
-            work.delete(revision)
-        }
+        let limit = Int(clamping: limit ?? 10)
+        guard limit >= 0 else { return }
+        let old: [Object] = revisions.filter { $0.name != latest.name }
+        let unused: [Object] = old.filter { !isUsed($0) }
+        let counted: Int = work.owner.kind == .daemonSet ? old.count : unused.count
+        for revision in unused.prefix(max(0, counted - limit)) { work.delete(revision) }
     }
 
     private static func number(_ revision: Object) -> Int64 {

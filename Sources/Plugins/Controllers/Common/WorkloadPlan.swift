@@ -145,8 +145,10 @@ struct WorkloadPlan {
 
     // MARK: Events and timers
 
-    mutating func record(_ kind: EventRecord.Kind, _ reason: String, _ message: String) {
-        plan.record(EventRecord(kind, reason, message, about: owner))
+    mutating func record(
+        _ kind: EventRecord.Kind, _ reason: String, _ message: String, about subject: Object? = nil
+    ) {
+        plan.record(EventRecord(kind, reason, message, about: subject ?? owner))
     }
 
     mutating func requeue(at time: WallTime) {

@@ -17,8 +17,12 @@ struct DaemonRollout {
         let surge: Int64 =
             isRolling ? Share.scaled(rolling.maxSurge ?? 0, of: total, roundingUp: true) : 0
         deleteSurplus(surges: surge > 0, &work)
-        var targets: [String] = roster.nodes { $0.placement == .wanted && $0.podCount == 0 }
+        var targets: [String] = roster.nodes { slot in
+            guard slot.placement == .wanted else { return false }
+            return surge > 0 ? slot.active.isEmpty && !slot.hasEnded : slot.podCount == 0
+        }
         if surge > 0 {
+            retireStranded(&work)
             // An old pod that is still terminating holds up nothing.
             let hash: String = roster.template.hash
             let busy: Int64 = countWanted { slot in
@@ -48,6 +52,17 @@ struct DaemonRollout {
         }
         for node in targets.prefix(work.allowedPods(existing: existing, wanted: targets.count)) {
             if work.create(.pod, roster.template.pod(on: node)) == nil { break }
+        }
+    }
+
+    /// An old pod behind a `NoSchedule` taint cannot be surged. It goes when the set can spare it.
+    private func retireStranded(_ work: inout WorkloadPlan) {
+        let served: Int64 = roster.count { $0.placement != nil && $0.isServed }
+        let spare: Int64 = served - countWanted { _ in true }
+        for node in outdated(spare: spare, among: { $0.placement == .tolerated }) {
+            for pod in roster.pods(on: node, in: work.view) where pod.podIsActive {
+                work.delete(pod)
+            }
         }
     }
 
@@ -95,14 +110,16 @@ struct DaemonRollout {
     }
 
     func status(of set: Object) -> AppsV1.DaemonSetStatus {
-        let occupied: Int64 = roster.count { $0.placement != nil && !$0.active.isEmpty }
+        let occupied: Int64 = roster.count { $0.placement != nil && $0.podCount > 0 }
         var status = AppsV1.DaemonSetStatus(set.status)
         status.observedGeneration = set.generation
         status.desiredNumberScheduled = countWanted { _ in true }
-        status.currentNumberScheduled = countWanted { !$0.active.isEmpty }
+        status.currentNumberScheduled = countWanted { $0.podCount > 0 }
         status.numberMisscheduled = occupied - status.currentNumberScheduled
         status.numberReady = countWanted { $0.active.first?.isReady == true }
-        status.updatedNumberScheduled = countWanted { $0.active.first?.isUpdated == true }
+        status.updatedNumberScheduled = countWanted {
+            $0.active.first?.isUpdated ?? ($0.revisions.first == roster.template.hash)
+        }
         status.numberAvailable = countWanted { $0.isServed }
         status.numberUnavailable = status.desiredNumberScheduled - status.numberAvailable
         return status

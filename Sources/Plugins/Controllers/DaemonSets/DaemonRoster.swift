@@ -20,6 +20,7 @@ struct DaemonRoster {
         /// Nil if the node does not exist.
         let placement: DaemonTemplate.Placement?
         /// The revision label of each pod, including those that are terminating or have ended.
+        /// A pod that has ended and only waits for a finalizer counts nowhere.
         let revisions: [String?]
         /// In the order of `pods(on:in:)`.
         let active: [Pod]
@@ -89,7 +90,9 @@ struct DaemonRoster {
     private mutating func examine(
         _ name: String, _ node: DaemonTemplate.Node?, _ work: WorkloadPlan
     ) -> Slot {
-        let all: [Object] = pods(on: name, in: work.view)
+        let all: [Object] = pods(on: name, in: work.view).filter {
+            !($0.podHasEnded && $0.isBeingDeleted)
+        }
         let seconds: Int64 = AppsV1.DaemonSet(set).spec.minReadySeconds
         var active: [Pod] = []
         for pod in all where pod.podIsActive {

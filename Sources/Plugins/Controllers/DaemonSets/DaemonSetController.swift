@@ -125,7 +125,12 @@ struct DaemonSetController: Reconciler {
         backoffs[key, default: [:]][pod.podNode] = backoff
         let wait: Int64 = backoff.due.microseconds - work.steadyNow.microseconds
         let due = WallTime(microseconds: work.now.microseconds + wait)
-        guard work.isDue(due), work.delete(pod), pod.podPhase == "Failed" else { return }
-        work.record(.warning, "FailedDaemonPod", "Pod \(pod.name) failed on node \(pod.podNode)")
+        guard work.isDue(due), work.delete(pod) else { return }
+        let place: String = "on node \(pod.podNode)"
+        if pod.podPhase == "Failed" {
+            work.record(.warning, "FailedDaemonPod", "Pod \(pod.name) failed \(place)")
+        } else {
+            work.record(.normal, "SucceededDaemonPod", "Pod \(pod.name) ended \(place)")
+        }
     }
 }

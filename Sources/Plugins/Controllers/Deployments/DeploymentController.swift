@@ -34,9 +34,11 @@ public struct DeploymentController: Reconciler {
             // Recreate waits until the last old pod is gone.
             guard change.isDeletion, let owner = change.old?.controllerOwner,
                 owner.kind == "ReplicaSet",
-                let set = view.object(.replicaSet, change.reference.namespace, owner.name)
+                let set = view.object(.replicaSet, change.reference.namespace, owner.name),
+                let deployment: Object = view.controller(of: set), deployment.kind == .deployment,
+                deployment.spec.path("strategy", "type") == "Recreate"
             else { return }
-            markOwner(of: set, in: view, &dirty)
+            dirty.mark(deployment)
         default: break
         }
     }

@@ -17,6 +17,7 @@ enum DeploymentKeys {
     static let available = "MinimumReplicasAvailable"
     static let unavailable = "MinimumReplicasUnavailable"
     static let created = "NewReplicaSetCreated"
+    static let createFailed = "ReplicaSetCreateError"
     static let found = "FoundNewReplicaSet"
     static let updated = "ReplicaSetUpdated"
     static let complete = "NewReplicaSetAvailable"

@@ -36,7 +36,12 @@ extension Rollout {
         let hash = TemplateHash.name(TemplateHash.normalized(template), collisions: collisions)
         // Names end at 253 bytes.
         let name = String(deployment.name.prefix(252 - hash.count)) + "-" + hash
-        if context.view.object(.replicaSet, deployment.namespace, name) != nil {
+        if let holder: Object = context.view.object(.replicaSet, deployment.namespace, name) {
+            let due: WallTime = NameCollision.retryTime(after: holder, collisions: collisions ?? 0)
+            guard due <= now else {
+                plan.requeue(at: due, now: now)
+                return false
+            }
             // Another template or another owner has the name: hash again, differently.
             let next = Int32(clamping: collisions ?? 0).saturatingAdd(1)
             changed.json.set(.integer(Int64(next)), at: "status", "collisionCount")
@@ -53,10 +58,10 @@ extension Rollout {
         } catch {
             let text = "Failed to create new replica set \"\(name)\": \(error.message)"
             if progressDeadline != nil {
-                setProgressing("False", "FailedCreate", text)
+                setProgressing("False", DeploymentKeys.createFailed, text)
             }
             plan.record(
-                EventRecord(.warning, "ReplicaSetCreateError", text, about: deployment))
+                EventRecord(.warning, DeploymentKeys.createFailed, text, about: deployment))
             plan.fail(text)
             return false
         }

@@ -65,14 +65,18 @@ struct DisruptionController: Reconciler {
         var disrupted = JSONObject()
         var healthy: Int64 = 0
         for pod in pods where pod.podIsActive {
-            if let time: WallTime = announced.time(pod.name),
-                time >= pod.creationTimestamp ?? time,
-                !work.hasPassed(seconds: Self.timeoutSeconds, since: time)
-            {
-                disrupted[pod.name] = announced[pod.name]
-            } else if pod.podIsReady {
-                healthy += 1
+            if let time: WallTime = announced.time(pod.name), time >= pod.creationTimestamp ?? time {
+                guard work.hasPassed(seconds: Self.timeoutSeconds, since: time) else {
+                    disrupted[pod.name] = announced[pod.name]
+                    continue
+                }
+                let message: String = "Budget \(work.owner.name) expected the pod's deletion"
+                work.record(.warning, "NotDeleted", message, about: pod)
             }
+            if pod.podIsReady { healthy += 1 }
+        }
+        if pods.isEmpty, status.observedGeneration != work.owner.generation || status.expectedPods > 0 {
+            work.record(.normal, "NoPods", "The selector matches no pods")
         }
         status.observedGeneration = work.owner.generation
         status.disruptedPods = disrupted

@@ -24,12 +24,12 @@ struct StaleDisruptionCleaner: Reconciler {
             guard let since: WallTime = announcement(work.owner),
                 work.hasPassed(seconds: DisruptionController.timeoutSeconds, since: since)
             else { return nil }
-            var status: JSON = work.owner.status
+            var pod: Object = work.owner
             let cleared = Condition(
                 type: Self.type, status: "False", reason: "NotDeleted",
                 message: "The pod was not deleted")
-            status.setCondition(cleared, now: work.now)
-            return status
+            pod.setPodCondition(cleared, now: work.now)
+            return pod.status
         }
     }
 

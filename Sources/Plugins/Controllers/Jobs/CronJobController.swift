@@ -12,6 +12,7 @@ import Views
 struct CronJobController: Reconciler {
     /// Timers are monotonic, so a step of the wall clock is noticed only on waking.
     private static let sleepSecondsMax: Int64 = 300
+    private static let missedMax: Int = 100
 
     let component: String = "cronjob-controller"
     /// The latest scheduled time of each CronJob that was reported as not started.
@@ -36,6 +37,9 @@ struct CronJobController: Reconciler {
             var status = BatchV1.CronJobStatus(work.owner.status)
             let jobs: [Object] = work.view.controlled(.job, by: work.owner)
             let listed: Set<String> = Set(status.active.map(\.uid))
+            for entry in status.active where work.view.entry(uid: entry.uid) == nil {
+                work.record(.normal, "MissingJob", "The active job \(entry.name) is gone")
+            }
             for job in jobs {
                 guard let result: BatchV1.JobCondition = job.jobResult else { continue }
                 if listed.contains(job.uid) {
@@ -64,10 +68,11 @@ struct CronJobController: Reconciler {
         _ active: inout [Object], _ work: inout WorkloadPlan
     ) {
         guard let timetable = CronTimetable(spec.schedule, zone: spec.timeZone) else {
-            let zone: String = spec.timeZone ?? "UTC"
+            if let zone: String = spec.timeZone, CronTimeZone(zone) == nil {
+                return work.record(.warning, "UnknownTimeZone", "No time zone is named '\(zone)'")
+            }
             return work.record(
-                .warning, "UnparseableSchedule",
-                "The schedule '\(spec.schedule)' or the time zone '\(zone)' is invalid")
+                .warning, "UnparseableSchedule", "The schedule '\(spec.schedule)' is invalid")
         }
         let start: WallTime = status.lastScheduleTime ?? work.owner.creationTimestamp ?? work.now
         let due: WallTime? = timetable.latest(after: start, now: work.now)
@@ -89,10 +94,19 @@ struct CronJobController: Reconciler {
             // The old jobs go first, which frees their quota.
             if spec.concurrencyPolicy == "Replace" {
                 let running: [Object] = active.filter { !$0.isBeingDeleted }
-                for job in running { work.delete(job) }
+                for job in running where work.delete(job) {
+                    active.removeAll { $0.uid == job.uid }
+                }
                 guard running.isEmpty else { return }
             }
             guard let job: Object = work.create(.job, new.json) else { return }
+            if spec.startingDeadlineSeconds == nil,
+                timetable.isDue(moreThan: Self.missedMax, after: start, now: work.now)
+            {
+                work.record(
+                    .warning, "TooManyMissedTimes",
+                    "More than \(Self.missedMax) starts were missed; only the latest is made up")
+            }
             active.append(job)
             status.lastScheduleTime = due
         }
@@ -110,9 +124,8 @@ struct CronJobController: Reconciler {
     {
         guard let limit else { return }
         var finished: [Object] = jobs.filter { $0.jobResult?.type == type && !$0.isBeingDeleted }
-        finished.sort {
-            ($0.creationTimestamp?.seconds ?? 0) < ($1.creationTimestamp?.seconds ?? 0)
-        }
+        func start(_ job: Object) -> Int64 { job.status.time("startTime")?.seconds ?? .max }
+        finished.sort { start($0) < start($1) }
         for job in finished.dropLast(Int(clamping: max(0, limit))) { work.delete(job) }
     }
 

@@ -19,6 +19,16 @@ package struct CronTimetable {
 
     package func next(after time: WallTime) -> WallTime? { schedule.next(after: time, in: zone) }
 
+    /// Whether `(start, now]` has more than `count` due times.
+    func isDue(moreThan count: Int, after start: WallTime, now: WallTime) -> Bool {
+        var time: WallTime = start
+        for _ in 0...count {
+            guard let later: WallTime = next(after: time), later <= now else { return false }
+            time = later
+        }
+        return true
+    }
+
     /// The last due time in `(start, now]`, found without visiting each missed one.
     package func latest(after start: WallTime, now: WallTime) -> WallTime? {
         guard var found: WallTime = next(after: start), found <= now else { return nil }

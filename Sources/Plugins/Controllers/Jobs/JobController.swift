@@ -9,15 +9,24 @@ import Views
 /// Runs a Job's pods until a verdict is reached, stops the rest, and then finishes the Job.
 struct JobController: Reconciler {
     let component: String = "job-controller"
+    /// By the Job's UID.
+    private var backoffs: [String: JobBackoff] = [:]
 
     var observedKinds: [ResourceKind]? { [.job, .pod, .namespace] }
 
     var indexes: [ResourceKind: [ObjectIndex]] { ClusterView.adoptionIndexes(.job) }
 
-    func observe(
+    mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
-        if change.kind == .job { dirty.mark(change.reference) }
+        if change.kind == .job {
+            dirty.mark(change.reference)
+            if let old: Object = change.old, !backoffs.isEmpty,
+                old.uid != change.new?.uid || change.new?.jobResult != nil
+            {
+                backoffs[old.uid] = nil
+            }
+        }
         if change.kind == .pod { dirty.markOwners(.job, of: change, in: view) }
         if change.kind == .namespace, change.new?.isBeingDeleted == true,
             change.old?.isBeingDeleted != true
@@ -26,7 +35,7 @@ struct JobController: Reconciler {
         }
     }
 
-    func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+    mutating func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         WorkloadPlan.make(key, &context) { work in
             let job: Object = work.owner
             guard job.jobResult == nil, !job.jobIsManagedElsewhere, !job.isBeingDeleted,
@@ -36,7 +45,7 @@ struct JobController: Reconciler {
         }
     }
 
-    private func advance(_ pods: [Object], _ work: inout WorkloadPlan) -> BatchV1.JobStatus {
+    private mutating func advance(_ pods: [Object], _ work: inout WorkloadPlan) -> BatchV1.JobStatus {
         let job = BatchV1.Job(work.owner)
         let verdict = work.owner.jobCondition([JobVerdict.failure, JobVerdict.success])
         // No replacement can be created there, so no failed pod may wait for one.
@@ -58,7 +67,10 @@ struct JobController: Reconciler {
             if let new = JobVerdict.decide(ledger, active: workers.active, isOverdue: isOverdue) {
                 setCondition(new, &status, now: work.now)
             } else {
-                workers.scale(&work)
+                var backoff: JobBackoff = backoffs[work.owner.uid] ?? JobBackoff()
+                backoff.note(pods, lost: ledger.lost)
+                backoffs[work.owner.uid] = backoff.isEmpty ? nil : backoff
+                workers.scale(backoffEnd: backoff.end(work.view.clockSteps), &work)
             }
         }
         status.active = Int64(workers.active.count)
@@ -92,6 +104,10 @@ struct JobController: Reconciler {
         setCondition(result, &status, now: work.now)
         if isSuccess {
             status.completionTime = work.now
+            if let wanted = BatchV1.Job(work.owner).spec.completions, status.succeeded > wanted {
+                let message: String = "\(status.succeeded) pods succeeded, not \(wanted)"
+                work.record(.warning, "TooManySucceededPods", message)
+            }
             work.record(.normal, "Completed", "Job completed")
         } else {
             work.record(.warning, verdict.reason, verdict.message)

@@ -40,8 +40,11 @@ extension Object {
     /// When the last container exited, or the closest known time before that.
     var podFinishTime: WallTime {
         let exits: [WallTime] = podContainerStatuses.compactMap { $0.state.terminated.finishedAt }
-        let unready: WallTime? = status.condition("Ready")?.time("lastTransitionTime")
-        return exits.max() ?? unready ?? creationTimestamp ?? WallTime(seconds: 0)
+        let unready: WallTime? =
+            podIsReady ? nil : status.condition("Ready")?.time("lastTransitionTime")
+        let grace: Int64 = max(0, deletionGracePeriodSeconds ?? 0)
+        return exits.max() ?? unready ?? deletionTimestamp?.adding(seconds: -grace)
+            ?? creationTimestamp ?? WallTime(seconds: 0)
     }
 
     /// A count in an annotation, which users can edit.

@@ -40,6 +40,8 @@ struct JobLedger {
     private(set) var retries: [Int64: PodFailure] = [:]
     /// A failure that matches a `FailJob` rule.
     private(set) var fatal: PodFailure?
+    /// Terminating pods that are newly counted as failed.
+    private(set) var lost: [Object] = []
     private let tracked: Set<String>
     /// Pods that have nothing to add to the stored status.
     private var releasable: [Object] = []
@@ -75,6 +77,7 @@ struct JobLedger {
                 found.append(PodFailure(pod, policy: spec.podFailurePolicy))
             }
         }
+        lost = found.map(\.pod).filter(\.podIsTerminating)
         fatal = found.first { $0.action == "FailJob" }
         if let limit: Int64 = spec.backoffLimitPerIndex {
             judgeIndexes(found, pods: candidates, limit: limit)

@@ -8,7 +8,6 @@ import Views
 /// Starts and stops the pods of a Job.
 struct JobWorkers {
     private let ledger: JobLedger
-    private let pods: [Object]
     /// These two include the effect of the plan.
     private(set) var active: [Object]
     private(set) var terminating: [Object]
@@ -17,7 +16,6 @@ struct JobWorkers {
 
     init(_ ledger: JobLedger, pods: [Object]) {
         self.ledger = ledger
-        self.pods = pods
         active = pods.filter(\.podIsActive)
         terminating = pods.filter(\.podIsTerminating)
     }
@@ -32,7 +30,8 @@ struct JobWorkers {
         active.removeAll { stopped.contains($0.uid) }
     }
 
-    mutating func scale(_ work: inout WorkloadPlan) {
+    /// No pod starts before `backoffEnd`, unless each index has a back-off of its own.
+    mutating func scale(backoffEnd: WallTime, _ work: inout WorkloadPlan) {
         var wanted: Int64 = spec.suspend == true ? 0 : spec.parallelism ?? 1
         if let completions: Int64 = spec.completions {
             wanted = min(wanted, completions.saturatingSubtract(ledger.succeeded))
@@ -44,7 +43,7 @@ struct JobWorkers {
         stop(surplus(target: target, now: work.now), countsAsFailure: false, &work)
         let occupying: [Object] = spec.waitsForTermination ? active + terminating : active
         guard occupying.count < target,
-            spec.backoffLimitPerIndex != nil || work.isDue(backoffEnd(work.view.clockSteps))
+            spec.backoffLimitPerIndex != nil || work.isDue(backoffEnd)
         else { return }
         let count: Int = work.allowedPods(
             existing: active.count + terminating.count, wanted: target - occupying.count)
@@ -77,22 +76,6 @@ struct JobWorkers {
         }
     }
 
-    /// Derived from the pods that failed since the last success, so a new leader knows it too.
-    private func backoffEnd(_ steps: ClockSteps) -> WallTime {
-        let never = WallTime(seconds: 0)
-        let failed: [Object] = pods.filter { $0.podPhase == "Failed" && !$0.isBeingDeleted }
-        guard !failed.isEmpty else { return never }
-        let success: WallTime =
-            pods.filter { $0.podPhase == "Succeeded" }.map(\.podFinishTime).max() ?? never
-        let times: [WallTime] = failed.map(\.podFinishTime).filter { $0 > success }
-        let last: WallTime? = times.map(steps.corrected).max()
-        return last?.adding(seconds: Self.backoff(failures: Int64(times.count))) ?? never
-    }
-
-    private static func backoff(failures: Int64) -> Int64 {
-        min(600, Int64(5) << min(failures, 7))
-    }
-
     private func nextIndexes(
         _ count: Int, occupying: [Object], _ work: inout WorkloadPlan
     ) -> [Int64?] {
@@ -105,7 +88,7 @@ struct JobWorkers {
             guard index < spec.completions ?? 0 else { break }
             // An index keeps its place while it backs off, which bounds the failed pods held.
             if let failure: PodFailure = ledger.retries[index] {
-                let delay: Int64 = Self.backoff(failures: failure.counted + failure.ignored)
+                let delay: Int64 = JobBackoff.seconds(failures: failure.counted + failure.ignored)
                 if !work.hasPassed(seconds: delay, since: failure.pod.podFinishTime) { continue }
             }
             result.append(index)

@@ -91,8 +91,9 @@ public struct PodCollector: Reconciler {
         if !pod.podHasEnded {
             var status = pod.status
             status["phase"] = "Failed"
-            if let condition { status.setCondition(condition, now: context.now) }
+            status.setCount("observedGeneration", pod.generation)
             doomed.status = status
+            if let condition { doomed.setPodCondition(condition, now: context.now) }
         }
         if pod.deletionGracePeriodSeconds == 0, !pod.finalizers.isEmpty {
             return plan.update(pod, to: doomed.json)

@@ -78,12 +78,10 @@ public struct TaintEvictionController: Reconciler {
                 .normal, "TaintManagerEviction",
                 "Marking for deletion Pod \(pod.namespace)/\(pod.name)", about: pod))
         var doomed = pod
-        var status = pod.status
-        status.setCondition(
+        doomed.setPodCondition(
             Condition(
                 type: "DisruptionTarget", status: "True", reason: "DeletionByTaintManager",
                 message: "Taint manager: deleting due to NoExecute taint"), now: context.now)
-        doomed.status = status
         plan.delete(doomed, now: context.now)
         return plan
     }

@@ -12,7 +12,7 @@ struct DeletionOrder {
         let isReady: Bool
         let cost: Int64
         let readySince: WallTime?
-        let restarts: Int64
+        let restarts: (main: Int64, sidecars: Int64)
         let created: WallTime
 
         init(_ pod: Object) {
@@ -34,9 +34,9 @@ struct DeletionOrder {
 
     /// - Parameter related: active pods of every ReplicaSet of the same owner.
     func positions(of pods: [Rank], related: [Rank]) -> [Int] {
-        var readyOnNode: [String: Int] = [:]
-        for pod in related where pod.isReady { readyOnNode[pod.node, default: 0] += 1 }
-        let siblings: [Int] = pods.map { readyOnNode[$0.node] ?? 0 }
+        var onNode: [String: Int] = [:]
+        for pod in related { onNode[pod.node, default: 0] += 1 }
+        let siblings: [Int] = pods.map { onNode[$0.node] ?? 0 }
         return pods.indices.sorted {
             goesBefore(pods[$0], pods[$1], extraSiblings: siblings[$0] - siblings[$1])
         }

@@ -92,10 +92,12 @@ public struct ReplicaSetController: Reconciler {
         let known: PodCensus? = census(of: set, context.view).flatMap {
             $0.allMatch(selector) ? $0 : nil
         }
+        let controlled: [Object] = known == nil ? context.view.controlled(.pod, by: set) : []
+        // A pod that has ended or is terminating keeps the owner that it has.
         let claims = Claims(
             owner: set, selector: selector,
-            controlled: known == nil ? context.view.controlled(.pod, by: set) : [],
-            orphans: context.view.orphans(.pod, selectedBy: set))
+            controlled: controlled.filter { $0.podIsActive || selector.matches($0) },
+            orphans: context.view.orphans(.pod, selectedBy: set).filter(\.podIsActive))
         var pods: PodCensus = known ?? PodCensus()
         for pod in claims.owned { pods.add(PodCensus.Entry(pod)) }
         var failure: Condition?

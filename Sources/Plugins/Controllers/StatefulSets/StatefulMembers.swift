@@ -105,8 +105,8 @@ struct StatefulMembers {
                 if assign(claim, to: owner, from: [set.uid, pod.uid], &work) { isSettled = false }
             }
         }
-        if !deletesClaimsWithSet {
-            // These include the claims of ordinals that were scaled down earlier.
+        if isSettled, !deletesClaimsWithSet {
+            // These are the claims of ordinals that were scaled down earlier.
             for claim in work.view.controlled(.persistentVolumeClaim, by: set) {
                 if assign(claim, to: nil, from: [set.uid], &work) { isSettled = false }
             }
@@ -114,17 +114,31 @@ struct StatefulMembers {
         return isSettled
     }
 
-    /// Returns whether the claim has to change. A claim with another controller is left alone.
+    /// Returns whether the claim has to change. A claim with another controller gets no owner.
     private func assign(
         _ claim: Object, to owner: Object?, from uids: [String], _ work: inout WorkloadPlan
     ) -> Bool {
-        let others: [OwnerReference] = claim.ownerReferences.filter { !uids.contains($0.uid) }
-        guard claim.controllerOwner?.uid != owner?.uid, !others.contains(where: \.isController)
-        else { return false }
+        let stored: [OwnerReference] = claim.ownerReferences
+        var wanted: [OwnerReference] = stored.filter { !uids.contains($0.uid) }
+        if owner != nil, let other: OwnerReference = wanted.first(where: \.isController) {
+            if other.kind != "Pod" { reportConflict(claim, other, &work) }
+        } else if let owner {
+            let own: OwnerReference? = stored.first { $0.uid == owner.uid && $0.isController }
+            wanted.append(own ?? OwnerReference(controller: owner))
+        }
+        guard Set(wanted) != Set(stored) else { return false }
         var changed: Object = claim
-        changed.ownerReferences = others
-        if let owner { changed.ownerReferences.append(OwnerReference(controller: owner)) }
+        changed.ownerReferences = wanted
         work.update(claim, to: changed.json)
         return true
+    }
+
+    private func reportConflict(
+        _ claim: Object, _ other: OwnerReference, _ work: inout WorkloadPlan
+    ) {
+        work.record(
+            .warning, "ConflictingController",
+            "The retention policy does not apply to claim \(claim.name), which \(other.kind) "
+                + "\(other.name) controls")
     }
 }

@@ -61,8 +61,12 @@ struct StatefulRollout {
     }
 
     private func repair(_ work: inout WorkloadPlan) {
+        // In an ordered set, a failed pod keeps its logs until its replacement can be created.
+        let turn: Int64? =
+            isOrdered ? members.ordinals.first { !available.contains(pods[$0]?.uid ?? "") } : nil
         for (ordinal, pod) in ascending where !pod.isBeingDeleted {
             if pod.podHasEnded {
+                guard turn == nil || turn == ordinal else { continue }
                 // A node may reject every replacement at once.
                 let created: WallTime = pod.creationTimestamp ?? WallTime(seconds: 0)
                 if work.hasPassed(seconds: 2, since: created) { work.delete(pod) }

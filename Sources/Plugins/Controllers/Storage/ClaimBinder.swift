@@ -10,6 +10,7 @@ import Views
 /// Binds a claim and a volume in one commit, or hands the claim to its provisioner.
 struct ClaimBinder: Reconciler {
     private static let completed: String = "pv.kubernetes.io/bind-completed"
+    private static let sizeBeforeResize: String = "volume.alpha.kubernetes.io/pre-resize-capacity"
     /// Claims by their volume's name; those without one are under the empty key.
     static let byVolume: ObjectIndex = ObjectIndex { cached in
         cached.object.map { [CoreV1.PersistentVolumeClaim($0).spec.volumeName] } ?? []
@@ -62,8 +63,12 @@ struct ClaimBinder: Reconciler {
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         guard let claim: Object = context.view[key] else { return Plan() }
         let name: String = CoreV1.PersistentVolumeClaim(claim).spec.volumeName
-        if name.isEmpty { return claim.isBeingDeleted ? Plan() : find(for: claim, context.view) }
         let wasBound: Bool = claim.annotation(Self.completed) != nil
+        if name.isEmpty {
+            // Another volume would pass off empty storage as the claim's data.
+            if wasBound { return lose(claim, "ClaimLost", "The claim no longer names its volume") }
+            return claim.isBeingDeleted ? Plan() : find(for: claim, context.view)
+        }
         guard let volume: Object = context.view.object(.persistentVolume, "", name) else {
             return wasBound ? lose(claim, "ClaimLost", "The volume \(name) is gone") : Plan()
         }
@@ -90,8 +95,7 @@ struct ClaimBinder: Reconciler {
                 return bind(claim, to: volume)
             }
         } else if claim.annotation(VolumeRules.selectedNode) == nil {
-            return report(
-                claim, .normal, "WaitForFirstConsumer", "Waiting for a pod that uses the claim")
+            return awaitConsumer(of: claim, view)
         }
         var plan = Plan()
         var changed = CoreV1.PersistentVolumeClaim(claim)
@@ -119,6 +123,16 @@ struct ClaimBinder: Reconciler {
         return plan
     }
 
+    private func awaitConsumer(of claim: Object, _ view: ClusterView) -> Plan {
+        let users: [Object] = ClaimProtection.users(of: claim, in: view)
+        guard let pod: Object = users.first(where: { $0.podIsActive && $0.podNode.isEmpty }) else {
+            return report(
+                claim, .normal, "WaitForFirstConsumer", "Waiting for a pod that uses the claim")
+        }
+        return report(
+            claim, .normal, "WaitForPodScheduled", "Waiting for pod \(pod.name) to get a node")
+    }
+
     private func bind(_ claim: Object, to volume: Object) -> Plan {
         var taken = CoreV1.PersistentVolume(VolumeRules.reserving(volume, for: claim))
         taken.enter("Bound")
@@ -133,6 +147,12 @@ struct ClaimBinder: Reconciler {
         if bound.status.phase != "Bound" {
             bound.status.phase = "Bound"
             bound.status.capacity = taken.spec.capacity
+            // The file system has yet to grow into the volume.
+            if let size: String = volume.annotation(Self.sizeBeforeResize),
+                Quantity(JSON.string(size)) != nil
+            {
+                bound.status.capacity["storage"] = .string(size)
+            }
             bound.status.currentVolumeAttributesClassName = taken.spec.volumeAttributesClassName
         }
         var plan = Plan()
@@ -149,6 +169,7 @@ struct ClaimBinder: Reconciler {
         lost.status.phase = "Lost"
         lost.status.accessModes = []
         lost.status.capacity = JSONObject()
+        lost.status.currentVolumeAttributesClassName = nil
         var plan: Plan = report(claim, .warning, reason, message)
         plan.update(claim, to: lost.json)
         return plan
