@@ -123,7 +123,9 @@ struct CompatibilityTests {
         func service(udp: JSON) -> JSON {
             let first: JSON = ["name": "t", "port": 53, "nodePort": 30053]
             let second: JSON = ["name": "u", "port": udp, "protocol": "UDP", "nodePort": 30053]
-            return ["metadata": ["name": "s"], "spec": ["type": "NodePort", "ports": [first, second]]]
+            return [
+                "metadata": ["name": "s"], "spec": ["type": "NodePort", "ports": [first, second]],
+            ]
         }
         let refusal = await cluster.ask("POST", base + "services", service(udp: 54))
         #expect(refusal.status == 422 && refusal.message.contains("already allocated"))

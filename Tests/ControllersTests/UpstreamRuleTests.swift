@@ -8,7 +8,8 @@ import Views
 
 /// Rules of Kubernetes' controllers that only uncommon situations show.
 struct UpstreamRuleTests {
-    private var cluster = TestCluster.workloads(adding: StorageControllers.reconcilers(localStorage: false))
+    private var cluster = TestCluster.workloads(
+        adding: StorageControllers.reconcilers(localStorage: false))
 
     private func count(_ reason: String) -> Int {
         cluster.events.count { $0.hasPrefix(reason + " ") }
@@ -95,7 +96,9 @@ struct UpstreamRuleTests {
     }
 
     @Test mutating func aCronJobReportsMissedStartsAndLostJobs() throws {
-        let spec: JSON = ["schedule": "* * * * *", "jobTemplate": ["spec": Samples.job([:])["spec"] ?? [:]]]
+        let spec: JSON = [
+            "schedule": "* * * * *", "jobTemplate": ["spec": Samples.job([:])["spec"] ?? [:]],
+        ]
         cluster.create(.cronJob, ["metadata": ["name": "cron"], "spec": spec])
         cluster.now = cluster.now.adding(seconds: 101 * 60)
         cluster.settle()
@@ -122,7 +125,9 @@ struct UpstreamRuleTests {
     }
 
     @Test mutating func aBoundClaimWithoutAVolumeNameIsLost() {
-        let metadata: JSON = ["name": "c", "annotations": ["pv.kubernetes.io/bind-completed": "yes"]]
+        let metadata: JSON = [
+            "name": "c", "annotations": ["pv.kubernetes.io/bind-completed": "yes"],
+        ]
         let spec: JSON = [
             "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
         ]

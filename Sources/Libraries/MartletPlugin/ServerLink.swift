@@ -68,12 +68,31 @@ package struct ServerLink: Sendable {
     package func podMetrics(namespace: String, labelSelector: String) async throws -> JSON {
         let escaped: String = PercentCoding.encode(labelSelector)
         let path: String = "/apis/metrics.k8s.io/v1beta1/namespaces/\(namespace)/pods"
-        let response: HTTPClientResponse = try await socket.connection()
-            .request(HTTPClientRequest(target: path + "?labelSelector=" + escaped))
-        let body: JSON = try JSON.parse(response.body)
+        let response = try await call("GET", path + "?labelSelector=" + escaped)
         guard response.status == 200 else {
-            throw HTTPError(.refused, body["message"]?.stringValue ?? "status \(response.status)")
+            let message: String? = response.body["message"]?.stringValue
+            throw HTTPError(.refused, message ?? "status \(response.status)")
         }
-        return body
+        return response.body
+    }
+
+    /// Sends a request to an aggregated API. A response that is not JSON has the body `null`.
+    /// With `needsOnlyMetadata`, the server may reduce the items of a list to their metadata.
+    package func call(
+        _ method: String, _ target: String, body: JSON? = nil, needsOnlyMetadata: Bool = false
+    ) async throws -> (status: Int, body: JSON) {
+        let partial: String = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,"
+        var headers: HTTPHeaders = [
+            "accept": (needsOnlyMetadata ? partial : "") + "application/json"
+        ]
+        if body != nil {
+            let type: String = method == "PATCH" ? "merge-patch+json" : "json"
+            headers.add("content-type", "application/" + type)
+        }
+        let request = HTTPClientRequest(method: method, target: target, headers: headers)
+        let response: HTTPClientResponse = try await withTimeout(milliseconds: 30_000) {
+            try await socket.connection().request(request, body: body?.bytes() ?? [])
+        }
+        return (response.status, (try? JSON.parse(response.body)) ?? .null)
     }
 }

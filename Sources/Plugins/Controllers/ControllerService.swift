@@ -24,6 +24,9 @@ public struct ControllerService: Sendable {
         public var servesLoadBalancers: Bool = false
         /// Without it, autoscalers report that they have no metrics.
         public var podMetrics: PodMetricsSource?
+        /// Without it, there are no custom or external metrics, and the garbage collector leaves
+        /// aggregated objects alone.
+        public var aggregated: AggregatedClient?
         /// Whether the default StorageClass and its provisioner exist.
         public var providesLocalStorage: Bool = false
         public var leaseSeconds: Int64 = 3
@@ -62,9 +65,16 @@ public struct ControllerService: Sendable {
     }
 
     package var allReconcilers: [any Reconciler] {
-        Self.reconcilers(rootCertificatePEM: configuration.rootCertificatePEM)
-            + configuredReconcilers + identityReconcilers
-            + StorageControllers.reconcilers(localStorage: configuration.providesLocalStorage)
+        let aggregated = AggregatedObjects()
+        var all: [any Reconciler] = Self.reconcilers(
+            rootCertificatePEM: configuration.rootCertificatePEM,
+            aggregated: configuration.aggregated == nil ? nil : aggregated)
+        if let client: AggregatedClient = configuration.aggregated {
+            all.append(AggregatedCollector(aggregated, client: client, store: store))
+        }
+        all += configuredReconcilers + identityReconcilers
+        all += StorageControllers.reconcilers(localStorage: configuration.providesLocalStorage)
+        return all.map { LoopBrake($0) }
     }
 
     private var identityReconcilers: [any Reconciler] {
@@ -79,8 +89,8 @@ public struct ControllerService: Sendable {
     }
 
     private var configuredReconcilers: [any Reconciler] {
-        let feed = PodMetricsFeed(configuration.podMetrics)
-        var all: [any Reconciler] = [Autoscaler { feed.poll($0, selector: $1) }]
+        let feed = MetricsFeed(usage: configuration.podMetrics, client: configuration.aggregated)
+        var all: [any Reconciler] = [Autoscaler { feed.poll($0, $1) }]
         if let ranges = configuration.podRanges { all.append(PodRangeController(ranges)) }
         all += [ServiceCIDRController(), IPAddressController()]
         if configuration.servesLoadBalancers { all.append(LoadBalancerController()) }
@@ -89,17 +99,25 @@ public struct ControllerService: Sendable {
 
     /// The controllers in the order in which they see changes.
     public static func reconcilers(rootCertificatePEM: String? = nil) -> [any Reconciler] {
+        reconcilers(rootCertificatePEM: rootCertificatePEM, aggregated: nil)
+    }
+
+    private static func reconcilers(rootCertificatePEM: String?, aggregated: AggregatedObjects?)
+        -> [any Reconciler]
+    {
         var all: [any Reconciler] = [
-            SystemNamespaces(), NamespaceController(), NamespaceObjects.serviceAccounts,
+            SystemNamespaces(), NamespaceController(aggregated: aggregated),
+            NamespaceObjects.serviceAccounts,
         ]
         if let rootCertificatePEM {
             all.append(NamespaceObjects.rootCertificates(rootCertificatePEM))
         }
         all += [
-            DeploymentController(), ReplicaSetController(), GarbageCollector(),
+            DeploymentController(), ReplicaSetController(),
+            GarbageCollector(aggregated: aggregated),
             NodeLifecycleController(), TaintEvictionController(), PodCollector(),
             EndpointsController(), EndpointsMirror(), ResourceQuotaController(),
-            DefinitionController(),
+            DefinitionController(), NodeAnnouncer(),
         ]
         return all + workloads
     }

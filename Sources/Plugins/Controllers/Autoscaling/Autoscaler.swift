@@ -8,14 +8,17 @@ import Views
 
 /// Evaluates each HorizontalPodAutoscaler periodically and when its spec changes.
 package struct Autoscaler: Reconciler {
-    /// Returns a `PodMetricsList` for an autoscaler and a selector, or nil to be asked again.
-    package typealias Metrics = @Sendable (ObjectReference, String) -> Result<JSON, MetricError>?
+    /// Returns the list that answers an autoscaler's query, or nil to be asked again.
+    package typealias Metrics =
+        @Sendable (ObjectReference, MetricQuery) -> Result<JSON, MetricError>?
 
     private struct State {
         var history: ScalingHistory = ScalingHistory()
         var evaluated: WallTime?
         /// Counts against the policies once the status shows that it was committed.
         var planned: ScalingHistory.Entry?
+        /// What has arrived for an evaluation that still waits for other metrics.
+        var answers: [MetricQuery: Result<JSON, MetricError>] = [:]
     }
 
     private static let periodSeconds: Int64 = 15
@@ -68,7 +71,7 @@ package struct Autoscaler: Reconciler {
     package mutating func reconcile(
         _ key: ObjectReference, _ context: inout ReconcileContext
     ) -> Plan {
-        let state: State = states[key] ?? State()
+        var state: State = states[key] ?? State()
         let metrics: Metrics = metrics
         return WorkloadPlan.make(key, &context) { work in
             let now: WallTime = work.now
@@ -85,10 +88,12 @@ package struct Autoscaler: Reconciler {
             var round = ScalingRound(work.owner, history: state.history, now: now, steady: steady)
             let result: Int64? = round.run(
                 &work, selectors: &selectors[key.namespace, default: [:]]
-            ) {
-                metrics(key, $0)
+            ) { query in
+                if state.answers[query] == nil { state.answers[query] = metrics(key, query) }
+                return state.answers[query]
             }
             guard let change: Int64 = result else {
+                states[key] = state
                 work.requeue(at: WallTime(microseconds: now.microseconds + Self.pollMicroseconds))
                 return nil
             }

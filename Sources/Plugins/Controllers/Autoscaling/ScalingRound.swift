@@ -27,7 +27,7 @@ struct ScalingRound {
     /// `selectors` holds those of the namespace's autoscalers; this one's is brought up to date.
     mutating func run(
         _ work: inout WorkloadPlan, selectors: inout [String: LabelSelector],
-        metrics: (String) -> Result<JSON, MetricError>?
+        metrics: (MetricQuery) -> Result<JSON, MetricError>?
     ) -> Int64? {
         selectors[work.owner.name] = nil
         guard let target: ScaleTarget = findTarget(&work) else { return 0 }
@@ -46,13 +46,25 @@ struct ScalingRound {
         if desired == current {
             guard let selector: LabelSelector = target.selector else {
                 let message: String = "the target's scale has no valid selector"
-                fail("ScalingActive", "InvalidSelector", message, &work)
+                set("ScalingActive", false, "InvalidSelector", message)
+                work.record(.warning, "SelectorRequired", message)
                 return 0
             }
             let pods: [Object] = work.view.pods(in: work.owner.namespace, matching: selector)
             guard isAlone(with: pods, selectors, &work) else { return 0 }
-            guard let list = metrics(selector.description) else { return nil }
-            guard let recommended: Int64 = recommend(current, pods, list, &work) else { return 0 }
+            // Every request is started before the first result is awaited.
+            let lists: [Result<JSON, MetricError>] = spec.metrics.compactMap { entry in
+                do throws(MetricError) {
+                    return metrics(
+                        try MetricQuery(
+                            entry, namespace: work.owner.namespace, selector: selector,
+                            view: work.view))
+                } catch {
+                    return .failure(error)
+                }
+            }
+            guard lists.count == spec.metrics.count else { return nil }
+            guard let recommended: Int64 = recommend(target, pods, lists, &work) else { return 0 }
             desired = limit(recommended, current: current)
         }
         guard desired != current else { return 0 }
@@ -66,10 +78,7 @@ struct ScalingRound {
 
     private mutating func findTarget(_ work: inout WorkloadPlan) -> ScaleTarget? {
         let reference: AutoscalingV2.CrossVersionObjectReference = spec.scaleTargetRef
-        let group: String = reference.apiVersion.split(separator: "/").dropLast().joined()
-        let kind: ResourceKind? = Kinds.served.first {
-            $0.kind == reference.kind && $0.group == group && $0.isNamespaced
-        }
+        let kind: ResourceKind? = reference.servedKind.flatMap { $0.isNamespaced ? $0 : nil }
         let object: Object? = kind.flatMap {
             work.view.object($0.storageKind, work.owner.namespace, reference.name)
         }
@@ -108,43 +117,47 @@ struct ScalingRound {
 
     /// The highest recommendation. A metric that cannot be read prevents scaling down.
     private mutating func recommend(
-        _ current: Int64, _ pods: [Object], _ list: Result<JSON, MetricError>,
+        _ target: ScaleTarget, _ pods: [Object], _ lists: [Result<JSON, MetricError>],
         _ work: inout WorkloadPlan
     ) -> Int64? {
-        var samples: [String: JSON] = [:]
-        for item in (try? list.get())?["items"]?.elements ?? [] {
-            samples[item.path("metadata", "name")?.stringValue ?? ""] = item
-        }
-        var best: (replicas: Int64, name: String)?
+        let current: Int64 = target.replicas
+        var best: Recommendation?
         var failure: (reason: String, message: String)?
         var statuses: [AutoscalingV2.MetricStatus] = []
-        for entry in spec.metrics {
+        for (entry, list) in zip(spec.metrics, lists) {
             do throws(MetricError) {
-                let metric = try ResourceMetric(entry)
-                _ = try list.get()
-                let found = try metric.recommend(
-                    current: current, pods: pods, samples: samples,
-                    tolerance: ScalingHistory.tolerance(spec.behavior), now: now)
+                let found: Recommendation = try evaluate(entry, target, pods, try list.get())
                 statuses.append(found.status)
-                if found.replicas > best?.replicas ?? -1 { best = (found.replicas, metric.name) }
+                if found.replicas > best?.replicas ?? -1 { best = found }
             } catch {
                 // Clients pair the statuses with the metrics by position.
                 statuses.append(AutoscalingV2.MetricStatus(["type": ""]))
-                if failure == nil { failure = ("FailedGet\(entry.type)Metric", error.message) }
+                let reason: String = "FailedGet\(entry.type)Metric"
+                work.record(.warning, reason, error.message)
+                failure = failure ?? (reason, error.message)
             }
         }
         status.currentMetrics = statuses
-        if let failure {
-            work.record(.warning, failure.reason, failure.message)
-            if (best?.replicas ?? 0) < current {
-                set("ScalingActive", false, failure.reason, failure.message)
-                return nil
-            }
+        if let failure, (best?.replicas ?? 0) < current {
+            set("ScalingActive", false, failure.reason, failure.message)
+            work.record(.warning, "FailedComputeMetricsReplicas", failure.message)
+            return nil
         }
         guard let best else { return nil }
         cause = best.replicas > current ? "\(best.name) above target" : "all metrics below target"
         set("ScalingActive", true, "ValidMetricFound", "the size follows \(best.name)")
         return best.replicas
+    }
+
+    private func evaluate(
+        _ entry: AutoscalingV2.MetricSpec, _ target: ScaleTarget, _ pods: [Object], _ list: JSON
+    ) throws(MetricError) -> Recommendation {
+        let tolerance: ClosedRange<Double> = ScalingHistory.tolerance(spec.behavior)
+        if let metric = try TotalMetric(entry) {
+            return try metric.recommend(target, pods: pods, list: list, tolerance: tolerance)
+        }
+        return try PodMetric(entry).recommend(
+            current: target.replicas, pods: pods, list: list, tolerance: tolerance, now: now)
     }
 
     private mutating func limit(_ recommended: Int64, current: Int64) -> Int64 {

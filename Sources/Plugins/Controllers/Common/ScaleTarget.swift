@@ -18,6 +18,9 @@ struct ScaleTarget {
         min(max(0, object.json[path: paths.specReplicas]?.intValue ?? 0), Int64(Int32.max))
     }
 
+    /// The replicas in the status.
+    var observedReplicas: Int64 { max(0, object.json[path: paths.statusReplicas]?.intValue ?? 0) }
+
     /// Nil if the object does not say which pods are its own.
     var selector: LabelSelector? {
         let text: String = paths.selectorText.flatMap { object.json[path: $0]?.stringValue } ?? ""

@@ -65,7 +65,8 @@ struct DisruptionController: Reconciler {
         var disrupted = JSONObject()
         var healthy: Int64 = 0
         for pod in pods where pod.podIsActive {
-            if let time: WallTime = announced.time(pod.name), time >= pod.creationTimestamp ?? time {
+            if let time: WallTime = announced.time(pod.name), time >= pod.creationTimestamp ?? time
+            {
                 guard work.hasPassed(seconds: Self.timeoutSeconds, since: time) else {
                     disrupted[pod.name] = announced[pod.name]
                     continue
@@ -75,7 +76,9 @@ struct DisruptionController: Reconciler {
             }
             if pod.podIsReady { healthy += 1 }
         }
-        if pods.isEmpty, status.observedGeneration != work.owner.generation || status.expectedPods > 0 {
+        if pods.isEmpty,
+            status.observedGeneration != work.owner.generation || status.expectedPods > 0
+        {
             work.record(.normal, "NoPods", "The selector matches no pods")
         }
         status.observedGeneration = work.owner.generation

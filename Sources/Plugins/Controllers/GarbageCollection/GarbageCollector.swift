@@ -22,7 +22,11 @@ public struct GarbageCollector: Reconciler {
     /// The owner references last found in order. Replicas arrive together and share them.
     private var verified: (revision: Int64, namespace: String, references: JSON)?
 
-    public init() {}
+    private let aggregated: AggregatedObjects?
+
+    public init() { aggregated = nil }
+
+    init(aggregated: AggregatedObjects?) { self.aggregated = aggregated }
 
     public func observes(_ kind: ResourceKind) -> Bool { kind != .event }
 
@@ -85,7 +89,7 @@ public struct GarbageCollector: Reconciler {
     }
 
     /// Whether the object's deletion waits for this controller.
-    private static func collects(_ object: Object) -> Bool {
+    static func collects(_ object: Object) -> Bool {
         guard object.isBeingDeleted else { return false }
         let finalizers = object.finalizers
         return finalizers.contains(orphanFinalizer) || finalizers.contains(foregroundFinalizer)
@@ -109,7 +113,7 @@ public struct GarbageCollector: Reconciler {
             return Plan()
         }
         guard !object.ownerReferences.isEmpty else { return Plan() }
-        return collect(object, Ownership(of: object, in: context.view), context)
+        return Self.collect(object, Ownership(of: object, in: context.view), context)
     }
 
     /// Takes the owner out of its dependents, and then the finalizer off the owner.
@@ -127,6 +131,9 @@ public struct GarbageCollector: Reconciler {
         if done < dependents.count {
             plan.require(owner)
             plan.requeue(afterMilliseconds: 1)
+        } else if aggregated?.holdsUp(owner: owner.uid, blockingOnly: false, in: view) == true {
+            plan.require(owner)
+            plan.requeue(afterMilliseconds: AggregatedObjects.pollMilliseconds)
         } else {
             removeFinalizer(Self.orphanFinalizer, from: owner, &plan)
         }
@@ -141,7 +148,12 @@ public struct GarbageCollector: Reconciler {
                 $0.uid == owner.uid && $0.blocksOwnerDeletion
             }
         }
-        if !isBlocked { removeFinalizer(Self.foregroundFinalizer, from: owner, &plan) }
+        guard !isBlocked else { return plan }
+        if aggregated?.holdsUp(owner: owner.uid, blockingOnly: true, in: view) == true {
+            plan.requeue(afterMilliseconds: AggregatedObjects.pollMilliseconds)
+        } else {
+            removeFinalizer(Self.foregroundFinalizer, from: owner, &plan)
+        }
         return plan
     }
 
@@ -151,7 +163,7 @@ public struct GarbageCollector: Reconciler {
         plan.update(object, to: changed.json)
     }
 
-    private func collect(
+    static func collect(
         _ object: Object, _ ownership: Ownership, _ context: ReconcileContext
     ) -> Plan {
         var plan = Plan()

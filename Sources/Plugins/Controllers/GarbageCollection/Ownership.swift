@@ -1,9 +1,19 @@
+import Basics
 import Kinds
 import Objects
 import Reconciling
 
 /// The owners that an object names, sorted by what holds of them at the view's revision.
 struct Ownership {
+    /// What holds of an owner whose kind the view does not have.
+    enum Verdict { case solid, dangling, waiting }
+
+    /// A key's revision in the view; 0 if it is absent.
+    struct Premise: Sendable, Equatable {
+        let key: Bytes
+        let revision: Int64
+    }
+
     /// Owners that exist, or whose existence cannot be told.
     var solid: [OwnerReference] = []
     /// Owners that do not exist.
@@ -16,19 +26,31 @@ struct Ownership {
     private var replaced: [Object] = []
 
     init(of object: Object, in view: ClusterView) {
-        for reference in object.ownerReferences {
+        self.init(object.ownerReferences, from: object.namespace, in: view) { _ in .solid }
+    }
+
+    /// `namespace` is the dependent's, and empty if it has none.
+    init(
+        _ references: [OwnerReference], from namespace: String, in view: ClusterView,
+        elsewhere: (OwnerReference) -> Verdict
+    ) {
+        for reference in references {
             guard let kind = Self.kind(of: reference, in: view), view.holds(kind) else {
-                solid.append(reference)
+                switch elsewhere(reference) {
+                case .solid: solid.append(reference)
+                case .dangling: dangling.append(reference)
+                case .waiting: waiting.append(reference)
+                }
                 continue
             }
-            if kind.isNamespaced, !object.kind.isNamespaced {
+            if kind.isNamespaced, namespace.isEmpty {
                 // Nowhere to look for it, so it can never be told absent.
                 misplaced.append(reference)
                 solid.append(reference)
                 continue
             }
             let place = ObjectReference(
-                kind, namespace: kind.isNamespaced ? object.namespace : "", name: reference.name)
+                kind, namespace: kind.isNamespaced ? namespace : "", name: reference.name)
             guard let owner = view[place] else {
                 absent.append(place)
                 dangling.append(reference)
@@ -56,6 +78,14 @@ struct Ownership {
             reference.apiVersion.contains("/")
             ? String(reference.apiVersion.prefix { $0 != "/" }) : ""
         return view.kinds.first { $0.group == group && $0.kind == reference.kind }
+    }
+
+    /// What `guardAbsence` requires, for a write that is no commit.
+    var premises: [Premise] {
+        absent.map {
+            Premise(key: $0.kind.key(namespace: $0.namespace, name: $0.name), revision: 0)
+        }
+            + replaced.map { Premise(key: $0.key, revision: $0.revision) }
     }
 
     /// The plan holds only while the owners that are missing stay so.

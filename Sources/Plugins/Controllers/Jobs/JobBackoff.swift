@@ -20,7 +20,8 @@ struct JobBackoff {
 
     /// When the next pod may start.
     func end(_ steps: ClockSteps) -> WallTime {
-        failures.values.map(steps.corrected).max()?.adding(seconds: Self.seconds(failures: Int64(failures.count)))
+        failures.values.map(steps.corrected).max()?.adding(
+            seconds: Self.seconds(failures: Int64(failures.count)))
             ?? WallTime(seconds: 0)
     }
 

@@ -45,7 +45,8 @@ struct JobController: Reconciler {
         }
     }
 
-    private mutating func advance(_ pods: [Object], _ work: inout WorkloadPlan) -> BatchV1.JobStatus {
+    private mutating func advance(_ pods: [Object], _ work: inout WorkloadPlan) -> BatchV1.JobStatus
+    {
         let job = BatchV1.Job(work.owner)
         let verdict = work.owner.jobCondition([JobVerdict.failure, JobVerdict.success])
         // No replacement can be created there, so no failed pod may wait for one.

@@ -32,7 +32,11 @@ public struct NamespaceController: Reconciler {
     /// For each namespace that is being deleted, its objects of the kinds reached so far.
     private var terminating: [String: [ResourceKind: Remains]] = [:]
 
-    public init() {}
+    private let aggregated: AggregatedObjects?
+
+    public init() { aggregated = nil }
+
+    init(aggregated: AggregatedObjects?) { self.aggregated = aggregated }
 
     public func observes(_ kind: ResourceKind) -> Bool {
         kind == .namespace || (kind.isNamespaced && kind != .event)
@@ -75,7 +79,7 @@ public struct NamespaceController: Reconciler {
         let finalizers = namespace.spec["finalizers"]?.elements ?? []
         guard finalizers.contains(.string(Self.finalizer)) else { return Plan() }
         var plan = Plan()
-        var remaining: [(kind: ResourceKind, count: Int)] = []
+        var remaining: [String] = []
         var waiting: [String: Int] = [:]
         for kind in Self.kinds(of: context.view) {
             let count: Int = context.view.count(kind, in: key.name)
@@ -83,7 +87,7 @@ public struct NamespaceController: Reconciler {
                 terminating[key.name]?[kind] = nil
                 continue
             }
-            remaining.append((kind, count))
+            remaining.append("\(kind.plural).\(kind.group) has \(count) resource instances")
             let objects: [Object]
             if kind == .event {
                 objects = context.view.entries(kind, index: .namespace, key: key.name)
@@ -101,7 +105,17 @@ public struct NamespaceController: Reconciler {
             // Pods go first: what they use must outlast them.
             if kind == .pod { break }
         }
-        if remaining.isEmpty {
+        if remaining.isEmpty, let apis = aggregated?.apis(holdingUp: namespace, in: context.view),
+            !apis.isEmpty
+        {
+            remaining = apis.map { "the aggregated API \($0) is not known to be empty" }
+            plan.requeue(afterMilliseconds: AggregatedObjects.pollMilliseconds)
+        }
+        // A namespace that other finalizers keep must not go on reporting content.
+        let isOutdated: Bool =
+            (finalizers.count > 1 || !namespace.finalizers.isEmpty)
+            && namespace.status.conditionIsTrue("NamespaceContentRemaining")
+        if remaining.isEmpty, !isOutdated {
             release(namespace, finalizers, &plan, context.view)
         } else {
             report(namespace, remaining, waiting, &plan, now: context.now)
@@ -144,14 +158,22 @@ public struct NamespaceController: Reconciler {
         plan.update(namespace, to: changed)
     }
 
+    private static func contentCondition(_ content: [String]) -> Condition {
+        guard !content.isEmpty else {
+            return Condition(
+                type: "NamespaceContentRemaining", status: "False", reason: "ContentRemoved",
+                message: "The namespace is empty")
+        }
+        return Condition(
+            type: "NamespaceContentRemaining", status: "True", reason: "SomeResourcesRemain",
+            message: "Some resources are remaining: " + content.joined(separator: ", "))
+    }
+
     private func report(
-        _ namespace: Object, _ remaining: [(kind: ResourceKind, count: Int)],
+        _ namespace: Object, _ content: [String],
         _ waiting: [String: Int], _ plan: inout Plan, now: WallTime
     ) {
         var status = namespace.status
-        let content = remaining.map {
-            "\($0.kind.plural).\($0.kind.group) has \($0.count) resource instances"
-        }
         let finalizers = waiting.keys.sorted().map {
             "\($0) in \(waiting[$0] ?? 0) resource instances"
         }
@@ -167,9 +189,7 @@ public struct NamespaceController: Reconciler {
                 type: "NamespaceDeletionContentFailure", status: "False",
                 reason: "ContentDeleted",
                 message: "All content successfully deleted, may be waiting on finalization"),
-            Condition(
-                type: "NamespaceContentRemaining", status: "True", reason: "SomeResourcesRemain",
-                message: "Some resources are remaining: " + content.joined(separator: ", ")),
+            Self.contentCondition(content),
             finalizers.isEmpty
                 ? Condition(
                     type: "NamespaceFinalizersRemaining", status: "False",

@@ -71,6 +71,10 @@ package struct PluginsProcess: Sendable {
         var controllers = ControllerService.Configuration()
         controllers.environment = environment
         controllers.podMetrics = { try await server.podMetrics(namespace: $0, labelSelector: $1) }
+        controllers.aggregated = {
+            try await server.call(
+                $0.method, $0.target, body: $0.body, needsOnlyMetadata: $0.needsOnlyMetadata)
+        }
         controllers.log = log
         controllers.rootCertificatePEM = try? Files.loadText(directory.pkiPath + "/api-ca.crt")
         do {

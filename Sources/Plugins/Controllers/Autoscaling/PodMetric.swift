@@ -3,8 +3,17 @@ import Documents
 import Objects
 import Views
 
-/// Turns the pods' usage of one resource into a number of replicas. Amounts are in thousandths.
-struct ResourceMetric {
+/// The size that one metric asks for.
+struct Recommendation {
+    let replicas: Int64
+    /// Names the metric in messages.
+    let name: String
+    let status: AutoscalingV2.MetricStatus
+}
+
+/// Turns a value of each pod, its usage of a resource or a custom metric, into a number of
+/// replicas. Amounts are in thousandths.
+struct PodMetric {
     /// Sums over a group of pods.
     private struct Group {
         var pods: Double = 0
@@ -24,33 +33,42 @@ struct ResourceMetric {
     /// A pod whose readiness last changed this soon after its start has never been ready.
     private static let firstReadinessSeconds: Int64 = 30
 
+    /// The name of a resource, or of the custom metric.
     private let resource: String
     private let container: String?
+    private let custom: AutoscalingV2.MetricIdentifier?
     private let isUtilization: Bool
     /// The wanted usage for each unit of weight.
     private let goal: Double
 
     init(_ metric: AutoscalingV2.MetricSpec) throws(MetricError) {
-        let isWholePod: Bool = metric.type == "Resource"
-        guard isWholePod || metric.type == "ContainerResource" else {
-            throw MetricError(
-                "\(metric.type) metrics are not supported; use Resource or ContainerResource")
+        let target: AutoscalingV2.MetricTarget
+        switch metric.type {
+        case "Resource": (resource, target) = (metric.resource.name, metric.resource.target)
+        case "ContainerResource":
+            (resource, target) = (metric.containerResource.name, metric.containerResource.target)
+        case "Pods": (resource, target) = (metric.pods.metric.name, metric.pods.target)
+        default: throw MetricError("\"\(metric.type)\" is not a type of metric")
         }
-        let target = isWholePod ? metric.resource.target : metric.containerResource.target
-        resource = isWholePod ? metric.resource.name : metric.containerResource.name
-        container = isWholePod ? nil : metric.containerResource.container
-        isUtilization = target.averageValue == nil
-        goal = Self.amount(target.averageValue) ?? Double(target.averageUtilization ?? 0) / 100
+        container = metric.type == "ContainerResource" ? metric.containerResource.container : nil
+        custom = metric.type == "Pods" ? metric.pods.metric : nil
+        isUtilization = target.averageValue == nil && custom == nil
+        let percent = Double(isUtilization ? target.averageUtilization ?? 0 : 0)
+        goal = Self.amount(target.averageValue) ?? percent / 100
         guard goal > 0 else { throw MetricError("the target for \(resource) is not positive") }
     }
 
-    var name: String { container.map { "\(resource) of container \($0)" } ?? resource }
+    private var name: String { container.map { "\(resource) of container \($0)" } ?? resource }
 
-    /// `samples` holds a PodMetrics by pod name. A ratio within `tolerance` changes nothing.
+    /// `list` holds a sample for each pod. A ratio within `tolerance` changes nothing.
     func recommend(
-        current: Int64, pods: [Object], samples: [String: JSON], tolerance: ClosedRange<Double>,
-        now: WallTime
-    ) throws(MetricError) -> (replicas: Int64, status: AutoscalingV2.MetricStatus) {
+        current: Int64, pods: [Object], list: JSON, tolerance: ClosedRange<Double>, now: WallTime
+    ) throws(MetricError) -> Recommendation {
+        var samples: [String: JSON] = [:]
+        for item in list["items"]?.elements ?? [] {
+            let pod: JSON? = item[custom == nil ? "metadata" : "describedObject"]
+            samples[pod?["name"]?.stringValue ?? ""] = item
+        }
         var (measured, missing, starting) = (Group(), Group(), Group())
         for pod in pods where pod.podIsActive {
             let weight: Double = isUtilization ? try request(of: CoreV1.Pod(pod)) : 1
@@ -81,7 +99,7 @@ struct ResourceMetric {
             let needed = Int64(saturating: (ratio(all) * all.pods - 1e-9).rounded(.up))
             replicas = grows ? max(needed, current) : min(needed, current)
         }
-        return (replicas, status(measured))
+        return Recommendation(replicas: replicas, name: name, status: status(measured))
     }
 
     private func ratio(_ group: Group) -> Double { group.usage / (group.weight * goal) }
@@ -94,7 +112,11 @@ struct ResourceMetric {
             value.averageUtilization = Int64(Int32(saturating: group.usage * 100 / group.weight))
         }
         var status = AutoscalingV2.MetricStatus()
-        if let container {
+        if let custom {
+            status.type = "Pods"
+            status.pods.metric = custom
+            status.pods.current = value
+        } else if let container {
             status.type = "ContainerResource"
             status.containerResource.name = resource
             status.containerResource.container = container
@@ -124,6 +146,7 @@ struct ResourceMetric {
     }
 
     private func usage(in sample: JSON) -> Double? {
+        guard custom == nil else { return Self.amount(sample["value"]) }
         var total: Double?
         for one in sample["containers"]?.elements ?? []
         where container == nil || container == one["name"]?.stringValue {
@@ -134,7 +157,7 @@ struct ResourceMetric {
     }
 
     private func isStarting(_ pod: Object, _ sample: JSON, now: WallTime) -> Bool {
-        guard resource == "cpu" else { return false }
+        guard custom == nil, resource == "cpu" else { return false }
         guard let start: WallTime = CoreV1.Pod(pod).status.startTime,
             let changed: WallTime = pod.status.condition("Ready")?.time("lastTransitionTime")
         else { return true }

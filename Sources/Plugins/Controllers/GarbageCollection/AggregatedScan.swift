@@ -1,0 +1,154 @@
+import Basics
+import Documents
+import Objects
+import Store
+
+/// A write to an aggregated object, which has preconditions on its UID and resource version.
+struct RemoteWrite: Sendable, Equatable {
+    let request: AggregatedRequest
+    /// What the store must still hold, because the view may have been older than the scan.
+    var premises: [Ownership.Premise] = []
+}
+
+/// The IO of one round of the `AggregatedCollector`: its writes, then a new inventory.
+struct AggregatedScan: Sendable {
+    private static let pageSize: Int = 500
+    private static let pagesMax: Int = 400
+    private static let objectsMax: Int = 100_000
+    private static let lookupsMax: Int = 500
+
+    let client: AggregatedClient
+    let store: any Store
+    let apiVersion: String
+    let writes: [RemoteWrite]
+    /// Owners in this API that objects outside it name.
+    let named: Set<OwnerPlace>
+    let covered: Set<String>
+
+    /// If the API cannot be listed, returns `previous` with the failure noted.
+    func run(after previous: AggregatedInventory?) async -> AggregatedInventory {
+        var problem: String?
+        for write in writes where !Task.isCancelled {
+            do {
+                guard let refusal: AggregatedFailure = try await perform(write) else { continue }
+                problem = problem ?? "\(write.request.method) \(write.request.target): \(refusal)"
+            } catch {
+                problem = "\(write.request.method) \(write.request.target): \(error)"
+                break
+            }
+        }
+        do {
+            var inventory: AggregatedInventory = try await list()
+            inventory.missing = await missingOwners(inventory, known: previous?.missing ?? [])
+            (inventory.covered, inventory.problem) = (covered, problem)
+            return inventory
+        } catch {
+            var stale: AggregatedInventory = previous ?? AggregatedInventory()
+            stale.failures += 1
+            stale.problem = "cannot list the objects: \(error)"
+            return stale
+        }
+    }
+
+    /// Returns the server's refusal, unless the object has merely changed or gone.
+    private func perform(_ write: RemoteWrite) async throws -> AggregatedFailure? {
+        for premise in write.premises {
+            let found: RangeResponse = try await store.range(RangeRequest(.key(premise.key)))
+            guard found.keyValues.first?.modRevision ?? 0 == premise.revision else { return nil }
+        }
+        let response = try await client(write.request)
+        let isFine: Bool =
+            (200..<300).contains(response.status) || [404, 409].contains(response.status)
+        return isFine ? nil : AggregatedFailure(response)
+    }
+
+    private func get(_ target: String, isList: Bool) async throws -> JSON {
+        let response = try await client(
+            AggregatedRequest(target: target, needsOnlyMetadata: isList))
+        guard response.status == 200, response.body.objectValue != nil else {
+            throw AggregatedFailure(response)
+        }
+        return response.body
+    }
+
+    private func list() async throws -> AggregatedInventory {
+        var inventory = AggregatedInventory()
+        let base: String = "/apis/" + apiVersion
+        var pages: Int = 0
+        for entry in try await get(base, isList: false)["resources"]?.elements ?? [] {
+            let verbs: [JSON] = entry["verbs"]?.elements ?? []
+            guard let plural: String = entry["name"]?.stringValue, !plural.contains("/"),
+                let kind: String = entry["kind"]?.stringValue, verbs.contains("list"),
+                verbs.contains("delete")
+            else { continue }
+            let resource = AggregatedInventory.Resource(
+                base: base, plural: plural, isNamespaced: entry["namespaced"] == true)
+            inventory.resources[kind] = resource
+            var token: String = ""
+            repeat {
+                let rest: String = token.isEmpty ? "" : "&continue=" + PercentCoding.encode(token)
+                let page: JSON = try await get(
+                    "\(resource.listPath)?limit=\(Self.pageSize)\(rest)", isList: true)
+                for item in page["items"]?.elements ?? [] {
+                    let metadata: JSON = item["metadata"] ?? [:]
+                    guard let name: String = metadata["name"]?.stringValue, !name.isEmpty else {
+                        continue
+                    }
+                    let namespace: String = metadata["namespace"]?.stringValue ?? ""
+                    inventory.add(
+                        RemoteObject(
+                            metadata, path: resource.path(namespace: namespace, name: name)))
+                }
+                token = page.path("metadata", "continue")?.stringValue ?? ""
+                if !token.isEmpty { pages += 1 }
+                guard pages <= Self.pagesMax, inventory.objects.count <= Self.objectsMax else {
+                    throw AggregatedFailure("there are more than \(Self.objectsMax)")
+                }
+            } while !token.isEmpty
+        }
+        return inventory
+    }
+
+    /// An owner that is not in the lists may be newer than they are, so each is asked for.
+    private func missingOwners(_ inventory: AggregatedInventory, known: Set<OwnerPlace>) async
+        -> Set<OwnerPlace>
+    {
+        var places: Set<OwnerPlace> = named
+        for object in inventory.objects.values {
+            for owner in object.owners where owner.apiVersion == apiVersion {
+                places.insert(OwnerPlace(owner, from: object.namespace))
+            }
+        }
+        var missing: Set<OwnerPlace> = []
+        var lookups: Int = 0
+        for place in places where !Task.isCancelled {
+            guard let resource = inventory.resources[place.kind],
+                !resource.isNamespaced || !place.namespace.isEmpty,
+                // The request is privileged, and anyone can write an owner's name.
+                !["", ".", ".."].contains(place.name), !place.name.utf8.contains(UInt8(ascii: "/"))
+            else { continue }
+            let path: String = resource.path(namespace: place.namespace, name: place.name)
+            if inventory.objects[place.uid]?.path == path { continue }
+            if known.contains(place) {
+                missing.insert(place)
+            } else if lookups < Self.lookupsMax {
+                lookups += 1
+                guard let response = try? await client(AggregatedRequest(target: path)) else {
+                    break
+                }
+                if Self.isGone(place, response) { missing.insert(place) }
+            }
+        }
+        return missing
+    }
+
+    /// A 404 that does not name the object may come from a proxy, or from a server that is still starting.
+    private static func isGone(_ place: OwnerPlace, _ response: (status: Int, body: JSON)) -> Bool {
+        if response.status == 404 {
+            return response.body.path("details", "name")?.stringValue == place.name
+        }
+        guard response.status == 200, let uid = response.body.path("metadata", "uid")?.stringValue
+        else { return false }
+        return uid != place.uid
+    }
+}
