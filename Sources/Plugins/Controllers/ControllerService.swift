@@ -13,6 +13,8 @@ public struct ControllerService: Sendable {
     public struct Configuration: Sendable {
         /// Published in every namespace as `kube-root-ca.crt`; nil for not at all.
         public var rootCertificatePEM: String?
+        /// The URL that `kube-public/cluster-info` gives to joining kubelets.
+        public var serverURL: String?
         /// Signs CertificateSigningRequests.
         public var authority: CertificateAuthority?
         /// Signs the tokens in ServiceAccount token Secrets.
@@ -84,6 +86,9 @@ public struct ControllerService: Sendable {
         }
         if let key = configuration.tokenKey, let pem = configuration.rootCertificatePEM {
             all.append(TokenSecretController(tokenKey: key, authorityPEM: pem))
+        }
+        if let url = configuration.serverURL, let pem = configuration.rootCertificatePEM {
+            all.append(BootstrapTokenController(authorityPEM: pem, server: url))
         }
         return all
     }

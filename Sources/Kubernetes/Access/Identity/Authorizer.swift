@@ -11,6 +11,8 @@ public struct AccessRequest: Sendable, Hashable {
     public var subresource = ""
     public var namespace = ""
     public var name = ""
+    /// The node to which a field selector on `spec.nodeName` limits the request.
+    public var selectedNode = ""
     /// Set only for non-resource requests.
     public var path: String?
 
@@ -29,6 +31,12 @@ public struct AccessRequest: Sendable, Hashable {
     public init(verb: String, path: String) {
         self.verb = verb
         self.path = path
+    }
+
+    /// Takes over what a request's field selector says about a node.
+    public mutating func select(_ fields: FieldSelector) {
+        selectedNode =
+            fields.requirements.first { $0.field == "spec.nodeName" && $0.isEqual }?.value ?? ""
     }
 
     /// `pods` or `pods/log`.

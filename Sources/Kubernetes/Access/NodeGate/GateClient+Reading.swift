@@ -89,26 +89,7 @@ extension GateClient {
             let names: [Substring] = passwords?.split(separator: "/") ?? []
             return ingress.spec.tls.map(\.secretName) + names.suffix(1).map(String.init)
         }
-        let spec: CoreV1.PodSpec = CoreV1.Pod(user).spec
-        if kind == .namespace { return [user.namespace] }
-        if kind == .serviceAccount { return [spec.serviceAccountName] }
-        if kind == .persistentVolumeClaim {
-            return spec.volumes.map {
-                $0.ephemeral.exists ? "\(user.name)-\($0.name)" : $0.persistentVolumeClaim.claimName
-            }
-        }
-        let isSecret: Bool = kind == .secret
-        var names: [String] = isSecret ? spec.imagePullSecrets.map(\.name) : []
-        for container in spec.containersOfAllTypes {
-            names += container.envFrom.map { isSecret ? $0.secretRef.name : $0.configMapRef.name }
-            for source in container.env.map(\.valueFrom) {
-                names.append(isSecret ? source.secretKeyRef.name : source.configMapKeyRef.name)
-            }
-        }
-        for volume in spec.volumes {
-            names.append(isSecret ? volume.secret.secretName : volume.configMap.name)
-            names += volume.projected.sources.map { isSecret ? $0.secret.name : $0.configMap.name }
-        }
-        return names
+        return kind == .namespace
+            ? [user.namespace] : PodReferences.names(of: kind.plural, in: user)
     }
 }

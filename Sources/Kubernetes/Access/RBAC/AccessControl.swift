@@ -29,7 +29,8 @@ public struct AccessControl: Sendable {
     ) {
         self.external = external
         self.tokenKey = tokenKey
-        self.authenticators = authenticators
+        self.authenticators =
+            [{ await BootstrapToken.authenticate($0, cache: cache, now: .now()) }] + authenticators
         authorizer = ClusterAuthorizer(cache: cache, external: external)
         tokens = TokenService(key: tokenKey, cache: cache)
     }
@@ -117,6 +118,7 @@ public struct AccessControl: Sendable {
                 verb: given.verb, group: given.group, resource: given.resource,
                 subresource: given.subresource, namespace: given.namespace, name: given.name)
             request.version = given.version
+            request.select(Self.selector(given.json["fieldSelector"] ?? .null))
         }
         let decision: AccessDecision = try await authorizer.decide(user, request)
         var status: JSON = ["allowed": .bool(decision.verdict == .allow)]
@@ -124,6 +126,21 @@ public struct AccessControl: Sendable {
         if !decision.reason.isEmpty { status["reason"] = .string(decision.reason) }
         status["evaluationError"] = decision.failure.map(JSON.string)
         return status
+    }
+
+    /// The equalities in a review's `fieldSelector`. Leaving others out only widens the question.
+    private static func selector(_ json: JSON) -> FieldSelector {
+        if let text = json["rawSelector"]?.stringValue, !text.isEmpty {
+            return (try? FieldSelector(parsing: text)) ?? FieldSelector()
+        }
+        var selector = FieldSelector()
+        for term in json["requirements"]?.elements ?? [] where term["operator"] == "In" {
+            guard let values = term["values"]?.elements, values.count == 1,
+                let field = term["key"]?.stringValue, let value = values[0].stringValue
+            else { continue }
+            selector.requirements.append(.init(field: field, isEqual: true, value: value))
+        }
+        return selector
     }
 
     private func rulesStatus(_ json: JSON, _ user: UserInfo) async throws(APIError) -> JSON {

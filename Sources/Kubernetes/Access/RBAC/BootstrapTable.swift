@@ -80,6 +80,10 @@ let bootstrapTable: String = """
       create,read certificates. certificatesigningrequests
       create certificates. certificatesigningrequests/selfnodeclient
       bind Group system:nodes
+    martlet:kubelet-bootstrap
+      create,read certificates. certificatesigningrequests
+      create certificates. certificatesigningrequests/nodeclient
+      bind Group system:bootstrappers:kubeadm:default-node-token
     martlet:aggregated-metrics-reader
       into view
       read metrics. pods nodes
@@ -98,6 +102,7 @@ let bootstrapTable: String = """
     system:kubelet-api-admin
       proxy,read core nodes
       * core nodes/configz nodes/healthz nodes/log nodes/metrics nodes/pods nodes/proxy nodes/stats
+      bind User kube-apiserver-kubelet-client
     system:node-problem-detector
       get core nodes
       patch core nodes/status

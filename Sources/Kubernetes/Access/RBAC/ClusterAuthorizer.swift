@@ -55,13 +55,13 @@ public final class ClusterAuthorizer: Authorizer {
     private func nodeReason(_ user: UserInfo, _ request: AccessRequest) async throws(APIError)
         -> String?
     {
-        if request.subresource == "token", request.resource == "serviceaccounts",
-            request.group.isEmpty, request.verb == "create", user.nodeName != nil
-        {
-            // `TokenService` limits a node to the accounts of its own pods.
-            return "a node requests tokens for its pods"
+        guard let node = user.nodeName else { return nil }
+        do {
+            let isAllowed: Bool = try await NodeAuthorizer(node: node, cache: cache).allows(request)
+            return isAllowed ? "the node needs it for itself or its pods" : nil
+        } catch {
+            throw APIError(error)
         }
-        return nil
     }
 
     private func roleReason(_ user: UserInfo, _ request: AccessRequest) async throws(APIError)

@@ -61,7 +61,7 @@ public struct TokenKey: Sendable {
     }
 
     /// Base64 with the URL alphabet and without padding.
-    private static func encode(_ bytes: Bytes) -> String {
+    static func encode(_ bytes: Bytes) -> String {
         let text: String = Base64.encode(bytes).filter { $0 != "=" }
         return String(
             text.map { character -> Character in

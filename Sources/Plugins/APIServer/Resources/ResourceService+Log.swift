@@ -19,7 +19,7 @@ extension ResourceService {
         guard let node = pod.spec["nodeName"]?.stringValue, !node.isEmpty else {
             return .text("")
         }
-        let tunnel: HTTPClientConnection = try await tunnels.require(node: node)
+        let route: NodeRoute = try await tunnels.route(to: node, cache)
         var parameters: [String] = Self.logFlags.filter(context.query.flag).map { $0 + "=true" }
         for name in Self.logParameters {
             if let value = context.query[name] {
@@ -31,13 +31,14 @@ extension ResourceService {
             "/containerLogs/" + path.joined(separator: "/")
             + (parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&"))
         do {
-            let response = try await tunnel.streaming(HTTPClientRequest(target: target))
+            let response: NodeResponse = try await route.get(target)
+            defer { response.cancel() }
             guard response.status == 200 else {
                 throw try await Self.failure(response)
             }
             let headers: HTTPHeaders = context.request.head.headers
             if headers["upgrade"]?.lowercased() == "websocket" {
-                try await LogSession(headers).send(response, to: writer)
+                try await LogSession(headers).send(to: writer, next: response.next)
                 return nil
             }
             writer.onCancel { response.cancel() }
@@ -59,7 +60,7 @@ extension ResourceService {
     }
 
     /// The agent's answer when it has no log to give.
-    private static func failure(_ response: HTTPStreamingResponse) async throws -> APIError {
+    private static func failure(_ response: NodeResponse) async throws -> APIError {
         var text = Bytes()
         while text.count < 4096, let bytes = try await response.next() { text += bytes }
         let message = trimmed(String(decoding: text, as: UTF8.self)[...].prefix { $0 != "\n" })

@@ -83,9 +83,11 @@ extension RequestInfo {
         if let first = subresource.fields(separator: "/").first { action.subresource = first }
         // A RoleBinding grants nothing on cluster-scoped objects, whatever the path says.
         if let kind, !kind.isNamespaced, kind != .namespace { action.namespace = "" }
-        if verb == "list" || verb == "watch", name.isEmpty, let text = query["fieldSelector"] {
-            action.name = (try? FieldSelector(parsing: text))?.requiredName ?? ""
-        }
+        guard ["list", "watch", "deletecollection"].contains(verb),
+            let text = query["fieldSelector"], let fields = try? FieldSelector(parsing: text)
+        else { return action }
+        action.select(fields)
+        if verb != "deletecollection", name.isEmpty { action.name = fields.requiredName ?? "" }
         return action
     }
 }

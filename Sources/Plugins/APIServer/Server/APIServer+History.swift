@@ -13,6 +13,8 @@ extension APIServer {
     ) async throws(APIError) -> TenantTurns.Turn? {
         guard info.isHistoryCall else { return nil }
         try HistoryRequest.check(method: request.head.method, path: info.path, user: user)
+        // A node may read what its pods need now, not what those objects once held.
+        guard user.nodeName == nil else { throw .forbidden("a node may not use \(info.path)") }
         return try await historyTurns.begin(user)
     }
 

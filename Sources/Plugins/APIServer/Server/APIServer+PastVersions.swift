@@ -1,3 +1,4 @@
+import Basics
 import HTTP
 import Identity
 import Kinds
@@ -15,6 +16,12 @@ extension APIServer {
         var everywhere: AccessRequest = info.action(query, kind)
         everywhere.namespace = ""
         if try await access.authorizer.allows(user, everywhere) { return }
+        if user.nodeName != nil, let kind, kind == .secret || kind == .configMap,
+            !everywhere.name.isEmpty
+        {
+            return try await requirePresentValue(
+                kind.key(namespace: info.namespace, name: everywhere.name), at: revision)
+        }
         var request = RangeRequest(
             .key(ResourceKind.namespace.key(namespace: "", name: info.namespace)))
         request.isSerializable = service.store.newestRevision != nil
@@ -24,6 +31,18 @@ extension APIServer {
         throw .expired(
             "resource version \(revision) is older than the namespace \(info.namespace); "
                 + "reading it needs cluster-wide access")
+    }
+
+    /// A node does not get the values that an object had before its present one. If there is none,
+    /// only a recent revision will do, such as that of the list before a watch.
+    private func requirePresentValue(_ key: Bytes, at revision: Int64) async throws(APIError) {
+        var request = RangeRequest(.key(key))
+        request.isSerializable = service.store.newestRevision != nil
+        let found: RangeResponse = try await service.range(request)
+        guard revision < found.keyValues.first?.modRevision ?? found.revision - 1_000 else {
+            return
+        }
+        throw .expired("resource version \(revision) is too old for a node")
     }
 
     /// Nil for a request that reads the present, or that its handler will reject.

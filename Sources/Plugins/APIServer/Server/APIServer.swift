@@ -40,6 +40,8 @@ public final class APIServer: Sendable {
         public var auditLog: AuditLog?
         /// Without it, aggregated APIs see every request as anonymous.
         public var frontProxy: FrontProxy?
+        /// Without them, logs and streams reach only Martlet's agents.
+        public var kubeletCredentials: KubeletCredentials?
         /// One line for the server's log.
         public var log: Logger = .silent
 
@@ -58,7 +60,7 @@ public final class APIServer: Sendable {
         numberOfThreads: min(16, max(2, System.coreCount)))
 
     /// Tunnels of node agents: `HTTPServer.start(onTunnel: server.tunnels.accept)`.
-    public let tunnels = AgentTunnels()
+    public let tunnels: AgentTunnels
     /// Serves watches and selective lists. Other parts of the process share it.
     public let cache: ObjectCache
     public let access: AccessControl
@@ -82,6 +84,7 @@ public final class APIServer: Sendable {
         let cache: ObjectCache = cache ?? ObjectCache(store: store, log: options.log)
         self.cache = cache
         self.options = options
+        tunnels = AgentTunnels(kubeletCredentials: options.kubeletCredentials)
         let resolver = BackendResolver(cache: cache, tunnels: tunnels)
         backends = BackendClient(group: BackendResolver.group) { try await resolver.dial($0) }
         usage = UsageService(cache: cache, tunnels: tunnels)

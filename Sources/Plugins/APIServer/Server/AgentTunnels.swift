@@ -1,13 +1,17 @@
 import Basics
 public import HTTP
 import Objects
-import Views
 
 /// The connections that node agents dialled in, by node name: the way back for byte streams.
 public final class AgentTunnels: Sendable {
     private let connections = Locked<[String: HTTPClientConnection]>([:])
 
-    public init() {}
+    /// For the nodes that run a kubelet instead.
+    let kubeletCredentials: KubeletCredentials?
+
+    public init(kubeletCredentials: KubeletCredentials? = nil) {
+        self.kubeletCredentials = kubeletCredentials
+    }
 
     /// Takes a new tunnel; an identity that is no node's is refused. Give this to
     /// `HTTPServer.start(onTunnel:)`.
@@ -34,13 +38,6 @@ public final class AgentTunnels: Sendable {
     /// The open connection to a node's agent, nil when there is none.
     public func connection(to node: String) -> HTTPClientConnection? {
         connections.withLock { $0[node] }.flatMap { $0.isOpen ? $0 : nil }
-    }
-
-    func require(for pod: CoreV1.Pod) async throws(APIError) -> HTTPClientConnection {
-        guard !pod.spec.nodeName.isEmpty else {
-            throw .badRequest("pod \(pod.metadata.name) does not have a host assigned")
-        }
-        return try await require(node: pod.spec.nodeName)
     }
 
     /// Waits briefly for an agent that is reconnecting, as all do after this server has started.

@@ -19,9 +19,9 @@ struct BackendResolver: Sendable {
         switch backend {
         case .address(let host, let port):
             return try await .connect(host: host, port: port, rule: .forObjects, group: Self.group)
-        case .pod(let namespace, let name, _):
+        case .pod(let namespace, let name, let port):
             let pod = CoreV1.Pod(try await read(.pod, namespace, name))
-            return try await tunnels.require(for: pod).openStream(backend.streamTarget).stream
+            return try await tunnels.route(to: pod, cache).dial(pod, port: port)
         case .service(let namespace, let name, let port):
             let candidates: [Backend] = try await endpoints(namespace, name, port: String(port))
             var failure: any Error = Self.noEndpoints(name)

@@ -44,19 +44,30 @@ extension ResourceService {
         }
         let pod: Object = try await readExisting(.pod, namespace: info.namespace, name: info.name)
             .object()
-        var target: String = "\(part.rawValue)/\(pod.namespace)/\(pod.name)"
+        var path: String = "\(part.rawValue)/\(pod.namespace)/\(pod.name)"
+        var ports: [UInt16] = []
+        let options: String
         if part == .portForward {
-            target += "?" + (try Self.portOptions(context.query))
+            ports = try Self.ports(context.query)
+            options = ports.map { "port=\($0)" }.joined(separator: "&")
         } else {
-            target += "/" + (try logContainer(pod, context.query["container"]))
-            target += "?" + (try Self.commandOptions(context.query, isExec: part == .exec))
+            path += "/" + (try logContainer(pod, context.query["container"]))
+            options = try Self.commandOptions(context.query, isExec: part == .exec)
         }
-        let tunnel: HTTPClientConnection = try await tunnels.require(for: CoreV1.Pod(pod))
+        let route: NodeRoute = try await tunnels.route(to: CoreV1.Pod(pod), cache)
         guard !head.isHTTP2, let name = head.headers["upgrade"] else {
             throw APIError.badRequest("Upgrade request required")
         }
+        let tunnel: HTTPClientConnection
+        switch route {
+        case .tunnel(let found): tunnel = found
+        case .kubelet(let kubelet) where part == .portForward:
+            return try await kubelet.servePorts(of: pod, ports, head, writer)
+        case .kubelet(let kubelet):
+            return try await kubelet.serveCommand(path, context.query, head, writer)
+        }
         let (agent, agreed) = try await tunnel.openStream(
-            target, headers: Handshake.tunnelled(head.headers))
+            path + "?" + options, headers: Handshake.tunnelled(head.headers))
         defer { agent.close() }
         var headers: HTTPHeaders = Handshake.tunnelled(agreed)
         headers["upgrade"] = name
@@ -81,16 +92,16 @@ extension ResourceService {
         return text
     }
 
-    private static func portOptions(_ query: QueryParameters) throws(APIError) -> String {
+    private static func ports(_ query: QueryParameters) throws(APIError) -> [UInt16] {
         let ports: [Substring] = query.all("ports").flatMap { $0.split(separator: ",") }
-        var options: [String] = []
+        var numbers: [UInt16] = []
         for text in ports {
             guard let port = UInt16(text), port > 0 else {
                 throw .badRequest("port \"\(text)\" must be between 1 and 65535")
             }
-            options.append("port=\(port)")
+            numbers.append(port)
         }
-        return options.joined(separator: "&")
+        return numbers
     }
 }
 

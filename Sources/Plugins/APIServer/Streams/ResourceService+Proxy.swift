@@ -1,4 +1,5 @@
 import Basics
+import Documents
 import HTTP
 import Kinds
 import Objects
@@ -60,21 +61,23 @@ extension ResourceService {
         }
         if context.kind != .node {
             let (pod, port) = try await proxiedPod(context, target)
-            let backend: Backend = .pod(
-                namespace: context.info.namespace, name: pod.metadata.name, port: port)
-            return try await forward(
-                context, target, try await tunnels.require(for: pod), backend.streamTarget, writer)
+            let route: NodeRoute = try await tunnels.route(to: pod, cache)
+            return try await forward(context, target, writer) {
+                try await route.dial(pod, port: port)
+            }
         }
-        _ = try await readExisting(.node, namespace: "", name: target.name)
-        let tunnel: HTTPClientConnection = try await tunnels.require(node: target.name)
-        // The agent has no port of its own, and stands in for the kubelet's.
-        guard ["", "0", "10250"].contains(target.port) else {
-            return try await forward(
-                context, target, tunnel, "node/\(try target.portNumber())", writer)
+        let node: Object = try await readExisting(.node, namespace: "", name: target.name).object()
+        let route: NodeRoute = try await tunnels.route(to: target.name, cache)
+        let own: Int64? = node.status.path("daemonEndpoints", "kubeletEndpoint", "Port")?.intValue
+        guard ["", "0", "10250", "\(own ?? 0)"].contains(target.port) else {
+            let port: Int = try target.portNumber()
+            return try await forward(context, target, writer) { try await route.dial(port: port) }
         }
         // Streams into pods are POST requests, which this permission must not allow.
         guard context.info.verb == "get" else { throw APIError.methodNotAllowed() }
-        let response = try await tunnel.streaming(HTTPClientRequest(target: target.requestTarget))
+        let response: NodeResponse = try await route.get(target.requestTarget)
+        defer { response.cancel() }
+        writer.onCancel(response.cancel)
         writer.start(status: response.status, headers: Self.confined(response.headers, head))
         while let bytes = try await response.next() { try await writer.write(bytes) }
     }
@@ -105,8 +108,8 @@ extension ResourceService {
     }
 
     private func forward(
-        _ context: RequestContext, _ target: ProxyTarget, _ tunnel: HTTPClientConnection,
-        _ stream: String, _ writer: HTTPResponseWriter
+        _ context: RequestContext, _ target: ProxyTarget, _ writer: HTTPResponseWriter,
+        dial: @escaping @Sendable () async throws -> ByteStream
     ) async throws {
         let head: HTTPRequestHead = context.request.head
         var headers: HTTPHeaders = head.headers.withoutCredentials
@@ -121,9 +124,7 @@ extension ResourceService {
         let request = HTTPClientRequest(
             method: head.method, target: target.requestTarget, headers: headers,
             authority: head.authority)
-        let client = BackendClient(group: tunnel.eventLoop) { _ in
-            try await tunnel.openStream(stream).stream
-        }
+        let client = BackendClient(group: BackendResolver.group) { _ in try await dial() }
         var response: BackendResponse = try await client.open(
             request, body: context.body, to: .pod(namespace: "", name: target.name, port: 0),
             tls: target.isTLS ? .unverified : nil)

@@ -103,10 +103,17 @@ final class UsageService: Sendable {
     }
 
     private func sample(of node: String) async -> NodeSample? {
-        guard let tunnel = tunnels.connection(to: node) else { return nil }
+        let route: NodeRoute
+        if let tunnel = tunnels.connection(to: node) {
+            route = .tunnel(tunnel)
+        } else if let kubelet = await tunnels.kubelet(of: node, cache) {
+            route = .kubelet(kubelet)
+        } else {
+            return nil
+        }
         let shared: Task<NodeSample?, Never> = samples.withLock { samples in
             if let known = samples[node] { return known }
-            let task: Task<NodeSample?, Never> = Task { try? await Self.fetch(tunnel) }
+            let task: Task<NodeSample?, Never> = Task { try? await Self.fetch(route) }
             samples[node] = task
             Task {
                 _ = await task.value
@@ -118,10 +125,14 @@ final class UsageService: Sendable {
         return await shared.value
     }
 
-    private static func fetch(_ tunnel: HTTPClientConnection) async throws -> NodeSample {
-        let request = HTTPClientRequest(target: "/stats/summary?only_cpu_and_memory=true")
+    private static func fetch(_ route: NodeRoute) async throws -> NodeSample {
+        let target: String = "/stats/summary?only_cpu_and_memory=true"
         let response: HTTPClientResponse = try await withTimeout(milliseconds: 5_000) {
-            try await tunnel.request(request, bodyBytesMax: 4 << 20)
+            switch route {
+            case .tunnel(let tunnel):
+                try await tunnel.request(HTTPClientRequest(target: target), bodyBytesMax: 4 << 20)
+            case .kubelet(let kubelet): try await kubelet.request(target, bytesMax: 4 << 20)
+            }
         }
         return NodeSample(summary: try JSON.parse(response.body))
     }

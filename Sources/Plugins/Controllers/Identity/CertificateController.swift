@@ -92,7 +92,15 @@ struct CertificateController: Reconciler {
         let kind: ResourceKind = .certificateSigningRequest
         var access = AccessRequest(
             verb: "create", group: kind.group, resource: kind.plural, subresource: "nodeclient")
-        if let reason = policy.reason(allowing: user, access) { return reason }
+        // A token for new kubelets must not take over the node of one of Martlet's agents.
+        let node: Object? = UserInfo(name: parsed.commonName, groups: parsed.organizations).nodeName
+            .flatMap { view.object(.node, "", $0) }
+        let version: String? = node?.status.path("nodeInfo", "kubeletVersion")?.stringValue
+        if version?.hasSuffix("+martlet") != true,
+            let reason = policy.reason(allowing: user, access)
+        {
+            return reason
+        }
         access.subresource = "selfnodeclient"
         return user.name == parsed.commonName ? policy.reason(allowing: user, access) : nil
     }

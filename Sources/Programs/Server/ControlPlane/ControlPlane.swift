@@ -53,6 +53,7 @@ struct ControlPlane {
         if let signIn { Task { await stop.run(signIn.run) } }
         let cache = ObjectCache(store: store, log: options.log)
         options.frontProxy = try AccessKeys(directory: directory).frontProxy()
+        options.kubeletCredentials = AccessKeys(directory: directory).kubeletCredentials()
         options.agentHandler = { [api] peer, _ in
             var router = GRPCRouter()
             let user = UserInfo(name: peer.commonName, groups: peer.organizations)

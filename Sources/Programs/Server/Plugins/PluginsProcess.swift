@@ -83,6 +83,9 @@ package struct PluginsProcess: Sendable {
         } catch {
             log.error("cannot sign certificates or tokens: \(error)")
         }
+        controllers.serverURL = (try? directory.readLayout())?.replicas.first.map {
+            "https://\($0.host):\($0.apiPort)"
+        }
         controllers.podRanges = (try? NetworkSettings.read(directory)).map {
             PodRanges($0.clusterRange)
         }

@@ -12,18 +12,19 @@ public struct LogSession: Sendable {
         handshake = try Handshake(headers, webSocket: ["binary.k8s.io", Self.base64], spdy: [])
     }
 
-    /// Returns when the client has left.
-    public func send(_ log: HTTPStreamingResponse, to writer: HTTPResponseWriter) async throws {
+    /// Returns when the client has left. `next` gives the log in pieces, and nil at its end.
+    public func send(
+        to writer: HTTPResponseWriter, next: @escaping @Sendable () async throws -> [UInt8]?
+    ) async throws {
         var headers: HTTPHeaders = handshake.headers
         headers["upgrade"] = "websocket"
         let stream: ByteStream = try await .upgrade(writer, headers: headers)
         let socket = WebSocket(stream)
-        await race({ await socket.drain() }, { try await copy(log, to: socket) })
-        log.cancel()
+        await race({ await socket.drain() }, { try await copy(next, to: socket) })
         stream.close()
     }
 
-    private func copy(_ log: HTTPStreamingResponse, to socket: WebSocket) async throws {
+    private func copy(_ read: () async throws -> [UInt8]?, to socket: WebSocket) async throws {
         var next: [UInt8]? = []
         while let bytes = next {
             if handshake.subprotocol == Self.base64 {
@@ -31,7 +32,7 @@ public struct LogSession: Sendable {
             } else {
                 try await socket.write(ByteBuffer(bytes: bytes))
             }
-            next = try await log.next()
+            next = try await read()
         }
         try await socket.finish()
         try await linger()
