@@ -283,7 +283,7 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
                      + manifest("Hat", "cap", "rack", version="example.com/v1", size=5))
         self.kubectl("delete ns rack")
         self.kubectl("delete crd hats.example.com")
-        self.assertIn("undo crd/hats.example.com", self.martlet("undo ns/rack --dry-run").out)
+        self.assertIn("hats.example.com is restored for", self.martlet("undo ns/rack --dry-run").out)
         self.martlet("undo crd/hats.example.com -y")
         self.kubectl("wait crd/hats.example.com --for=condition=Established")
         self.martlet("undo ns/rack -y")

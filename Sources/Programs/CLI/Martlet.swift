@@ -15,7 +15,7 @@ public struct Martlet: AsyncParsableCommand {
             PluginsCommand.self, NetworkCommand.self,
             ImageCommand.self, CheckCommand.self, ResetCommand.self,
             HistoryCommand.self, DiffCommand.self, UndoCommand.self, ApplyCommand.self,
-            DashboardCommand.self,
+            ChangesCommand.self, DashboardCommand.self,
         ])
 
     public init() {}

@@ -9,7 +9,7 @@ import Store
 extension HistoryRequest {
     private static let itemsMax: Int = 5000
 
-    private func limit(default count: Int) throws(APIError) -> Int {
+    func limit(default count: Int) throws(APIError) -> Int {
         min(try number("limit").map { Int(clamping: $0) } ?? count, Self.itemsMax)
     }
 
@@ -63,25 +63,34 @@ extension HistoryRequest {
         let (showsSecrets, limit) = (try flag("showSecrets"), try limit(default: Self.itemsMax))
         var items: [JSON] = []
         var budget: SizeBudget = .answer
-        search: for (range, oldest) in ranges where oldest <= to {
+        var changed: [(key: Bytes, from: Int64)] = []
+        for (range, oldest) in ranges where oldest <= to {
             let from: Int64 = max(from, oldest)
-            for key in try await changedKeys(range, from: from, to: to, past) {
-                guard let name = ObjectName(key: key) else { continue }
-                var change = ObjectChange(subject: name)
-                change.before = try await past.object(name, at: from)
-                change.after = try await past.object(name, at: to)
-                let isSame: Bool = change.before?.uid == change.after?.uid
-                if isSame, change.fields.allSatisfy(Self.isHeartbeat) { continue }
-                guard items.count < limit, !budget.isSpent else {
-                    notes.append(.string("only the first \(items.count) objects are shown"))
-                    break search
-                }
-                let item: JSON = change.json(showsSecrets: showsSecrets)
-                budget.charge(item)
-                items.append(item)
-                noteListed(name)
-                if showsSecrets, name.kind == .secret { touched?.add("get", name) }
+            changed += try await past.changedKeys(range, from: from, to: to).map { ($0, from) }
+        }
+        // What people and pipelines changed comes before what controllers made of it.
+        let writes: [Bytes: ClientWrite] =
+            changed.isEmpty ? [:] : try await lastWrites(from: from, to: to, past)
+        let direct = changed.filter { writes[$0.key]?.start ?? 0 > $0.from }
+        for (key, from) in direct + changed.filter({ writes[$0.key]?.start ?? 0 <= $0.from }) {
+            guard let name = ObjectName(key: key) else { continue }
+            var change = ObjectChange(subject: name)
+            change.before = try await past.object(name, at: from)
+            change.after = try await past.object(name, at: to)
+            let isSame: Bool = change.before?.uid == change.after?.uid
+            if isSame, change.fields.allSatisfy(Self.isHeartbeat) { continue }
+            guard items.count < limit, !budget.isSpent else {
+                notes.append(.string("only the first \(items.count) objects are shown"))
+                break
             }
+            if let write: ClientWrite = writes[key], write.start > from {
+                (change.time, change.author) = (write.time, write.author)
+            }
+            let item: JSON = change.json(showsSecrets: showsSecrets)
+            budget.charge(item)
+            items.append(item)
+            noteListed(name)
+            if showsSecrets, name.kind == .secret { touched?.add("get", name) }
         }
         var noted: Set<AccessRequest> = []
         for revision in [from, to] {
@@ -163,25 +172,10 @@ extension HistoryRequest {
         field.path == "spec.renewTime" || field.path.hasSuffix(".lastHeartbeatTime")
     }
 
-    private func changedKeys(
-        _ range: KeyRange, from: Int64, to: Int64, _ past: Past
-    ) async throws(APIError) -> [Bytes] {
-        var earlier: [Bytes: Int64] = [:]
-        for value in try await past.values(range, at: from, keysOnly: true) {
-            earlier[value.key] = value.modRevision
-        }
-        var keys: [Bytes] = []
-        for value in try await past.values(range, at: to, keysOnly: true)
-        where earlier.removeValue(forKey: value.key) != value.modRevision {
-            keys.append(value.key)
-        }
-        return (keys + earlier.keys).sorted(by: isOrderedBefore)
-    }
-
-    private typealias Readable = (keys: KeyRange, oldest: Int64)
+    typealias Readable = (keys: KeyRange, oldest: Int64)
 
     /// The keys of the requested namespace, or of the cluster, that the user may list.
-    private func readableRanges(
+    func readableRanges(
         _ past: Past, _ notes: inout [JSON]
     ) async throws(APIError) -> [Readable] {
         let namespace: String = try namespace()
@@ -208,11 +202,11 @@ extension HistoryRequest {
         return ranges
     }
 
-    /// The revision that a parameter names; the newest if it is absent.
-    private func resolve(
-        _ name: String, _ past: Past, _ notes: inout [JSON]
+    /// The revision that a parameter names; without it and a default, the newest.
+    func resolve(
+        _ name: String, default fallback: String? = nil, _ past: Past, _ notes: inout [JSON]
     ) async throws(APIError) -> Int64 {
-        guard let text: String = query(name) else { return past.newest }
+        guard let text: String = query(name) ?? fallback else { return past.newest }
         switch Moment(text, now: .now()) {
         case .revision(let revision)?:
             guard revision <= past.newest else {
@@ -237,7 +231,7 @@ extension HistoryRequest {
         try await point(past.oldest, past)
     }
 
-    private func point(_ revision: Int64, _ past: Past) async throws(APIError) -> JSON {
+    func point(_ revision: Int64, _ past: Past) async throws(APIError) -> JSON {
         var time: WallTime? = try await past.time(at: revision)
         if time == nil { time = try await past.oldestTime() }
         var json: JSON = ["revision": .integer(revision)]

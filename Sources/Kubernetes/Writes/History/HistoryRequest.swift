@@ -1,6 +1,7 @@
 public import Basics
 public import Documents
 public import Identity
+import Journal
 import Kinds
 import ObjectCache
 public import Objects
@@ -18,6 +19,9 @@ public struct HistoryRequest: Sendable {
     let user: UserInfo
     let touched: TouchedObjects?
     let query: @Sendable (String) -> String?
+
+    /// Tells this call's commits from those of others.
+    private let id: String = StagedCommit.newUID()
 
     var store: any Store { pipeline.cache.store }
 
@@ -37,9 +41,9 @@ public struct HistoryRequest: Sendable {
     public static func check(method: String, path: String, user: UserInfo) throws(APIError) {
         guard !user.groups.contains(UserInfo.unauthenticatedGroup) else { throw .unauthorized }
         let name = String(path.dropFirst(pathPrefix.count))
-        let isPost: Bool = ["undo", "apply", "parse"].contains(name)
+        let isPost: Bool = ["undo", "rewind", "apply", "parse"].contains(name)
         guard method == (isPost ? "POST" : "GET") else { throw .methodNotAllowed() }
-        guard isPost || ["history", "diff", "deleted", "revision"].contains(name) else {
+        guard isPost || ["history", "changes", "diff", "deleted", "revision"].contains(name) else {
             throw .unknownPath
         }
     }
@@ -62,11 +66,17 @@ public struct HistoryRequest: Sendable {
         case "diff": return try await diff(try await Past(store))
         case "deleted": return try await deleted(try await Past(store))
         case "revision": return try await revision(try await Past(store))
+        case "changes": return try await changes(try await Past(store))
+        case "rewind": return try await rewind()
         case "undo": return try await undo()
         case "apply": return try await apply(try Manifests.parse(body))
         case "parse": return ["items": .array(try Manifests.parse(body))]
         default: throw .unknownPath
         }
+    }
+
+    func session(_ command: String) -> JournalEntry.Session {
+        JournalEntry.Session(name: id, command: "martlet " + command)
     }
 
     /// Authorizes a `get` or `list`, and notes it for the audit log.
@@ -122,7 +132,7 @@ public struct HistoryRequest: Sendable {
     }
 
     /// Accepts what kubectl does, such as `deploy`, `Deployment` or `deployments.v1.apps`.
-    private static func kind(named text: String) throws(APIError) -> ResourceKind {
+    static func kind(named text: String) throws(APIError) -> ResourceKind {
         let name: String = text.prefix { $0 != "." }.lowercased()
         let suffix: String = text.drop { $0 != "." }.dropFirst().lowercased()
         let kinds: [ResourceKind] = Kinds.served.filter { kind in

@@ -27,6 +27,15 @@ struct ObjectName: Sendable, CustomStringConvertible {
     }
 
     var key: Bytes { kind.key(namespace: namespace, name: name) }
+    /// The namespace that it is in, or that it is.
+    var home: String { kind == .namespace ? name : namespace }
+    var json: JSON {
+        [
+            "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
+            "resource": .string(kind.qualifiedPlural), "namespace": .string(namespace),
+            "name": .string(name),
+        ]
+    }
     var description: String { "\(kind.qualifiedKind.lowercased())/\(name)" }
 
     /// As the corresponding REST request is authorized.
@@ -55,12 +64,8 @@ struct ObjectChange: Sendable {
     func json(showsSecrets: Bool = false, withFields: Bool = true) -> JSON {
         let fields: [FieldChange] = withFields ? self.fields : []
         let hasFields: Bool = withFields ? !fields.isEmpty : before?.json != after?.json
-        var json: JSON = [
-            "apiVersion": .string(subject.kind.apiVersion), "kind": .string(subject.kind.kind),
-            "resource": .string(subject.kind.qualifiedPlural),
-            "namespace": .string(subject.namespace), "name": .string(subject.name),
-            "operation": .string(operation(hasFields: hasFields)),
-        ]
+        var json: JSON = subject.json
+        json["operation"] = .string(operation(hasFields: hasFields))
         if revision > 0 { json["revision"] = .integer(revision) }
         json["time"] = time.map { .string($0.rfc3339Micro) }
         if let author {

@@ -47,7 +47,7 @@ struct Past: Sendable {
         return result
     }
 
-    private var isLocal: Bool { store.newestRevision != nil }
+    var isLocal: Bool { store.newestRevision != nil }
 
     private func range(_ request: RangeRequest) async throws(APIError) -> RangeResponse {
         if Task.isCancelled { throw APIError(StoreError.cancelled) }
@@ -89,6 +89,26 @@ struct Past: Sendable {
         }
     }
 
+    func count(_ keys: KeyRange, at revision: Int64) async throws(APIError) -> Int64 {
+        var probe = RangeRequest(keys, revision: revision)
+        probe.countOnly = true
+        return try await range(probe).count
+    }
+
+    /// The keys that are not the same at the two revisions, in order.
+    func changedKeys(_ keys: KeyRange, from: Int64, to: Int64) async throws(APIError) -> [Bytes] {
+        var earlier: [Bytes: Int64] = [:]
+        for value in try await values(keys, at: from, keysOnly: true) {
+            earlier[value.key] = value.modRevision
+        }
+        var changed: [Bytes] = []
+        for value in try await values(keys, at: to, keysOnly: true)
+        where earlier.removeValue(forKey: value.key) != value.modRevision {
+            changed.append(value.key)
+        }
+        return (changed + earlier.keys).sorted(by: isOrderedBefore)
+    }
+
     /// The custom resources that a namespace, or else the cluster, had at a revision and whose
     /// definitions are gone now. Each is given as the permission to list it.
     func lostKinds(in namespace: String, at revision: Int64) async throws(APIError)
@@ -104,11 +124,8 @@ struct Past: Sendable {
             let plural = String(name.prefix { $0 != "." })
             let group = String(name.dropFirst(plural.count + 1))
             let folder: String = "/registry/\(group)/\(plural)/\(namespace)"
-            var probe = RangeRequest(
-                .prefix(Bytes((namespace.isEmpty ? folder : folder + "/").utf8)), revision: revision
-            )
-            probe.countOnly = true
-            guard try await range(probe).count > 0 else { continue }
+            let prefix = Bytes((namespace.isEmpty ? folder : folder + "/").utf8)
+            guard try await count(.prefix(prefix), at: revision) > 0 else { continue }
             lost.append(
                 AccessRequest(verb: "list", group: group, resource: plural, namespace: namespace))
         }

@@ -5,6 +5,8 @@ struct SizeBudget {
     static let answer: SizeBudget = SizeBudget(bytes: 32 << 20, values: 1_000_000)
     /// The stored and the new objects of an atomic apply.
     static let apply: SizeBudget = SizeBudget(bytes: 64 << 20, values: 4_000_000)
+    /// The stored and the earlier objects of an undo.
+    static let undo: SizeBudget = SizeBudget(bytes: 128 << 20, values: 4_000_000)
 
     private(set) var bytes: Int
     private(set) var values: Int

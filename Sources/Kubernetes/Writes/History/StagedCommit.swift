@@ -1,6 +1,7 @@
 import Basics
 import Documents
 import Identity
+import Journal
 import Kinds
 import ObjectCache
 import Objects
@@ -22,11 +23,14 @@ final class StagedCommit {
     private(set) var changes: [ObjectChange] = []
     private(set) var revision: Int64 = 0
     var notes: [String] = []
+    /// What the same undo writes. A custom resource needs no guard on a definition among these.
+    var ownKeys: Set<Bytes> = []
 
     init(_ request: HistoryRequest, manager: String, isDryRun: Bool) {
         self.request = request
         var options = WriteOptions(user: request.user, fieldManager: manager)
         options.isDryRun = isDryRun
+        options.session = request.session(manager == HistoryRequest.undoManager ? "undo" : "apply")
         self.options = options
         session = AdmissionSession(cache: request.pipeline.cache, freshness: .current)
     }
@@ -50,39 +54,99 @@ final class StagedCommit {
         _ new: Object, over old: Object?, uid: String = newUID(), isApply: Bool,
         requestKind: ResourceKind? = nil, manifest: JSON? = nil
     ) async throws(APIError) {
+        var options: WriteOptions = options
+        (options.isApply, options.requestKind) = (isApply, requestKind)
+        let verb: String = old == nil ? "create" : manifest == nil ? "update" : "patch"
+        try await admit(verb, new, over: old, shown: manifest, options) {
+            options throws(APIError) in
+            try await request.pipeline.stage(new, over: old, uid: uid, options, session)
+        }
+    }
+
+    /// Cancels the deletion of `old`. That needs the permission to create it, too.
+    func revive(_ new: Object, over old: Object) async throws(APIError) {
+        try await require("create", ObjectName(old))
+        var options: WriteOptions = options
+        options.isApply = true
+        try await admit("update", new, over: old, options) { options throws(APIError) in
+            try await request.pipeline.stage(new, reviving: old, options, session)
+        }
+    }
+
+    func replace(_ old: Object, with new: Object) async throws(APIError) {
+        try await require("delete", ObjectName(old))
+        request.touched?.add("delete", ObjectName(old))
+        var options: WriteOptions = options
+        options.isApply = true
+        try await admit("create", new, over: old, options) { options throws(APIError) in
+            try await request.pipeline.stage(new, replacing: old, options, session)
+        }
+    }
+
+    /// Dependents are collected in the background.
+    func delete(_ old: Object) async throws(APIError) {
+        var deletion = DeleteOptions()
+        deletion.propagation = .background
+        var options: WriteOptions = options
+        options.deletion = deletion
+        try await admit("delete", old, over: old, options) { options throws(APIError) in
+            let decision = try Strategy.prepareDelete(
+                old.kind, old: old, options: deletion, now: .now())
+            return try await request.pipeline.admit(
+                .delete(old, decision), options, session, now: .now())
+        }
+    }
+
+    private func require(_ verb: String, _ name: ObjectName) async throws(APIError) {
+        if try await request.authorizer.allows(request.user, name.access(verb)) { return }
+        request.touched?.add(verb, name) { $0.isAllowed = false }
+        throw name.access(verb).refusal(request.user)
+    }
+
+    /// Authorizes and audits one write as a request with that verb.
+    private func admit(
+        _ verb: String, _ new: Object, over old: Object?, shown manifest: JSON? = nil,
+        _ options: WriteOptions, _ stage: (WriteOptions) async throws(APIError) -> AdmittedWrite
+    ) async throws(APIError) {
         let name = ObjectName(new)
-        var access: AccessRequest = name.access(old == nil ? "create" : "update")
-        if old != nil, try await !request.authorizer.allows(request.user, access) {
+        var access: AccessRequest = name.access(verb == "patch" ? "update" : verb)
+        if access.verb == "update", try await !request.authorizer.allows(request.user, access) {
             access.verb = "patch"
         }
         let isAllowed: Bool = try await request.authorizer.allows(request.user, access)
         let annotations = AuditAnnotations()
         var result: JSON?
         defer {
-            request.touched?.add(old == nil ? "create" : manifest == nil ? "update" : "patch", name)
-            {
+            request.touched?.add(verb, name) {
                 ($0.isAllowed, $0.annotations) = (isAllowed, annotations.all)
-                ($0.request, $0.response) = (manifest ?? new.json, result)
+                if verb != "delete" { ($0.request, $0.response) = (manifest ?? new.json, result) }
             }
             for (key, value) in annotations.all { AuditAnnotations.add(key, value) }
         }
         guard isAllowed else { throw access.refusal(request.user) }
         guard new.kind.verbs.contains(access.verb) else { throw .methodNotAllowed() }
         var options: WriteOptions = options
-        (options.isApply, options.authorized) = (isApply, access)
-        options.requestKind = requestKind
-        let write: AdmittedWrite
+        options.authorized = access
+        var write: AdmittedWrite
         do {
             // What admission notes belongs to the audit event of this object alone.
             write = try await AuditAnnotations.current.withValue(annotations) {
-                try await request.pipeline.stage(new, over: old, uid: uid, options, session)
+                try await stage(options)
             }
         } catch {
             throw error as? APIError ?? .internalError("\(error)")
         }
+        if new.kind.custom != nil {
+            let definition: Bytes = ResourceKind.customResourceDefinition.key(
+                namespace: "", name: new.kind.qualifiedPlural)
+            write.guards.removeAll {
+                guard case .modRevision(definition, _) = $0 else { return false }
+                return ownKeys.contains(definition)
+            }
+        }
         writes.append(write)
         result = write.object.json
-        let after: Object = try await write.object.presented(as: new.kind)
+        let after: Object? = verb == "delete" ? nil : try await write.object.presented(as: new.kind)
         changes.append(ObjectChange(subject: name, before: old, after: after))
     }
 

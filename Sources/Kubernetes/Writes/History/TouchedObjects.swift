@@ -29,13 +29,15 @@ public final class TouchedObjects: Sendable {
     /// In the order of their first attempts.
     public var entries: [Entry] { state.withLock { $0.entries } }
 
-    /// A later attempt replaces an earlier one; an object has one read and one write at most.
+    /// A later attempt replaces an earlier one; an object has one read, one write and one deletion
+    /// at most.
     func add(_ verb: String, _ name: ObjectName, _ fill: (inout Entry) -> Void = { _ in }) {
         var access: AccessRequest = name.access(verb)
         if verb == "create" { access.name = name.name }
         var entry = Entry(access: access, version: name.kind.version)
         fill(&entry)
-        let slot: AccessRequest = name.access(["get", "list"].contains(verb) ? verb : "update")
+        let slot: AccessRequest = name.access(
+            ["get", "list", "delete"].contains(verb) ? verb : "update")
         state.withLock { state in
             if let position: Int = state.positions[slot] {
                 state.entries[position] = entry
@@ -48,9 +50,10 @@ public final class TouchedObjects: Sendable {
 
     func markCommitted(_ name: ObjectName, revisions: String) {
         state.withLock { state in
-            guard let position: Int = state.positions[name.access("update")] else { return }
-            state.entries[position].isCommitted = true
-            state.entries[position].annotations[StagedCommit.revisionsKey] = revisions
+            for position in ["update", "delete"].compactMap({ state.positions[name.access($0)] }) {
+                state.entries[position].isCommitted = true
+                state.entries[position].annotations[StagedCommit.revisionsKey] = revisions
+            }
         }
     }
 }

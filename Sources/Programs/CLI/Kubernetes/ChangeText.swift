@@ -15,8 +15,12 @@ struct ChangeOutputOptions: ParsableArguments {
     @Flag(help: "Show the values of Secrets.")
     var showSecrets: Bool = false
 
+    func print(_ result: JSON, text: () -> [String]) { output.print(result, text: text) }
+}
+
+extension ChangeOutputOptions.Format {
     func print(_ result: JSON, text: () -> [String]) {
-        switch output {
+        switch self {
         case .json: say(result.description)
         case .yaml: say(String(decoding: YAML.bytes(result).dropLast(), as: UTF8.self))
         case .text: for line in text() { say(line) }

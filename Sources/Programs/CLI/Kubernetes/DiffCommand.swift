@@ -36,8 +36,14 @@ struct DiffCommand: AsyncParsableCommand {
     private func lines(_ result: JSON) -> [String] {
         let changes: [JSON] = result["items"]?.elements ?? []
         var out: [String] = []
-        for change in changes {
-            out.append(ChangeText.heading(change, ChangeText.text(change["operation"])))
+        let direct: Int = changes.prefix { $0["user"] != nil }.count
+        for (index, change) in changes.enumerated() {
+            if index == direct, index > 0 { out.append("\nother changes, such as by controllers:") }
+            var line: String = ChangeText.heading(change, ChangeText.text(change["operation"]))
+            if index < direct {
+                line += " by \(ChangeText.text(change["user"])) at \(ChangeText.time(change))"
+            }
+            out.append(line)
             if !summary { out += ChangeText.diff(change) }
         }
         func point(_ key: String) -> String {

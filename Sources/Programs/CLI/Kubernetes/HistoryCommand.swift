@@ -6,14 +6,15 @@ struct ObjectArgument: ParsableArguments {
     @Argument(help: ArgumentHelp("The object, such as configmap/settings.", valueName: "kind/name"))
     var object: [String]
 
-    private var parts: [Substring] { object.flatMap { $0.split(separator: "/") } }
-    var query: [String: String] { ["resource": String(parts[0]), "name": String(parts[1])] }
-
-    func validate() throws {
+    static func query(_ words: [String]) throws(ValidationError) -> [String: String] {
+        let parts: [Substring] = words.flatMap { $0.split(separator: "/") }
         guard parts.count == 2 else {
             throw ValidationError("name one object as KIND/NAME, such as configmap/settings")
         }
+        return ["resource": String(parts[0]), "name": String(parts[1])]
     }
+
+    func validate() throws { _ = try Self.query(object) }
 }
 
 struct HistoryCommand: AsyncParsableCommand {
@@ -37,7 +38,7 @@ struct HistoryCommand: AsyncParsableCommand {
     func run() async throws {
         try await reportingErrors {
             let api = try await APIConnection(connection)
-            var query: [String: String] = object.query
+            var query: [String: String] = try ObjectArgument.query(object.object)
             query["namespace"] = api.namespace
             query["limit"] = String(limit)
             query["hideStatus"] = String(hideStatus)

@@ -3,7 +3,9 @@ package enum LeadingFlags {
     private static let names: Set<Substring> = [
         "--kubeconfig", "--context", "-n", "--namespace", "--token", "--as", "--as-group",
     ]
-    private static let commands: Set<String> = ["history", "diff", "undo", "apply", "dashboard"]
+    private static let commands: Set<String> = [
+        "history", "changes", "diff", "undo", "apply", "dashboard",
+    ]
 
     /// Moves a subcommand in front of the connection flags that precede it.
     package static func reorder(_ arguments: [String]) -> [String] {

@@ -13,53 +13,89 @@ extension HistoryRequest {
     func undo() async throws(APIError) -> JSON {
         let subject: ObjectName = try subject()
         try await requireRead("get", subject)
-        let (isDryRun, showsSecrets) = (try flag("dryRun"), try flag("showSecrets"))
         for _ in 0..<StagedCommit.attemptsMax {
-            let past: Past = try await visible(try await Past(store), for: subject.access("get"))
-            let current: Object? = try await past.object(subject, at: past.newest)
-            guard current?.isBeingDeleted != true else {
-                throw Self.refusal("\(subject) is still being deleted; undo it once it is gone")
-            }
-            let commit: StagedCommit?
-            let plan: String
-            if let current {
-                let target: Object = try await revertedObject(current, past)
-                let change = ObjectChange(subject: subject, before: current, after: target)
-                guard !change.fields.isEmpty else {
-                    throw Self.refusal("nothing to undo: \(subject) already has these values")
-                }
-                plan = try confirmed(change.json(showsSecrets: true).bytes())
-                let staged = StagedCommit(self, manager: Self.undoManager, isDryRun: isDryRun)
-                try await staged.add(target, over: current, isApply: true)
-                commit = try await staged.commit() ? staged : nil
-            } else {
-                let (object, revision) = try await deletedObject(subject, past)
-                plan = try confirmed(Bytes("\(object.uid) \(revision)".utf8))
-                var restoration = Restoration(self, past)
-                try await restoration.collect(object, at: revision)
-                commit = try await restoration.write(isDryRun: isDryRun)
-            }
-            guard var result: JSON = commit?.json(showsSecrets: showsSecrets) else { continue }
-            result["plan"] = .string(plan)
-            return result
+            let whole = try await Past(store)
+            let past: Past = try await visible(whole, for: subject.access("get"))
+            let plan: UndoPlan = try await plan(subject, past, try Rewind(self, whole))
+            if let result: JSON = try await perform(plan) { return result }
         }
         throw StagedCommit.contended
+    }
+
+    private func plan(
+        _ subject: ObjectName, _ past: Past, _ rewind: Rewind
+    ) async throws(APIError) -> UndoPlan {
+        guard let current: Object = try await past.object(subject, at: past.newest) else {
+            return try await planRestoration(subject, past, rewind)
+        }
+        if current.isBeingDeleted {
+            guard [.persistentVolumeClaim, .persistentVolume].contains(subject.kind) else {
+                throw Self.stillDeleting(subject)
+            }
+            try await requireHome(of: subject, past)
+            try await rewind.rescue(current, over: current, at: past.newest)
+        } else if subject.kind == .namespace,
+            let (_, revision) = try await requestedVersion(subject, past)
+        {
+            try await rewind.consider(namespace: subject.name, at: revision)
+        } else {
+            let target: Object = try await revertedObject(current, past)
+            let change = ObjectChange(subject: subject, before: current, after: target)
+            if !change.fields.isEmpty {
+                rewind.plan.add(
+                    .update(target, over: current),
+                    identity: change.json(showsSecrets: true).bytes())
+            }
+        }
+        let plan: UndoPlan = try await rewind.finish()
+        guard plan.isEmpty, !plan.leavesOut else { return plan }
+        throw Self.refusal("nothing to undo: \(subject) already has these values")
+    }
+
+    private func planRestoration(
+        _ subject: ObjectName, _ past: Past, _ rewind: Rewind
+    ) async throws(APIError) -> UndoPlan {
+        let (object, revision) = try await deletedObject(subject, past)
+        guard try await authorizer.allows(user, subject.access("create")) else {
+            touched?.add("create", subject) { $0.isAllowed = false }
+            throw subject.access("create").refusal(user)
+        }
+        guard [.namespace, .customResourceDefinition].contains(subject.kind) else {
+            try await requireHome(of: subject, past)
+            var restoration = Restoration(self, past, rewind.plan)
+            try await restoration.add([Restoration.Item(object: object, revision: revision)])
+            return rewind.plan
+        }
+        var action: Action?
+        do {
+            if query("toRevision") == nil { action = try await past.action(at: revision + 1) }
+        } catch {
+            guard error.code == 413 else { throw error }
+            rewind.plan.notes.append("what the same command had deleted before is left out")
+        }
+        try await rewind.consider(deleted: object, at: revision, by: action)
+        return try await rewind.finish()
+    }
+
+    private func requireHome(of subject: ObjectName, _ past: Past) async throws(APIError) {
+        guard subject.kind.isNamespaced else { return }
+        let home = ObjectName(.namespace, namespace: "", name: subject.namespace)
+        guard let found: Object = try await past.object(home, at: past.newest) else {
+            throw Self.refusal("\(home) was deleted too; undo that first")
+        }
+        if found.isBeingDeleted { throw Self.stillDeleting(home) }
+    }
+
+    static func stillDeleting(_ name: ObjectName) -> APIError {
+        let advice: String = name.kind == .namespace ? "\(Restoration.retainAdvice), and " : ""
+        return refusal("\(name) is still being deleted; \(advice)undo it once it is gone")
     }
 
     static func refusal(_ message: String) -> APIError {
         APIError(code: 409, reason: "Conflict", message: message)
     }
 
-    /// Identifies what is about to be done, and checks it against the preview that the user saw.
-    private func confirmed(_ content: Bytes) throws(APIError) -> String {
-        let plan = String(CRC32C.checksum(content), radix: 16)
-        guard query("plan") ?? plan == plan else {
-            throw Self.refusal("the object has changed since the preview; nothing was undone")
-        }
-        return plan
-    }
-
-    private func retained(_ parameter: String, _ past: Past) async throws(APIError) -> Int64? {
+    func retained(_ parameter: String, _ past: Past) async throws(APIError) -> Int64? {
         guard let revision: Int64 = try number(parameter) else { return nil }
         guard revision <= past.newest else {
             throw .badRequest("revision \(revision) is after the newest, \(past.newest)")

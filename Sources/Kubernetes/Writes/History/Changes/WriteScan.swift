@@ -1,0 +1,143 @@
+import Basics
+import Journal
+import Kinds
+import Objects
+import Store
+
+/// Finds the writes of API clients, going back from a revision. It reads the journal first, and
+/// then only the commits that clients made.
+struct WriteScan {
+    private static let bytesMax: Int = 256 << 20
+    private static let writesMax: Int = 50_000
+    /// A longer run of other commits is skipped with a new watch.
+    private static let gapMax: Int64 = 64
+
+    private struct Commit {
+        let start: Int64
+        let end: Int64
+        let entry: JournalEntry
+    }
+
+    private let past: Past
+    private let kinds: PastKinds
+    private let namespace: String
+    private let client: Action.Client?
+    private var windows: [[ClientWrite]] = []
+    private var width: Int64
+    private var bytes: Int = 0
+    private(set) var count: Int = 0
+    /// The commits that start after this revision have been read.
+    private(set) var position: Int64
+
+    /// An empty namespace, or no client, stands for all.
+    init(_ past: Past, from revision: Int64, namespace: String = "", client: Action.Client? = nil) {
+        (self.past, self.namespace, self.client, position) = (past, namespace, client, revision)
+        kinds = PastKinds(past)
+        // etcd takes a tenth of a second to start a watch in the past.
+        width = past.isLocal ? 256 : 8192
+    }
+
+    /// Oldest first.
+    var writes: [ClientWrite] { windows.reversed().flatMap { $0 } }
+    var isSpent: Bool { bytes > Self.bytesMax || count > Self.writesMax }
+
+    /// Reads one more stretch towards `floor`. False if that is reached or the budget is spent.
+    mutating func advance(to floor: Int64) async throws(APIError) -> Bool {
+        let low: Int64 = max(floor, past.oldest, position - width)
+        guard low < position, !isSpent else { return false }
+        let before: Int = bytes
+        let commits: [Commit] = try await commits(after: low)
+        guard let found: [ClientWrite] = try await read(commits) else { return false }
+        windows.append(found)
+        count += found.count
+        position = low
+        width = bytes - before < 8 << 20 ? min(2 * width, 65_536) : max(width / 2, 16)
+        return true
+    }
+
+    private mutating func commits(after low: Int64) async throws(APIError) -> [Commit] {
+        let last: Int64 = try await past.value(JournalEntry.key, at: position)?.modRevision ?? 0
+        var found: [Commit] = []
+        let reader = EventReader(past, .key(JournalEntry.key), after: low, wantsPrevious: false)
+        while let event: Event = try await reader.next(through: last) {
+            bytes += event.keyValue.value.count
+            guard let entry = JournalEntry(event.keyValue.value), let author = entry.client,
+                !author.isComponent, client ?? Action.Client(author) == Action.Client(author)
+            else { continue }
+            // On etcd the entry shares a revision with the first writes.
+            let start: Int64 = event.keyValue.modRevision
+            let length: Int64 = max(entry.count, 1) - (past.store.commitsWhole ? 0 : 1)
+            let end: Int64 = start + min(length, past.newest - start)
+            found.append(Commit(start: start, end: end, entry: entry))
+        }
+        return found
+    }
+
+    /// Nil if the budget ran out. The first stretch is always finished, so that paging advances.
+    private mutating func read(_ commits: [Commit]) async throws(APIError) -> [ClientWrite]? {
+        var found: [ClientWrite] = []
+        var open: EventReader?
+        var reached: Int64 = 0
+        for (index, commit) in commits.enumerated() {
+            if past.isLocal, commit.start - reached > Self.gapMax { open = nil }
+            let reader: EventReader =
+                open ?? EventReader(past, .all, after: commit.start - 1, wantsPrevious: true)
+            open = reader
+            // A commit is shorter than its entry says if it deleted absent keys.
+            reached = min(
+                commit.end, index + 1 < commits.count ? commits[index + 1].start - 1 : .max)
+            while let event: Event = try await reader.next(through: reached) {
+                bytes += event.keyValue.value.count + (event.previous?.value.count ?? 0)
+                if isSpent, !windows.isEmpty { return nil }
+                if let write: ClientWrite = try await write(event, commit) { found.append(write) }
+            }
+        }
+        return found
+    }
+
+    private func write(_ event: Event, _ commit: Commit) async throws(APIError) -> ClientWrite? {
+        let value: KeyValue = event.keyValue
+        guard value.modRevision >= commit.start, let author = commit.entry.author(of: value.key),
+            let name: ObjectName = try await kinds.name(of: value.key, at: value.modRevision),
+            name.kind != .lease, namespace.isEmpty || name.home == namespace
+        else { return nil }
+        var change = ObjectChange(subject: name, revision: value.modRevision)
+        (change.time, change.author) = (commit.entry.time, author)
+        change.before = try Past.decode(event.previous, name.kind)
+        change.after = try Past.decode(event.kind == .put ? value : nil, name.kind)
+        return ClientWrite(change, start: commit.start)
+    }
+}
+
+extension Past {
+    /// The action that has a write at this revision; nil if no API client wrote there.
+    func action(at revision: Int64) async throws(APIError) -> Action? {
+        guard let found: KeyValue = try await value(JournalEntry.key, at: revision),
+            let entry = JournalEntry(found.value), let author: JournalEntry.Author = entry.client,
+            revision - found.modRevision <= entry.count
+        else { return nil }
+        let client = Action.Client(author)
+        let waits: Bool = client.session != nil || client.manager.contains("helm")
+        let margin: Int64 = waits ? Action.longPauseSeconds : 60
+        var (first, last): (WallTime, WallTime) = (entry.time, entry.time)
+        var searched: ClosedRange<Int64>?
+        var action: Action?
+        for _ in 0..<8 {
+            let low: Int64 = try await self.revision(at: first.adding(seconds: -margin))
+            let high: Int64 = try await self.revision(at: last.adding(seconds: margin))
+            let span: ClosedRange<Int64> = min(low, found.modRevision - 1)...max(high, revision)
+            if span == searched { return action }
+            var scan = WriteScan(self, from: span.upperBound, client: client)
+            while try await scan.advance(to: span.lowerBound) {}
+            guard scan.position <= max(span.lowerBound, oldest) else { break }
+            action = Action.group(scan.writes).first { action in
+                action.writes.contains { $0.start == found.modRevision }
+            }
+            guard let action else { return nil }
+            (first, last, searched) = (action.first.time, action.last.time, span)
+        }
+        throw .tooLarge(
+            "too much was written around revision \(revision) to find its change; rewind to a "
+                + "time instead")
+    }
+}
