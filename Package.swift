@@ -145,6 +145,12 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "ProcessRuntime": ["Volumes"],
         "NodeAgent": ["Volumes"],
     ],
+    "Sandbox": [
+        "Sandbox": [
+            "APIServer", "AgentCore", "Controllers", "Keyspace", "NodeGate", "Scheduler",
+            "ServiceProxy",
+        ]
+    ],
     "Libraries": [
         "MartletStore": ["LocalStore"],
         "MartletPlugin": ["Reconciling", "RemoteStore"],
@@ -217,6 +223,10 @@ let tools: [Target] = [
     library("NetworkFuzzTargets", "fuzz/NetworkFuzzTargets", ["ClusterDNS", "Ingress"]),
     library("ObjectFuzzTargets", "fuzz/ObjectFuzzTargets", ["CEL", "FieldManagement"]),
     library("Simulator", "fuzz/Simulator", ["ReplicaCore"]),
+    library("ClusterSimulator", "fuzz/ClusterSimulator", ["Sandbox"]),
+    program(
+        "cluster-fuzz", "fuzz/cluster-fuzz", ["CJemalloc", "ClusterSimulator", arguments],
+        isStandalone: true),
     library("FuzzTargets", "fuzz/Targets", ["Backup", "Bolt", "EtcdMessages", "ReplicaCore"]),
     program("crash-images", "fuzz/crash-images", ["CRecorder", "ReplicaCore"]),
     program(
@@ -337,6 +347,7 @@ let package = Package(
         .executable(name: "martlet-dump", targets: ["martlet-dump"]),
         .executable(name: "martlet-shim", targets: ["martlet-shim"]),
         .executable(name: "raft-fuzz", targets: ["raft-fuzz"]),
+        .executable(name: "cluster-fuzz", targets: ["cluster-fuzz"]),
         .executable(name: "store-load", targets: ["store-load"]),
         .executable(name: "crash-images", targets: ["crash-images"]),
         .executable(name: "store-bench", targets: ["store-bench"]),

@@ -18,7 +18,8 @@ FOLDERS = {
     "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Dashboard",
     "Plugins/NodeAgent": "Resources AgentCore CRIClient PodRuntime Volumes CRI ProcessRuntime "
                          "NodeAgent",
-    "Libraries": "MartletStore MartletPlugin",
+    "Sandbox": "Sandbox Planning",
+    "Libraries": "MartletStore MartletPlugin MartletTesting",
     "Programs": "Supervisor Hosts Server CLI martlet",
 }
 # From the bottom up.
@@ -47,7 +48,8 @@ LAYERS = [
     "CRI ProcessRuntime",
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",
-    "MartletStore MartletPlugin Supervisor",
+    "MartletStore MartletPlugin Supervisor Sandbox",
+    "MartletTesting Planning",
     "Hosts",
     "Server",
     "CLI",
@@ -57,7 +59,7 @@ LAYERS = [
 ENGINE = {"Raft", "LMDB", "WriteAheadLog", "Keyspace", "ReplicaCore", "Replica", "Backup",
           "LocalStore", "EtcdAPI"}
 # The dashboard lists the replica's backups.
-ENGINE_USERS = ENGINE | {"Dashboard", "MartletStore", *FOLDERS["Programs"].split()}
+ENGINE_USERS = ENGINE | {"Dashboard", "MartletStore", "Sandbox", *FOLDERS["Programs"].split()}
 
 FOLDER = {module: folder for folder, line in FOLDERS.items() for module in line.split()}
 LAYER = {module: number for number, line in enumerate(LAYERS) for module in line.split()}

@@ -1,0 +1,128 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+import Resources
+import Store
+import ViewRules
+import Views
+
+/// The Node, its Lease and its local volumes.
+extension SimulatedAgent {
+    func heartbeat() async {
+        let isReported: Bool = (try? await reportNode()) ?? false
+        let period: UInt64 = node.profile.renewMilliseconds
+        later(isReported ? period : 1_000) { await self.heartbeat() }
+    }
+
+    private func fresh(_ kind: ResourceKind, namespace: String, metadata: JSON) -> Object {
+        var json: JSON = ["apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind)]
+        json["metadata"] = metadata
+        json.set(.string(node.profile.name), at: "metadata", "name")
+        if !namespace.isEmpty { json.set(.string(namespace), at: "metadata", "namespace") }
+        json.set(.string(Names.uid(using: &timeline.random)), at: "metadata", "uid")
+        json.set(.string(node.clock.wall.rfc3339), at: "metadata", "creationTimestamp")
+        return Object(kind: kind, json: json)
+    }
+
+    private func freshNode() -> Object {
+        let profile: NodeProfile = node.profile
+        var object: Object = fresh(.node, namespace: "", metadata: [:])
+        let usual: [String: String] = [
+            "kubernetes.io/hostname": profile.name, "kubernetes.io/os": "linux",
+            "kubernetes.io/arch": "amd64",
+        ]
+        for (key, value) in usual.merging(profile.labels, uniquingKeysWith: { $1 })
+            .sorted(by: { $0.key < $1.key })
+        { object.setLabel(key, value) }
+        object.setAnnotation(VolumeRules.localPath, "/simulated/volumes")
+        let range: JSON = .string(profile.podRange.description)
+        object.spec = ["podCIDR": range, "podCIDRs": [range]]
+        object.status = [
+            "addresses": [
+                ["type": "InternalIP", "address": .string(profile.address.description)],
+                ["type": "Hostname", "address": .string(profile.name)],
+            ],
+            "nodeInfo": [
+                "containerRuntimeVersion": "simulated://1", "kubeletVersion": "v1.36.1+martlet",
+                "operatingSystem": "linux", "architecture": "amd64",
+            ],
+        ]
+        return object
+    }
+
+    /// Returns whether the Node is current and its Lease renewed.
+    private func reportNode() async throws(StoreError) -> Bool {
+        let name: String = node.profile.name
+        let stored = try await node.link.get(ResourceKind.node.key(namespace: "", name: name))
+        var object: Object = stored ?? freshNode()
+        if let capacity: JSONObject = node.profile.capacity {
+            object.status["capacity"] = .object(capacity)
+            object.status["allocatable"] = .object(capacity)
+        }
+        allocatable = amounts(CoreV1.Node(object).status.allocatable)
+        var conditions: [JSON] = object.status["conditions"]?.elements ?? []
+        for type in ["MemoryPressure", "DiskPressure", "PIDPressure", "Ready"] {
+            let old: JSON? = conditions.first { $0["type"]?.stringValue == type }?["status"]
+            // A pressure from before the simulation stays.
+            guard old == nil || old == "Unknown" || type == "Ready" && old != "True" else {
+                continue
+            }
+            let time: JSON = .string(node.clock.wall.rfc3339)
+            conditions.removeAll { $0["type"]?.stringValue == type }
+            conditions.append([
+                "type": .string(type), "status": type == "Ready" ? "True" : "False",
+                "lastHeartbeatTime": time, "lastTransitionTime": time, "reason": "Simulated",
+            ])
+        }
+        object.status["conditions"] = .array(conditions)
+        if object.json != stored?.json {
+            guard case .written = await send(object) else { return false }
+        }
+        return try await renewLease(of: object)
+    }
+
+    private func renewLease(of owner: Object) async throws(StoreError) -> Bool {
+        let namespace: String = "kube-node-lease"
+        let key: Bytes = ResourceKind.lease.key(namespace: namespace, name: owner.name)
+        var lease: Object =
+            try await node.link.get(key) ?? fresh(.lease, namespace: namespace, metadata: [:])
+        var reference = OwnerReference(controller: owner)
+        (reference.isController, reference.blocksOwnerDeletion) = (false, false)
+        lease.ownerReferences = [reference]
+        lease.spec = [
+            "holderIdentity": .string(owner.name), "leaseDurationSeconds": 40,
+            "renewTime": .string(node.clock.wall.rfc3339Micro),
+        ]
+        guard case .written = await send(lease) else { return false }
+        let now: MonotonicTime = timeline.now
+        let isUnbroken: Bool =
+            node.renewals.map { now.milliseconds(since: $0.last) <= node.profile.renewMilliseconds }
+            ?? false
+        node.renewals = (isUnbroken ? node.renewals?.first ?? now : now, now)
+        return true
+    }
+
+    /// Deletes a released local volume of this node, and tries again until that has succeeded.
+    func see(volume: Object, after delay: UInt64 = 5) {
+        guard isReclaimable(volume) else { return }
+        later(delay) {
+            do throws(StoreError) {
+                guard let current: Object = try await self.node.link.get(volume.key),
+                    self.isReclaimable(current)
+                else { return }
+                self.node.onReclaim?(current)
+                if case .written = await self.send(current, deletes: true) { return }
+            } catch {}
+            self.see(volume: volume, after: 5_000)
+        }
+    }
+
+    private func isReclaimable(_ object: Object) -> Bool {
+        let volume = CoreV1.PersistentVolume(object)
+        return object.annotation("pv.kubernetes.io/provisioned-by") == VolumeRules.localProvisioner
+            && object.annotation(VolumeRules.selectedNode) == node.profile.name
+            && volume.status.phase == "Released"
+            && volume.spec.persistentVolumeReclaimPolicy == "Delete"
+    }
+}

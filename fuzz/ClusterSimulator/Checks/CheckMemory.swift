@@ -1,0 +1,42 @@
+import Basics
+import ObjectCache
+
+/// What the checks remember of the past.
+struct CheckMemory {
+    struct Job {
+        var succeededPods: Set<String> = []
+        var succeededIndexes: Set<String> = []
+        /// When its status got a start time, and how many terms the controllers had begun by then.
+        var start: (time: MonotonicTime, terms: Int)?
+    }
+
+    var jobs: [String: Job] = [:]
+    /// Healthy pods that a budget has lost, other than by eviction, and that its status may still
+    /// count. By the budget's uid.
+    var losses: [String: Int] = [:]
+    /// The pod that is being evicted.
+    var evicted: String?
+    /// The pods that used a claim when its deletion was requested, by the claim's uid.
+    var claimUsers: [String: [String]] = [:]
+    /// Every pod that there has been.
+    var pods: Set<String> = []
+    /// Pods that may run although the store has given their names to others: those from before a
+    /// restore, and those whose Node was deleted.
+    var abandoned: Set<String> = []
+    /// When a node's process or runtime last stopped or started.
+    private(set) var lastDisturbance: MonotonicTime = MonotonicTime(nanoseconds: 0)
+    /// The sum of the hosts' filter versions at the last check of all packets.
+    var checkedFilters: Int = -1
+    var faultsEnd: MonotonicTime = MonotonicTime(nanoseconds: 0)
+    var lastWrite: String = ""
+    var lastEvent: (time: MonotonicTime, object: CachedObject?) = (
+        MonotonicTime(nanoseconds: 0), nil
+    )
+
+    mutating func disturb(_ now: MonotonicTime) { lastDisturbance = now }
+
+    mutating func restored() {
+        (abandoned, claimUsers) = (pods, [:])
+        losses = losses.mapValues { _ in 1_000 }
+    }
+}

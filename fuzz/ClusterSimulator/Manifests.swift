@@ -1,0 +1,144 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+
+/// The objects that simulated users apply. An image's name says how its container behaves.
+enum Manifests {
+    static let workloads: [ResourceKind] = [
+        .deployment, .statefulSet, .daemonSet, .job, .cronJob, .replicaSet, .replicationController,
+        .pod,
+    ]
+    static let scalable: [ResourceKind] = [
+        .deployment, .statefulSet, .replicaSet, .replicationController,
+    ]
+
+    static func object(_ kind: ResourceKind, _ namespace: String, _ name: String, spec: JSON? = nil)
+        -> Object
+    {
+        var json: JSON = ["apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind)]
+        json["metadata"] = ["name": .string(name)]
+        if kind.isNamespaced { json.set(.string(namespace), at: "metadata", "namespace") }
+        json["spec"] = spec
+        return Object(kind: kind, json: json)
+    }
+
+    static func serverImage(_ random: inout SeededRandom) -> JSON {
+        let name: String = random.pick(["server", "server", "server", "slow", "flaky", "missing"])
+        return .string("\(name):\(random.below(100))")
+    }
+
+    static func template(app: String, image: JSON, cpu: String, _ random: inout SeededRandom)
+        -> JSON
+    {
+        var container: JSON = ["name": "main", "image": image]
+        container["resources"] = ["requests": ["cpu": .string(cpu)]]
+        if random.chance(1, in: 4) || image == "unready:1" {
+            container["readinessProbe"] = ["tcpSocket": ["port": 80], "periodSeconds": 20]
+        }
+        if random.chance(1, in: 6) {
+            container["envFrom"] = [["configMapRef": ["name": "settings"]]]
+        }
+        var spec: JSON = ["containers": [container], "automountServiceAccountToken": false]
+        spec["terminationGracePeriodSeconds"] = .integer(random.pick([2, 10, 30]))
+        if random.chance(1, in: 6) {
+            spec["initContainers"] = [["name": "setup", "image": "setup:1"]]
+        }
+        if random.chance(1, in: 6) { spec["priorityClassName"] = "high" }
+        if random.chance(2, in: 3) {
+            spec["tolerations"] = [
+                [
+                    "key": "node.kubernetes.io/unreachable", "effect": "NoExecute",
+                    "tolerationSeconds": 5,
+                ]
+            ]
+        }
+        let role: JSON = random.chance(3, in: 5) ? "front" : "back"
+        return ["metadata": ["labels": ["app": .string(app), "role": role]], "spec": spec]
+    }
+
+    static func workload(_ kind: ResourceKind, in namespace: String, _ random: inout SeededRandom)
+        -> Object
+    {
+        let name: String = "\(kind.singular.prefix(4))\(kind.singular.count)-\(random.below(2))"
+        let cpu: String = kind == .daemonSet ? "100m" : random.pick(["100m", "300m", "700m"])
+        var image: JSON = serverImage(&random)
+        if kind == .pod, random.chance(1, in: 2) { image = "unready:1" }
+        let template: JSON = template(app: name, image: image, cpu: cpu, &random)
+        let labels: JSON = ["app": .string(name)]
+        var spec: JSON = ["selector": ["matchLabels": labels], "template": template]
+        if scalable.contains(kind) { spec["replicas"] = .integer(Int64(1 + random.below(3))) }
+        switch kind {
+        case .pod:
+            var pod: Object = object(kind, namespace, name, spec: template["spec"])
+            pod.json.set(template.path("metadata", "labels"), at: "metadata", "labels")
+            return pod
+        case .replicationController: spec["selector"] = labels
+        case .deployment:
+            spec["progressDeadlineSeconds"] = 40
+            spec["minReadySeconds"] = random.chance(1, in: 4) ? 5 : 0
+            spec["strategy"] = ["type": random.chance(1, in: 4) ? "Recreate" : "RollingUpdate"]
+        case .statefulSet: addStatefulParts(&spec, &random)
+        case .job: spec = job(template, &random)
+        case .cronJob:
+            spec = ["schedule": "* * * * *", "jobTemplate": ["spec": job(template, &random)]]
+            spec["concurrencyPolicy"] = .string(random.pick(["Allow", "Forbid", "Replace"]))
+            spec["successfulJobsHistoryLimit"] = 1
+        default: break
+        }
+        return object(kind, namespace, name, spec: spec)
+    }
+
+    private static func addStatefulParts(_ spec: inout JSON, _ random: inout SeededRandom) {
+        spec["serviceName"] = "front"
+        spec["podManagementPolicy"] = random.chance(1, in: 2) ? "Parallel" : "OrderedReady"
+        guard random.chance(2, in: 3) else { return }
+        let claim: JSON = [
+            "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
+        ]
+        spec["volumeClaimTemplates"] = [["metadata": ["name": "data"], "spec": claim]]
+        spec["persistentVolumeClaimRetentionPolicy"] = [
+            "whenDeleted": random.chance(1, in: 2) ? "Delete" : "Retain",
+            "whenScaled": random.chance(1, in: 2) ? "Delete" : "Retain",
+        ]
+    }
+
+    private static func job(_ base: JSON, _ random: inout SeededRandom) -> JSON {
+        var template: JSON = base
+        let hasDeadline: Bool = random.chance(1, in: 3)
+        let image: JSON =
+            hasDeadline ? "server:1" : random.chance(1, in: 3) ? "failing:1" : "task:1"
+        template.update("spec") { spec in
+            spec["restartPolicy"] = random.chance(1, in: 4) ? "OnFailure" : "Never"
+            spec.updateEach("containers") { $0["image"] = image }
+        }
+        var spec: JSON = ["template": template, "backoffLimit": 2]
+        spec["completions"] = .integer(Int64(1 + random.below(3)))
+        spec["parallelism"] = .integer(Int64(1 + random.below(2)))
+        if random.chance(1, in: 2) { spec["completionMode"] = "Indexed" }
+        if hasDeadline { spec["activeDeadlineSeconds"] = 90 }
+        if random.chance(1, in: 4) { spec["ttlSecondsAfterFinished"] = 20 }
+        return spec
+    }
+
+    static func service(in namespace: String) -> Object {
+        object(
+            .service, namespace, "front",
+            spec: ["selector": ["role": "front"], "ports": [["port": 80]]])
+    }
+
+    static func policy(in namespace: String, _ random: inout SeededRandom) -> Object {
+        let roles: [JSON] = ["front", "back"]
+        var peer: JSON = ["podSelector": ["matchLabels": ["role": random.pick(roles)]]]
+        if random.chance(1, in: 3) {
+            peer["namespaceSelector"] = ["matchLabels": ["kubernetes.io/metadata.name": "default"]]
+        }
+        var rule: JSON = random.chance(1, in: 2) ? ["ports": [["port": 80]]] : [:]
+        var spec: JSON = ["podSelector": ["matchLabels": ["role": random.pick(roles)]]]
+        let isEgress: Bool = random.chance(1, in: 3)
+        rule[isEgress ? "to" : "from"] = [peer]
+        spec[isEgress ? "egress" : "ingress"] = [rule]
+        spec["policyTypes"] = [isEgress ? "Egress" : "Ingress"]
+        return object(.networkPolicy, namespace, isEgress ? "out" : "in", spec: spec)
+    }
+}

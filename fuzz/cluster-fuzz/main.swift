@@ -1,0 +1,3 @@
+import ArgumentParser
+
+await ClusterFuzz.start()
