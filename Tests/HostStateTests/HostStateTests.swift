@@ -98,7 +98,7 @@ struct HostStateTests {
             _ = try await remote.commit(CommitRequest(mutations: [put]))
         }
         func open() -> LastKnownStore {
-            LastKnownStore(remote, folder: folder.path + "/kept", node: ("n", ""), log: .silent)
+            LastKnownStore(remote, folder: folder.path + "/kept", nodes: [:], log: .silent)
         }
         let services = ResourceKind.service.prefix()
         let secret = stored(.secret, "tls")

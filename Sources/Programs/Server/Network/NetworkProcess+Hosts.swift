@@ -1,6 +1,5 @@
 import Basics
 import HTTP
-import HostState
 import Hosts
 import Ingress
 import Kinds
@@ -8,7 +7,6 @@ import ObjectCache
 import Objects
 import Reconciling
 import ServiceProxy
-import Store
 import Supervisor
 import Views
 
@@ -30,6 +28,10 @@ extension NetworkProcess {
 
     var nodeNames: [String] { joined.map { [$0.identity.name] } ?? layout.nodes }
 
+    var nodeDirectories: [String: String] {
+        Dictionary(nodeNames.map { ($0, directory.nodePath($0)) }) { first, _ in first }
+    }
+
     /// Where this host may have to reach the API and the store. The list of servers does not
     /// give their store ports, so the default and this host's own stand in.
     var serverPorts: [AddressPort] {
@@ -49,14 +51,6 @@ extension NetworkProcess {
         return found.filter {
             !$0.address.isIPv6 && !$0.address.isLoopback && $0.address.value != 0
         }
-    }
-
-    /// Keeps what the host needs to go on without a server.
-    func lastKnown(_ remote: any Store) -> LastKnownStore? {
-        guard let name = joined?.identity.name else { return nil }
-        return LastKnownStore(
-            remote, folder: "\(directory.path)/\(Self.name)/last-known",
-            node: (name, directory.nodePath(name)), log: log)
     }
 
     func makeOverlay(_ settings: NetworkSettings) throws -> Overlay? {

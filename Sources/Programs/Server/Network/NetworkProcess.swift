@@ -49,9 +49,9 @@ package struct NetworkProcess: Sendable {
             numberOfThreads: System.coreCount)
         let channel: GRPCChannel = try servers.channel(try clientTLS(), group)
         let overlay: Overlay? = try makeOverlay(settings)
-        let remote = RemoteStore(channel: channel)
-        let kept: LastKnownStore? = lastKnown(remote)
-        let store: any Store = kept ?? remote
+        let store = LastKnownStore(
+            RemoteStore(channel: channel), folder: "\(directory.path)/\(Self.name)/last-known",
+            nodes: nodeDirectories, log: log)
         let cache = ObjectCache(
             store: store, scope: .perKind, log: log)
         let network = await HostNetwork(self, settings, group: group)
@@ -61,7 +61,7 @@ package struct NetworkProcess: Sendable {
                 tasks.addTask { await network.policies?.run(cache: cache) }
                 tasks.addTask { await network.hostGuard?.keep { serverPorts } }
                 tasks.addTask { await network.forwarding?.keep() }
-                tasks.addTask { await kept?.run() }
+                tasks.addTask { await store.run() }
                 tasks.addTask {
                     let name: String = joined?.identity.name ?? hostName()
                     await NetworkWarnings(store: store, hostName: name, log: log).run {

@@ -18,7 +18,7 @@ public final class LastKnownStore: Store {
         var idleSweeps: [String: Int] = [:]
         var waiting: [ObjectIdentifier: (name: String, watch: IdleWatch)] = [:]
         /// What the last list of EndpointSlices was corrected by.
-        var records: [PodRecord]?
+        var records: [String: [PodRecord]]?
     }
 
     /// Of every list from disk. No store that holds a cluster is this young.
@@ -28,16 +28,14 @@ public final class LastKnownStore: Store {
 
     private let remote: any Store
     private let copies: RangeCopies
-    private let node: (name: String, directory: String)
+    private let nodes: [String: String]
     private let log: Logger
     private let state: Locked<State> = Locked(State())
 
-    /// `node` names this host's node and the directory with its pod records.
-    public init(
-        _ remote: any Store, folder: String, node: (name: String, directory: String), log: Logger
-    ) {
+    /// `nodes` has the directories with the pod records of this host's nodes, by name.
+    public init(_ remote: any Store, folder: String, nodes: [String: String], log: Logger) {
         self.remote = remote
-        self.node = node
+        self.nodes = nodes
         self.log = log
         copies = RangeCopies(folder: folder, log: log)
     }
@@ -91,10 +89,14 @@ public final class LastKnownStore: Store {
 
     private var isAway: Bool { state.withLock { $0.isAway } }
 
+    private var records: [String: [PodRecord]] { nodes.compactMapValues(PodRecord.read(in:)) }
+
     private func read(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
         let isPlain: Bool = request == RangeRequest(request.range, limit: request.limit)
         let name: String? = isPlain ? RangeCopies.name(of: request.range) : nil
         var failure: StoreError = Self.away
+        // Without a copy there is nothing to gain from not asking.
+        if isAway, let name, !copies.has(name) { await probe() }
         if !isAway {
             do throws(StoreError) {
                 guard let name else { return try await remote.range(request) }
@@ -107,11 +109,11 @@ public final class LastKnownStore: Store {
         }
         guard let name, var content = await copies.read(name) else { throw failure }
         if name == Self.slices {
-            let records: [PodRecord]? = PodRecord.read(in: node.directory)
+            let records: [String: [PodRecord]] = self.records
             state.withLock { $0.records = records }
-            if let records {
-                let services: [KeyValue] = await copies.read(ResourceKind.service.plural) ?? []
-                let local = LocalEndpoints(node: node.name, records: records, services: services)
+            let services: [KeyValue] = await copies.read(ResourceKind.service.plural) ?? []
+            for (node, own) in records {
+                let local = LocalEndpoints(node: node, records: own, services: services)
                 content = content.map(local.corrected)
             }
         }
@@ -177,7 +179,7 @@ public final class LastKnownStore: Store {
     }
 
     private func followRecords() {
-        guard PodRecord.read(in: node.directory) != state.withLock({ $0.records }) else { return }
+        guard records != state.withLock({ $0.records }) else { return }
         for entry in state.withLock({ $0.waiting }).values where entry.name == Self.slices {
             entry.watch.end(Self.outdated)
         }

@@ -42,6 +42,8 @@ final class RangeCopies: Sendable {
     /// Whether the file has missed a change and needs a new list.
     func isLost(_ name: String) -> Bool { backlog.withLock { $0.lost.contains(name) } }
 
+    func has(_ name: String) -> Bool { Files.exists(file(name).path) }
+
     func replace(_ name: String, with keyValues: [KeyValue]) {
         backlog.withLock { _ = $0.lost.remove(name) }
         write(name, keyValues) { file in
