@@ -16,6 +16,8 @@ public protocol ContainerRuntime: StreamingRuntime {
     /// Why the node cannot run pods, or nil.
     var problem: String? { get }
     var features: RuntimeFeatures { get }
+    /// What every pod is told when its sandbox starts.
+    var podWarning: PodEvent? { get }
     /// A directory on the file system that holds images and writable layers.
     var imageDirectory: String { get }
 
@@ -65,6 +67,10 @@ public protocol ContainerRuntime: StreamingRuntime {
     func stopEverything(graceMilliseconds: UInt64) async
     /// Releases connections and threads. Containers keep running.
     func shutdown() async
+}
+
+extension ContainerRuntime {
+    public var podWarning: PodEvent? { nil }
 }
 
 public enum RuntimeEvent: Sendable {

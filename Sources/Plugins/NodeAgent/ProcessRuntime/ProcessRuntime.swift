@@ -71,6 +71,10 @@ public final class ProcessRuntime: ContainerRuntime {
     public let images: ImageStore? = nil
     public let problem: String? = nil
     public let features: RuntimeFeatures = RuntimeFeatures()
+    public let podWarning: PodEvent? = PodEvent(
+        "ImageIgnored",
+        "The process runtime ignores the image and runs the host's programs; images need"
+            + " --runtime containerd", isWarning: true)
 
     /// Adopts the pods that an earlier agent left running and removes networks without a pod.
     public init(

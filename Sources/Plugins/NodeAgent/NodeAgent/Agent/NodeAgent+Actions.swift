@@ -214,6 +214,7 @@ extension NodeAgent {
                 sandbox.handler = NodeV1.RuntimeClass(found).handler
             }
             let started = try await runtime.runPodSandbox(sandbox)
+            if let warning = runtime.podWarning { events.record(warning, pod: object) }
             try await guarded(object) {
                 try self.writeNameFiles(object, podIP: started.ip, ipv6: started.ipv6)
             }
