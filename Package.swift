@@ -69,6 +69,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Basics": ["CMartlet", deque, heap, logging],
         "Host": ["Basics", "CHost"],
         "Documents": ["Basics", "CYAML"],
+        "UserFiles": ["Basics"],
         "RE2": ["CRE2"],
         "HTTP": ["Basics", "CNGHTTP2", "CZlib", nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS],
         "Streams": ["Documents", "HTTP", crypto, nioWebSocket],
@@ -99,7 +100,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "CustomSchemas": ["CEL"],
         "PodRules": ["Objects"],
         "Kinds": ["CustomSchemas", "PodRules", asn1, x509],
-        "Migration": ["Kinds", crypto, cryptoExtras],
+        "Migration": ["CSodium", "Kinds", crypto, cryptoExtras],
     ],
     "Kubernetes/Writes": [
         "FieldManagement": ["Objects"],
@@ -108,7 +109,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Admission": ["HostState", "Pipeline"],
         "DynamicAdmission": ["Admission", "RBAC"],
         "CustomResources": ["Pipeline"],
-        "History": ["CustomResources"],
+        "History": ["CustomResources", "UserFiles"],
     ],
     "Kubernetes/Access": [
         "Identity": ["Objects"],
@@ -129,7 +130,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     "Plugins": [
         "APIServer": ["Audit", "CustomResources", "DynamicAdmission", "Fairness", "History"],
         "Controllers": ["ViewRules"],
-        "Scheduler": ["ViewRules"],
+        "Scheduler": ["UserFiles", "ViewRules"],
         "ServiceProxy": ["ViewRules"],
         "ClusterDNS": ["CLDNS", "ViewRules"],
         "Ingress": ["CCrypt", "Reconciling"],
@@ -143,7 +144,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Volumes": ["PodRuntime", "Reconciling"],
         "CRI": ["PodRuntime"],
         "ProcessRuntime": ["Volumes"],
-        "NodeAgent": ["Volumes"],
+        "NodeAgent": ["UserFiles", "Volumes"],
     ],
     "Sandbox": [
         "Sandbox": [
@@ -156,7 +157,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "MartletPlugin": ["Reconciling", "RemoteStore"],
     ],
     "Programs": [
-        "Supervisor": ["Documents", "ReplicaCore"],
+        "Supervisor": ["Documents", "ReplicaCore", "UserFiles"],
         "Hosts": [
             "APIServer", "Backup", "CRI", "ClusterDNS", "Controllers", "Encryption", "LocalStore",
             "RemoteStore", "ServiceProxy", "SignIn", "Supervisor",
@@ -193,7 +194,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "History": ["History"],
     "HostState": ["HostState", "TestSupport"],
     "Host": ["Host"],
-    "Hosts": ["Hosts"],
+    "Hosts": ["Hosts", "TestSupport"],
     "Ingress": ["Ingress", nioEmbedded],
     "Keyspace": ["TestSupport"],
     "Kinds": ["Kinds"],
@@ -260,6 +261,9 @@ let cTargets: [Target] = [
     .systemLibrary(
         name: "CYAML", path: "Sources/Support/CYAML", pkgConfig: "yaml-0.1",
         providers: [.apt(["libyaml-dev"])]),
+    .systemLibrary(
+        name: "CSodium", path: "Sources/Support/CSodium", pkgConfig: "libsodium",
+        providers: [.apt(["libsodium-dev"])]),
     .systemLibrary(
         name: "CLDNS", path: "Sources/Support/CLDNS", pkgConfig: "ldns",
         providers: [.apt(["libldns-dev"])]),

@@ -4,6 +4,7 @@ import Documents
 import Host
 import Objects
 import Supervisor
+import UserFiles
 
 /// Turns the keys of `--config FILE` into flags, so that both are parsed and checked alike.
 enum ConfigFile {
@@ -76,26 +77,14 @@ enum ConfigFile {
         return String(word)
     }
 
-    /// UTF-8, or the UTF-16 that PowerShell writes, without the byte order mark.
-    private static func decode(_ bytes: Bytes) throws(CommandError) -> String {
-        var text: String? = String(validating: bytes, as: UTF8.self)
-        if bytes.starts(with: [0xff, 0xfe]), bytes.count.isMultiple(of: 2) {
-            let units: [UInt16] = stride(from: 0, to: bytes.count, by: 2).map {
-                UInt16(bytes[$0]) | UInt16(bytes[$0 + 1]) << 8
-            }
-            text = String(validating: units, as: UTF16.self)
-        }
-        guard let text else { throw CommandError("it is not UTF-8 text") }
-        return String(text.trimmingPrefix("\u{feff}"))
-    }
-
     /// Also returns the lines that are not blank, comments or directives.
     private static func settings(_ path: String) throws(CommandError) -> (JSONObject, [Substring]) {
         var duplicates: [String] = []
         let json: JSON
         let lines: [Substring]
         do {
-            let text: String = try decode(try Files.read(path))
+            guard let text = String(validating: UserFile.utf8(try Files.read(path)), as: UTF8.self)
+            else { throw CommandError("it is not UTF-8 text") }
             lines = text.split(whereSeparator: \.isNewline).filter { (line: Substring) -> Bool in
                 !"#%".contains(line.first { !$0.isWhitespace } ?? "#")
             }

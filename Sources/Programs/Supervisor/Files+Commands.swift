@@ -1,6 +1,7 @@
 package import Basics
 package import Glibc
 package import Host
+import UserFiles
 
 /// File operations whose errors are sentences for the terminal.
 extension Files {
@@ -8,6 +9,11 @@ extension Files {
         do { try makeDirectory(path, mode: mode) } catch {
             throw failure("cannot make directory", path, code: error.code)
         }
+    }
+
+    /// Whether something may be at the path that this user is not allowed to see.
+    package static func isHidden(_ path: String) -> Bool {
+        unsafe access(path, F_OK) != 0 && errno == EACCES
     }
 
     package static func names(_ path: String) throws(CommandError) -> [String] {
@@ -22,8 +28,13 @@ extension Files {
         }
     }
 
+    /// A text file as UTF-8, whichever way it was saved.
+    package static func loadUTF8(_ path: String) throws(CommandError) -> Bytes {
+        UserFile.utf8(try load(path))
+    }
+
     package static func loadText(_ path: String) throws(CommandError) -> String {
-        String(decoding: try load(path), as: UTF8.self)
+        String(decoding: try loadUTF8(path), as: UTF8.self)
     }
 
     /// Readers see the old content or the new one, also after a power cut.
@@ -47,7 +58,8 @@ extension Files {
     package static func failure(
         _ what: String, _ path: String, code: Int32 = errno
     ) -> CommandError {
-        CommandError("\(what) \(path): \(errnoText(code))")
+        let hint: String = code == EACCES && geteuid() != 0 ? "; try again with sudo" : ""
+        return CommandError("\(what) \(path): \(errnoText(code))\(hint)")
     }
 }
 

@@ -1,6 +1,7 @@
 public import Basics
 public import Documents
 public import Objects
+import UserFiles
 
 /// Reads the objects of a YAML or JSON file.
 public enum Manifests {
@@ -13,7 +14,7 @@ public enum Manifests {
     public static func parse(_ bytes: Bytes) throws(APIError) -> [JSON] {
         var objects: [JSON] = []
         var expansion = YAML.Expansion()
-        for (line, text) in try documents(utf8(bytes)) {
+        for (line, text) in try documents(UserFile.utf8(bytes)) {
             var duplicates: [String] = []
             let json: JSON
             do {
@@ -114,18 +115,5 @@ public enum Manifests {
             result[result.count - 1].text.append(byte)
         }
         return result
-    }
-
-    /// PowerShell writes UTF-16.
-    private static func utf8(_ bytes: Bytes) -> Bytes {
-        if bytes.hasPrefix([0xef, 0xbb, 0xbf]) { return Bytes(bytes.dropFirst(3)) }
-        let isLittle: Bool = bytes.hasPrefix([0xff, 0xfe])
-        guard isLittle || bytes.hasPrefix([0xfe, 0xff]) else { return bytes }
-        var units: [UInt16] = []
-        for index in stride(from: 2, to: bytes.count - 1, by: 2) {
-            let unit = UInt16(bytes[index]) << 8 | UInt16(bytes[index + 1])
-            units.append(isLittle ? unit.byteSwapped : unit)
-        }
-        return Bytes(String(decoding: units, as: UTF16.self).utf8)
     }
 }

@@ -2,6 +2,7 @@ public import Basics
 import Documents
 import Host
 import Objects
+import UserFiles
 
 /// The contents of a KubeSchedulerConfiguration file.
 public struct SchedulerConfiguration: Sendable {
@@ -31,7 +32,7 @@ public struct SchedulerConfiguration: Sendable {
     /// From YAML or JSON.
     public init(parsing bytes: Bytes) throws {
         var duplicates: [String] = []
-        let root = Setting(json: try YAML.parse(bytes, duplicates: &duplicates))
+        let root = Setting(json: try YAML.parse(UserFile.utf8(bytes), duplicates: &duplicates))
         if let field: String = duplicates.first { throw root.error("duplicate field \(field)") }
         try root["kind"].choice(["KubeSchedulerConfiguration"])
         try root["apiVersion"].choice(["kubescheduler.config.k8s.io/v1"])

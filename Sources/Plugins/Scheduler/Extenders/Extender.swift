@@ -6,6 +6,7 @@ import Host
 import NIOCore
 import NIOPosix
 import Streams
+import UserFiles
 
 /// An HTTP server that takes part in scheduling.
 final class Extender: Sendable {
@@ -82,10 +83,11 @@ final class Extender: Sendable {
                 return String(decoding: bytes, as: UTF8.self)
             }
             guard file.exists else { return nil }
-            guard let text: String = Files.readText(try file.text()) else {
+            let path: String = try file.text()
+            guard let bytes = try? Files.read(path) else {
                 throw file.error("cannot read \(file.json)")
             }
-            return text
+            return String(decoding: UserFile.utf8(bytes), as: UTF8.self)
         }
         let (chain, key): (String?, String?) = try (pem("cert"), pem("key"))
         guard (chain == nil) == (key == nil) else {

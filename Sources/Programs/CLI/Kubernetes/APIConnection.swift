@@ -75,6 +75,10 @@ struct APIConnection {
             }
             response = try await connection.request(request, body: body, bodyBytesMax: 1 << 30)
         } catch {
+            if "\(error)".hasSuffix("connection refused") {
+                throw CommandError(
+                    "no cluster is running at \(server); start it with `martlet start`")
+            }
             throw CommandError("no response from \(server): \(error)")
         }
         let json: JSON? = try? JSON.parse(response.body)

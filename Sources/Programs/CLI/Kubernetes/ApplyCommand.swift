@@ -6,6 +6,7 @@ import History
 import Host
 import Objects
 import Supervisor
+import UserFiles
 
 struct ApplyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -57,7 +58,7 @@ struct ApplyCommand: AsyncParsableCommand {
         var found: [JSON] = []
         for name in try Files.names(path).sorted() {
             let inner: String = path + "/" + name
-            let isManifest: Bool = [".yaml", ".yml", ".json"].contains { name.hasSuffix($0) }
+            let isManifest: Bool = UserFile.isManifest(name)
             if Files.isDirectory(inner) ? recursive : isManifest { found += try objects(in: inner) }
         }
         return found

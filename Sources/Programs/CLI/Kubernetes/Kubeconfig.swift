@@ -44,7 +44,7 @@ struct Kubeconfig {
         var entries: [String: Entry] = [:]
         var current: String? = requested
         for file in try path.map({ [$0] }) ?? Self.defaultPaths() {
-            let bytes: Bytes = try Files.load(file)
+            let bytes: Bytes = try Files.loadUTF8(file)
             let json: JSON
             do { json = try YAML.parse(bytes) } catch { throw CommandError("\(file): \(error)") }
             current = current ?? Entry(json: json).text("current-context")
@@ -78,13 +78,15 @@ struct Kubeconfig {
     }
 
     private static func defaultPaths() throws -> [String] {
+        func mayExist(_ path: String) -> Bool { Files.exists(path) || Files.isHidden(path) }
         if let list: String = variable("KUBECONFIG") {
-            let paths: [String] = list.split(separator: ":").map(String.init).filter(Files.exists)
+            let paths: [String] = list.split(separator: ":").map(String.init).filter(mayExist)
             guard !paths.isEmpty else { throw CommandError("KUBECONFIG: there is no file \(list)") }
             return paths
         }
         let choices: [String] = [(variable("HOME") ?? "") + "/.kube/config", ".martlet/kubeconfig"]
-        guard let path: String = choices.first(where: Files.exists) else {
+        guard let path: String = choices.first(where: Files.exists) ?? choices.last(where: mayExist)
+        else {
             throw CommandError("no kubeconfig found; set KUBECONFIG to DATA-DIR/kubeconfig")
         }
         return [path]

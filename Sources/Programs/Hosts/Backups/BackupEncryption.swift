@@ -1,4 +1,5 @@
 import Basics
+import Host
 import Supervisor
 
 /// Encrypts and decrypts files with the program `age`. All calls block.
@@ -15,7 +16,8 @@ enum BackupEncryption {
     static func decrypt(_ file: String, identity: String, to target: String) throws {
         do {
             try HostProgram.run(
-                "age", ["--decrypt", "--identity=\(identity)", "--output=\(target)", "--", file])
+                "age", ["--decrypt", "--identity=-", "--output=\(target)", "--", file],
+                input: try Files.loadUTF8(identity))
         } catch {
             throw CommandError("cannot decrypt the backup with \(identity): \(error)")
         }

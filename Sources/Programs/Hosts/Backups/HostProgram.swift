@@ -15,8 +15,8 @@ final class HostProgram: Sendable {
 
     /// Runs a program to its end, and returns its output. A failure carries its last words.
     @discardableResult
-    static func run(_ name: String, _ arguments: [String]) throws -> String {
-        let result: Subprocess.Result = try Subprocess.runBlocking(try find(name), arguments)
+    static func run(_ name: String, _ arguments: [String], input: Bytes = []) throws -> String {
+        let result = try Subprocess.runBlocking(try find(name), arguments, input: input)
         guard result.status == 0 else { throw failure(name, result.status, result.errorText) }
         return result.outputText
     }

@@ -4,6 +4,7 @@ import Host
 package import Logging
 package import PKI
 package import Supervisor
+import UserFiles
 
 /// Certificates looked at where the names of their files are known: the TLS library knows none.
 package enum CertificateFiles {
@@ -11,12 +12,22 @@ package enum CertificateFiles {
     package static func shown(
         certificate: String, key: String
     ) throws(CommandError) -> TLSCertificate {
+        // The TLS library reads only UTF-8, so files in UTF-16 are converted once.
+        if [certificate, key].contains(where: isUTF16) {
+            return TLSCertificate(
+                chainPEM: try Files.loadText(certificate), keyPEM: try Files.loadText(key))
+        }
         do throws(HTTPError) {
             return try TLSCertificate(
                 chainPath: certificate, keyPath: key, log: .process)
         } catch {
             throw CommandError(error.message)
         }
+    }
+
+    private static func isUTF16(_ path: String) -> Bool {
+        let bytes: Bytes = (try? Files.read(path)) ?? []
+        return bytes.contains(0) && !UserFile.utf8(bytes).contains(0)
     }
 
     /// What a replica shows on a port where the other side is of the same authority.

@@ -30,7 +30,7 @@ package struct DataDirectory: Sendable, Hashable {
     package var hasLayout: Bool { Files.exists(layoutPath) }
 
     package func readLayout() throws(CommandError) -> ClusterLayout {
-        guard hasLayout else {
+        guard hasLayout || Files.isHidden(layoutPath) else {
             throw CommandError("\(path) holds no cluster: there is no cluster.json")
         }
         let bytes = try Files.load(layoutPath)

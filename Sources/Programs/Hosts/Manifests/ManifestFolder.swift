@@ -5,6 +5,7 @@ import History
 import Host
 import Objects
 import Supervisor
+import UserFiles
 
 /// Keeps the cluster in step with a folder: applies its objects, and deletes those that leave it.
 ///
@@ -58,7 +59,7 @@ package struct ManifestFolder: Sendable {
             let path: String = "\(folder)/\(name)"
             if Files.isDirectory(path) {
                 files.merge(try read(path, depth: depth + 1)) { first, _ in first }
-            } else if [".yaml", ".yml", ".json"].contains(where: name.hasSuffix) {
+            } else if UserFile.isManifest(name) {
                 files[path] = try Files.load(path)
             }
         }

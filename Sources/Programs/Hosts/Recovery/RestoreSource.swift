@@ -14,7 +14,7 @@ enum RestoreSource {
         var (path, shown): (String, String) = (request.source, request.source)
         if !Files.exists(path), let remote = BackupRemote(path) {
             var file: BackupRemote = remote
-            if !path.hasSuffix(BackupRemote.suffix) {
+            if !path.lowercased().hasSuffix(BackupRemote.suffix) {
                 guard let name = choose(try remote.names(), for: request.time) else {
                     throw CommandError("\(remote) holds no backup")
                 }

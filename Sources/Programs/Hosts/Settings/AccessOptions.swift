@@ -33,7 +33,7 @@ package struct AccessOptions: Sendable {
         guard let auditLogPath else { return nil }
         var policy = AuditPolicy()
         if let auditPolicyPath {
-            let bytes: Bytes = try Files.load(auditPolicyPath)
+            let bytes: Bytes = try Files.loadUTF8(auditPolicyPath)
             do {
                 policy = try AuditPolicy(try YAML.parse(bytes))
             } catch {

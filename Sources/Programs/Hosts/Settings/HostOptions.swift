@@ -34,11 +34,7 @@ package struct HostOptions: Sendable {
     /// Only the first start needs the token, so its file may be deleted afterwards.
     func readToken() throws(CommandError) -> JoinToken {
         var text: String? = token
-        if let tokenPath {
-            // A token is ASCII, so this also reads the UTF-16 that PowerShell writes.
-            let bytes: Bytes = try Files.load(tokenPath).filter { $0 != 0 && $0 < 0xfe }
-            text = String(decoding: bytes, as: UTF8.self)
-        }
+        if let tokenPath { text = try Files.loadText(tokenPath) }
         guard let text else { throw CommandError("--server needs --token or --token-file") }
         guard let parsed = JoinToken(text) else {
             throw CommandError(

@@ -75,7 +75,8 @@ struct HostNetwork: Sendable {
     private mutating func startPolicies(_ settings: NetworkSettings, _ host: HostTopology) {
         guard process.kubernetes.isEnabled(.networkPolicy) else { return }
         policies = PolicyEnforcer(
-            table: settings.tableName, host: host, directories: process.nodeDirectories, warn: process.warn)
+            table: settings.tableName, host: host, directories: process.nodeDirectories,
+            warn: process.warn)
     }
 
     private mutating func startProxy(_ settings: NetworkSettings, _ host: HostTopology) async {

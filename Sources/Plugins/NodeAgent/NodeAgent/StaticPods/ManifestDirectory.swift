@@ -5,6 +5,7 @@ import Objects
 import PodRules
 import PodRuntime
 import Resources
+import UserFiles
 
 /// The directory of static pods' manifests.
 struct ManifestDirectory: Sendable {
@@ -16,12 +17,13 @@ struct ManifestDirectory: Sendable {
     /// Returns the pods, and reports each change that is not valid. Blocking.
     mutating func read(warn: (String) -> Void) -> [Object] {
         let names: [String] = Files.list(path).sorted().filter { name in
-            !name.hasPrefix(".") && [".yaml", ".yml", ".json"].contains { name.hasSuffix($0) }
+            !name.hasPrefix(".") && UserFile.isManifest(name)
         }
         files = files.filter { names.contains($0.key) }
         var pods: [Object] = []
         for name in names {
-            let contents: Bytes = (try? Files.read(path + "/" + name, bytesMax: 1 << 20)) ?? []
+            let contents: Bytes = UserFile.utf8(
+                (try? Files.read(path + "/" + name, bytesMax: 1 << 20)) ?? [])
             let isChanged: Bool = contents != files[name]?.contents
             var pod: Object? = files[name]?.pod
             if isChanged {
