@@ -41,7 +41,9 @@ package struct BackupMaker: Sendable {
     /// The nodes whose volumes a backup takes, given those that the store knows to have some.
     package func volumeNodes(stored: [String]) -> [String] {
         let here: [String] = server.map { [$0] } ?? (1...64).map { "node-\($0)" }
-        return here.filter { !Files.list(directory.storagePath($0)).isEmpty }
+        return here.filter { node in
+            Files.list(directory.storagePath(node)).contains { !$0.hasPrefix(".") }
+        }
             + stored.filter { server != nil && $0 != server }
     }
 

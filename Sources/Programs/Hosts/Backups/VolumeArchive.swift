@@ -8,12 +8,12 @@ enum VolumeArchive {
     ]
 
     /// Reads the folder file by file while pods go on writing. Hidden entries directly in it are
-    /// no volumes.
-    static func pack(_ folder: String) throws -> BackupFile.Source {
+    /// no volumes. With `volume`, only that entry is read.
+    static func pack(_ folder: String, volume: String? = nil) throws -> BackupFile.Source {
         let tar = try HostProgram(
             "tar",
             ["--create", "--format=posix", "--sparse", "--directory=\(folder)"] + shared
-                + ["--anchored", "--exclude=./.?*", "."])
+                + ["--anchored", "--exclude=./.?*", volume.map { "./" + $0 } ?? "."])
         return {
             if let piece = try tar.read() { return piece }
             // 1 says that a file changed or vanished while it was read.

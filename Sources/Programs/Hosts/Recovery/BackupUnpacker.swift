@@ -6,9 +6,6 @@ import Supervisor
 
 /// Writes the members of a backup into an empty folder, as a data directory has them.
 struct BackupUnpacker {
-    /// For the volumes of other hosts, which stay archives.
-    static let othersFolder: String = "restored-volumes"
-
     let reader: BackupReader
     /// Where the snapshot goes.
     let snapshot: String
@@ -35,8 +32,8 @@ struct BackupUnpacker {
             case .volumes where skipsVolumes: continue
             case .volumes(let node) where !server.isEmpty && node != server:
                 others.append(node)
-                try Files.makeDirectories("\(staging.path)/\(Self.othersFolder)")
-                try write("\(staging.path)/\(Self.othersFolder)/\(node).tar", next)
+                try Files.makeDirectories(RestoredVolumes.folder(of: node, in: staging))
+                try VolumeArchive.unpack(into: RestoredVolumes.folder(of: node, in: staging), next)
             case .volumes(let node):
                 guard !server.isEmpty || StoredCluster.localNumber(ofNode: node) != nil else {
                     throw CommandError("the backup holds volumes of the unknown node \(node)")

@@ -16,7 +16,9 @@ package struct ClusterRestore {
         ["cluster.json", "kubeconfig", "pki", "runtime.json", "network.json", "backup.json"]
         + (1...5).map { "replica-\($0)" }
     /// What does not make a directory too full for a backup.
-    private static let tolerated: Set<String> = ["lock", "lost+found", "backups", "snapshots"]
+    private static let tolerated: Set<String> = [
+        "lock", "lost+found", "backups", "snapshots", "up.log",
+    ]
 
     private let directory: DataDirectory
     /// For the replicas to begin with.
@@ -139,10 +141,7 @@ package struct ClusterRestore {
         let unpacker = BackupUnpacker(
             reader: reader, snapshot: saved, staging: staging, skipsVolumes: request.skipsVolumes)
         for node in try unpacker.run() {
-            lines.append(
-                "note: if \(node) has lost its volumes, unpack"
-                    + " \(directory.path)/\(BackupUnpacker.othersFolder)/\(node).tar into"
-                    + " node/storage in its data directory")
+            lines.append("note: when \(node) connects, it fetches the volumes that it has lost")
         }
         let layout: ClusterLayout = try staging.readLayout()
         Files.remove(staging.layoutPath)
