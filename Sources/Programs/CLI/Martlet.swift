@@ -9,6 +9,7 @@ public struct Martlet: AsyncParsableCommand {
         abstract: "A Kubernetes cluster that is a storage engine first.",
         version: MartletVersion.text,
         subcommands: [
+            StartCommand.self, StopCommand.self, StatusCommand.self, KubeconfigCommand.self,
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
             TokenCommand.self, NodeCommand.self,
             BackupCommand.self, CertificateCommand.self, SupportBundleCommand.self,

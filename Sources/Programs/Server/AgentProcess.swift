@@ -67,7 +67,7 @@ package struct AgentProcess {
         let agent = NodeAgent(configuration, store: store, runtime: runtime)
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await agent.run() }
-            tasks.addTask { await membership?.run() }
+            tasks.addTask { await membership?.run { await channel.currentConnection() != nil } }
             tasks.addTask {
                 await servers.runForEach(following: channel) { endpoint in
                     await keepTunnel(to: endpoint, tls, agent, group)
@@ -138,6 +138,12 @@ package struct AgentProcess {
                 handler: VolumeTransfer.Sender(directory, node: node, next: agent.tunnelHandler))
             {
                 delay = 50
+                let fetching = Task {
+                    guard directory.isJoinedHost else { return }
+                    await RestoredVolumes.fetch(
+                        into: directory, node: node, from: endpoint, tls: tls)
+                }
+                defer { fetching.cancel() }
                 await withTaskCancellationHandler {
                     await tunnel.waitUntilClosed()
                 } onCancel: {

@@ -36,6 +36,7 @@ package struct JoinedHost {
         let restore: ClusterRestore? = try ClusterRestore.begin(
             options.restore, in: directory, isJoined: true)
         do {
+            try AuthorityInstaller.installPending(in: directory)
             let backups = try BackupSettings.resolve(options.backups, in: directory)
             var setup = try HostSetup(directory, options)
             try await setup.run(restoring: restore?.snapshot)
@@ -61,11 +62,14 @@ package struct JoinedHost {
                 try directory.write(layout)
             },
             whenReady: {
-                announce(host)
+                announce((try? HostSettings.read(directory)) ?? host)
                 if let manifests { applying = Task { await manifests.run() } }
             },
             upkeep: { if options.role == .server { renewal.renewIfDue(now: .now()) } })
         supervisor.needsEveryChild = true
+        var installer = AuthorityInstaller(directory)
+        var watch = AddressWatch(directory, host, isFixed: options.address != nil)
+        supervisor.needsRestart = { installer.update(isSettled: $0) || watch.hasMoved(now: .now()) }
         try supervisor.run()
     }
 

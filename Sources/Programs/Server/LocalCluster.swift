@@ -17,6 +17,8 @@ package struct LocalCluster {
     package var backups: BackupSettings.Request = BackupSettings.Request()
     package var manifests: ManifestFolder?
     package var restore: RestoreRequest?
+    /// For the next `martlet start`.
+    package var flags: RememberedFlags?
     /// Whether a restore decides the number of replicas, and of nodes, because no flag did.
     package var restoresCounts: (replicas: Bool, nodes: Bool) = (false, false)
 
@@ -85,6 +87,8 @@ package struct LocalCluster {
         try settings.write(to: directory)
         try backups.write(to: directory)
         try checkPortsAreFree(layout)
+        try AuthorityInstaller.installPending(in: directory)
+        if let note = flags?.note(after: directory) { notices.append(note) }
         try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
         var applying: Task<Void, Never>?
         defer { applying?.cancel() }
@@ -98,6 +102,7 @@ package struct LocalCluster {
                 if !layout.isBootstrapped { try directory.write(bootstrapped) }
             },
             whenReady: {
+                try? flags?.write(to: directory)
                 say(readyLine(layout, directory))
                 if let manifests { applying = Task { await manifests.run() } }
             },
@@ -105,6 +110,8 @@ package struct LocalCluster {
         // Removing a container and its network takes far longer than ending a process.
         if settings.kind != .process { supervisor.agentStopMilliseconds = 60_000 }
         supervisor.notices = notices
+        var installer = AuthorityInstaller(directory)
+        supervisor.needsRestart = { installer.update(isSettled: $0) }
         try supervisor.run()
     }
 

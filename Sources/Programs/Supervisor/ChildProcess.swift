@@ -36,6 +36,10 @@ package struct ChildProcess {
     var lastWords: String?
     /// What was last said of it, so that a death that repeats itself is told once.
     var lastSaid = ""
+    /// Whether it runs with settings that have changed since, and so is to be started again.
+    var isOutdated: Bool = false
+    /// Set once it was asked to end for that reason: when it is killed instead.
+    var killTime: MonotonicTime?
     /// The part of a line that has come so far.
     private var unread = Bytes()
 
@@ -125,6 +129,20 @@ package struct ChildProcess {
     mutating func closeLink() {
         if link >= 0 { close(link) }
         link = -1
+    }
+
+    var isServer: Bool {
+        if case .server = role { true } else { false }
+    }
+
+    /// Ends it in a way that leaves pods and packet rules in place.
+    mutating func retire(now: MonotonicTime) {
+        killTime = now.advanced(milliseconds: 15_000)
+        switch role {
+        case .server: send(SIGTERM)
+        case .agent: closeLink()
+        case .network: send(SIGKILL)
+        }
     }
 
     func send(_ signal: Int32) {

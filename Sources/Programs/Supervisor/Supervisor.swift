@@ -14,7 +14,7 @@ package struct Supervisor {
     /// Whether to exit when a child stops for good at the start, or is removed from its cluster.
     package var needsEveryChild: Bool = false
     /// The longest pause between two calls of `upkeep`.
-    private static let upkeepMilliseconds: UInt64 = 3_600_000
+    private static let upkeepMilliseconds: UInt64 = 1_000
 
     let program: String
     let dataDirectory: String
@@ -30,6 +30,9 @@ package struct Supervisor {
     package var notices: [String] = []
     /// Called again and again while the children run.
     private let upkeep: () -> Void
+    /// Asked as often as `upkeep`, and told whether every child serves with the present settings.
+    /// True starts all children again, the servers one at a time. Pods keep running.
+    package var needsRestart: (_ isSettled: Bool) -> Bool = { _ in false }
 
     package init(
         program: String, dataDirectory: String, children: [ChildProcess],
@@ -71,12 +74,31 @@ package struct Supervisor {
         for (index, exit) in reap() { try childDied(index, exit) }
         try noteReadiness()
         let now = MonotonicTime.now()
+        if !shouldStop { retireOutdated(now: now) }
         for index in children.indices {
             if case .waiting(let until) = children[index].state, until <= now {
                 start(index)
             }
         }
         return shouldStop
+    }
+
+    private mutating func retireOutdated(now: MonotonicTime) {
+        if needsRestart(children.allSatisfy { $0.isSettled && !$0.isOutdated }) {
+            for index in children.indices {
+                children[index].isOutdated = children[index].pid != nil
+            }
+        }
+        for index in children.indices where children[index].isOutdated {
+            let isServerAway: Bool = children.contains {
+                $0.isServer && ($0.killTime != nil || !($0.isSettled || $0.isOutdated))
+            }
+            if let time = children[index].killTime {
+                if time <= now { children[index].send(SIGKILL) }
+            } else if !children[index].isServer || !isServerAway {
+                children[index].retire(now: now)
+            }
+        }
     }
 
     /// Keeps the children's logs bounded until there is input, or the time is over.
@@ -145,6 +167,11 @@ package struct Supervisor {
         // Its last words may have come after the others were heard.
         if children[index].link >= 0 { hear(index) }
         children[index].closeLink()
+        children[index].isOutdated = false
+        if children[index].killTime.take() != nil {
+            children[index].state = .waiting(until: .now())
+            return
+        }
         var what = "\(children[index].name) \(exit.words)"
         if let reason = children[index].lastWords { what += ": \(reason)" }
         let log = children[index].logPath
@@ -160,10 +187,8 @@ package struct Supervisor {
             }
             sayOnce("\(what); stays stopped; its log: \(log)", of: index)
             // Whoever runs the supervisor must see that this host has no replica left.
-            let replicas: [ChildProcess] = children.filter { child in
-                if case .server = child.role { true } else { false }
-            }
-            if case .server = children[index].role,
+            let replicas: [ChildProcess] = children.filter(\.isServer)
+            if children[index].isServer,
                 replicas.allSatisfy({ if case .final = $0.state { true } else { false } })
             {
                 throw CommandError(
@@ -266,7 +291,7 @@ package struct Supervisor {
 }
 
 /// A line for the person at the terminal, at once.
-package func say(_ text: String) {
+package func say(_ text: String, to descriptor: Int32 = 1) {
     let line = Bytes((text + "\n").utf8)
-    _ = unsafe line.withUnsafeBytes { unsafe Glibc.write(STDOUT_FILENO, $0.baseAddress, $0.count) }
+    _ = unsafe line.withUnsafeBytes { unsafe Glibc.write(descriptor, $0.baseAddress, $0.count) }
 }

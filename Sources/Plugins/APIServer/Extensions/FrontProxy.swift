@@ -14,6 +14,9 @@ public struct FrontProxy: Sendable {
     private let clientAuthorityPEM: String
     let certificate: @Sendable () throws -> TLSCertificate
 
+    /// Whether to stop publishing other CAs of users, as after a rotation.
+    public var replacesClientAuthorities: Bool = false
+
     /// - Parameters:
     ///   - authorityPEM: Signs `certificate` and nothing else, since its holder can name any user.
     ///   - clientAuthorityPEM: Signs the certificates of users.
@@ -67,6 +70,9 @@ public struct FrontProxy: Sendable {
         ] {
             let bundle: String = json.path("data", key)?.stringValue ?? ""
             if !bundle.contains(pem) { json.set(.string(pem + "\n" + bundle), at: "data", key) }
+        }
+        if replacesClientAuthorities {
+            json.set(.string(clientAuthorityPEM), at: "data", "client-ca-file")
         }
         let lists: KeyValuePairs<String, String> = [
             "allowed-names": Self.clientName, "extra-headers-prefix": "X-Remote-Extra-",

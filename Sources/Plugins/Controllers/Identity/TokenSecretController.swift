@@ -52,10 +52,13 @@ struct TokenSecretController: Reconciler {
         if let token = secret.data["token"], !token.isEmpty {
             // A token that came from elsewhere is the user's data.
             let text = String(decoding: (try? Base64.decode(token).get()) ?? [], as: UTF8.self)
-            if let uid = object.annotation(Self.uidKey), uid != account?.uid,
-                tokenKey.hasSigned(text)
-            {
+            guard tokenKey.hasSigned(text) else { return plan }
+            let authority: String = Base64.encode(authorityPEM.utf8)
+            if let uid = object.annotation(Self.uidKey), uid != account?.uid {
                 plan.delete(object, now: context.now)
+            } else if secret.data["ca.crt"] != authority, object.json["immutable"] != true {
+                secret.data["ca.crt"] = authority
+                plan.update(object, to: secret.json)
             }
             return plan
         }

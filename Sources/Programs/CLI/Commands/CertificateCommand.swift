@@ -1,12 +1,69 @@
 import ArgumentParser
 import Basics
 import Hosts
+import Supervisor
 
 /// `martlet certificate`
 struct CertificateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "certificate", abstract: "Inspect the certificates of this host.",
-        subcommands: [List.self])
+        commandName: "certificate", abstract: "List certificates, and replace the CAs.",
+        subcommands: [List.self, RotateCA.self])
+
+    struct RotateCA: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "rotate-ca", abstract: "Replace the three CAs. Pods keep running.",
+            discussion: """
+                All hosts first trust the new CAs, then sign with them, then retire the old ones. \
+                At each step Martlet's processes restart, the servers one at a time. After an \
+                interruption, run it again. Certificates of the old CAs stop working.
+                """)
+
+        @OptionGroup var place: AnyDirectoryFlags
+
+        @Option(help: ArgumentHelp("End after trust, sign or retire.", valueName: "step"))
+        var stopAfter: String = "retire"
+
+        @Option(help: ArgumentHelp("Do not wait for this host; repeatable.", valueName: "name"))
+        var skip: [String] = []
+
+        @Option(help: ArgumentHelp("How long to wait for a host.", valueName: "duration"))
+        var timeout: String = "5m"
+
+        @Option(
+            help: ArgumentHelp(
+                "Time for pods to get the new CA before it signs; 0 for none.",
+                valueName: "duration"))
+        var pause: String = "70s"
+
+        func validate() throws { _ = try rotation() }
+
+        private func rotation() throws -> AuthorityRotation {
+            guard let step = Authorities.Step(rawValue: stopAfter) else {
+                throw ValidationError("--stop-after is trust, sign or retire, not \(stopAfter)")
+            }
+            guard let timeoutSeconds = SnapshotOptions.seconds(timeout),
+                let pauseSeconds = pause == "0" ? 0 : SnapshotOptions.seconds(pause)
+            else { throw ValidationError("--timeout and --pause are times such as 30s or 5m") }
+            var rotation = AuthorityRotation(place.directory)
+            rotation.lastStep = step
+            rotation.skipped = Set(skip)
+            rotation.timeoutSeconds = timeoutSeconds
+            rotation.pauseSeconds = pauseSeconds
+            return rotation
+        }
+
+        func run() async throws {
+            try await reportingErrors {
+                let rotation: AuthorityRotation = try rotation()
+                try await rotation.run()
+                say(
+                    rotation.lastStep == .retire
+                        ? "the CAs are replaced; take a backup, and replace copies of "
+                            + place.directory.kubeconfigPath
+                        : "stopped after the step \(stopAfter); run this again to go on")
+            }
+        }
+    }
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

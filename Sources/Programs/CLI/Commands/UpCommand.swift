@@ -143,6 +143,9 @@ struct UpCommand: ParsableCommand {
         cluster.backups = backups.request
         cluster.manifests = try manifests.map { try ManifestFolder($0, directory: directory) }
         cluster.restore = restore.request
+        cluster.flags = RememberedFlags(
+            arguments: Array(CommandLine.arguments.dropFirst(2)),
+            workingDirectory: currentDirectory())
         cluster.restoresCounts = (replicas == nil && hosts == nil, nodes == nil && !storeOnly)
         cluster.kubernetes = kubernetes.options
         cluster.kubernetesArguments = kubernetes.arguments

@@ -51,6 +51,17 @@ struct HostRegistry: Sendable {
         throw rejection(503, "too many hosts are joining at once")
     }
 
+    /// Whether the host knows the secret with which its name was registered.
+    func isHolder(_ host: HostIdentity) async throws -> Bool {
+        try await store.record(Self.namePrefix + host.name.utf8)?.value == Bytes(host.id.utf8)
+    }
+
+    func names() async throws -> [String] {
+        try await store.records(under: Self.namePrefix).map {
+            String(decoding: $0.key.dropFirst(Self.namePrefix.count), as: UTF8.self)
+        }
+    }
+
     static func nameTaken(_ name: String) -> APIError {
         rejection(
             409,
@@ -64,20 +75,21 @@ struct HostRegistry: Sendable {
         if revoking, let holder { try await store.apply([revocation(holder)]) }
         let node: KeyValue? = try await store.record(nodeKey(name))
         if let node {
-            try await withdrawFromIngresses(CoreV1.Node(try Object.decode(node, as: .node)))
+            let addresses = CoreV1.Node(try Object.decode(node, as: .node)).status.addresses
+            try await withdrawFromIngresses(addresses.map(\.address))
             _ = try await pipeline.delete(
                 .node, namespace: "", name: name, DeleteOptions(), Self.system)
         }
         let claims: [KeyValue] = try await store.records(under: Self.rangePrefix)
         var keys: [Bytes] = claims.filter { $0.value == Bytes(name.utf8) }.map(\.key)
         keys += [ServerList.key(name), BackupCatalog.key(name), Self.namePrefix + name.utf8]
+        keys.append(RotationService.key(name))
         try await store.apply(keys.map { .delete(key: $0) })
         return holder != nil || node != nil
     }
 
-    /// Each ingress process publishes its own address, and a removed one cannot take it back.
-    private func withdrawFromIngresses(_ node: CoreV1.Node) async throws {
-        let addresses: [String] = node.status.addresses.map(\.address)
+    /// Each ingress process publishes its own address, and cannot take back one that it has lost.
+    func withdrawFromIngresses(_ addresses: [String]) async throws {
         for found in try await pipeline.cache.list(ObjectSelector(.ingress), .current).objects {
             _ = try await pipeline.update(
                 .ingress, namespace: found.namespace, name: found.name, subresource: .status,

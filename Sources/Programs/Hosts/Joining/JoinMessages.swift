@@ -6,6 +6,8 @@ public enum JoinRoute: String, Sendable {
     case createToken = "create-token"
     case listTokens = "list-tokens"
     case deleteToken = "delete-token"
+    case successors, authorities, rotate
+    case rotationProgress = "rotation-progress"
 
     static let prefix: String = "/martlet/join/"
 }
@@ -63,6 +65,11 @@ public struct HostIdentity: Codable, Sendable, Equatable {
 public struct JoinRequest: Codable, Sendable {
     package var host: HostIdentity
     var token: String?
+    /// Of the store that a server's replica belongs to. A restore changes it.
+    var clusterID: String?
+    /// The serial of the host's `Authorities`, and whether all its processes work with them.
+    var rotation: Int?
+    var isSettled: Bool?
 
     public init(_ host: HostIdentity, token: JoinToken? = nil) {
         self.host = host
@@ -77,6 +84,9 @@ public struct JoinResponse: Codable, Sendable {
     public var servers: [ServerAddress]
     /// The contents of files for the host's `pki` directory, by name.
     public var files: [String: Bytes]
+    /// The serial of the server's `Authorities`, and those themselves if the host's are older.
+    var rotation: Int?
+    var authorities: Authorities?
 }
 
 /// A token as it is stored and listed.

@@ -1,12 +1,12 @@
-public import Basics
+import Basics
 public import HTTP
 import Identity
-public import LocalStore
-public import Logging
+package import LocalStore
+package import Logging
 import ObjectCache
 import Objects
 import PKI
-public import Pipeline
+package import Pipeline
 import ReplicaCore
 import Store
 
@@ -19,22 +19,24 @@ public final class JoinService: Sendable {
     private let admin: (any StoreAdmin)?
     private let hosts: HostRegistry
     private let tokens: TokenRegistry
-    private let serverFiles: @Sendable () throws -> [String: Bytes]
+    private let rotation: RotationService
+    private let sharedKeys: SharedKeys
     private let log: Logger
     private let revokedGroups: Locked<Set<String>> = Locked([])
 
-    /// `admin` is nil on an external etcd. `serverFiles` reads the keys that all servers share.
-    public init(
+    /// `admin` is nil on an external etcd.
+    package init(
         cluster: ClusterDescription, own: ServerAddress, credentials: HostCredentials,
         pipeline: WritePipeline, admin: (any StoreAdmin)?,
-        serverFiles: @escaping @Sendable () throws -> [String: Bytes],
+        directory: DataDirectory,
         log: Logger
     ) async throws {
         self.cluster = cluster
         self.own = own
         self.credentials = credentials
         self.admin = admin
-        self.serverFiles = serverFiles
+        sharedKeys = SharedKeys(directory)
+        rotation = try RotationService(directory, store: pipeline.cache.store)
         self.log = log
         store = pipeline.cache.store
         hosts = HostRegistry(pipeline: pipeline, clusterRange: cluster.clusterCIDR)
@@ -57,7 +59,7 @@ public final class JoinService: Sendable {
             self.noteRevoked($0)
         }
         let servers = ServerList(store)
-        while !Task.isCancelled, (try? await servers.publish(own)) == nil {
+        while !Task.isCancelled, (try? await publish(in: servers)) == nil {
             try? await Task.sleep(for: .milliseconds(500))
         }
         var known: [Member]?
@@ -72,11 +74,16 @@ public final class JoinService: Sendable {
     func answer(_ route: JoinRoute, _ request: HTTPRequest) async throws -> Bytes {
         let body: Bytes = request.body
         let isAdmin: Bool = request.head.peer?.organizations.contains(UserInfo.mastersGroup) == true
-        guard isAdmin || [.authority, .describe, .register].contains(route) else {
+        guard isAdmin || [.authority, .successors, .describe, .register].contains(route) else {
             throw rejection(403, "this request needs a certificate of system:masters")
         }
         switch route {
-        case .authority: return try JoinCoding.encode(credentials.authority.pair.certificatePEM)
+        case .authority: return try JoinCoding.encode(rotation.running.apiTrust)
+        case .successors: return try JoinCoding.encode(rotation.running.successors)
+        case .authorities: return try JoinCoding.encode(try rotation.newest())
+        case .rotate: try rotation.take(try JoinCoding.decode(body))
+        case .rotationProgress:
+            return try JoinCoding.encode(try await rotation.progress(of: try await hosts.names()))
         case .describe:
             try await authenticate(try JoinCoding.decode(body))
             return try JoinCoding.encode(cluster)
@@ -95,20 +102,75 @@ public final class JoinService: Sendable {
         if let token = request.token {
             try await tokens.require(token, for: host.role, now: .now())
         }
-        if request.token == nil || host.proof != nil, !credentials.recognizes(host) {
+        if request.token == nil || host.proof != nil, !credentials.recognizes(host),
+            try await !isFromBeforeRotation(host)
+        {
             throw rejection(401, "this host has not joined the cluster under its name and role")
         }
         guard NameRules.dnsSubdomain(host.name).isEmpty, (1..<UInt16.max).contains(host.storePort)
         else { throw rejection(400, "invalid node name or store port") }
     }
 
+    /// The proof of a host that missed a rotation is of a key that is gone, and may be in the
+    /// wrong hands. Its secret and the role in which it is listed count instead.
+    private func isFromBeforeRotation(_ host: HostIdentity) async throws -> Bool {
+        guard rotation.running.serial > 0, host.proof != nil else { return false }
+        return try await isRegistered(host)
+    }
+
+    private func isRegistered(_ host: HostIdentity) async throws -> Bool {
+        let isServer: Bool = try await store.record(ServerList.key(host.name)) != nil
+        return try await hosts.isHolder(host) && isServer == (host.role == .server)
+    }
+
+    /// The CAs for a host whose own are older.
+    private func authorities(for request: JoinRequest) async throws -> Authorities? {
+        guard request.rotation ?? 0 < rotation.running.serial else { return nil }
+        guard request.host.role == .server else { return rotation.running.forAgent }
+        if request.token == nil, try await !isRegistered(request.host) { return nil }
+        return rotation.running
+    }
+
+    /// Lists this server. What others know of an earlier address is corrected first, so that a
+    /// stop in between forgets nothing.
+    private func publish(in servers: ServerList) async throws {
+        if let old = try await servers.all().first(where: { $0.name == own.name }),
+            old.host != own.host
+        {
+            if let member = try await member(own.name),
+                let port = Int(member.peerURLs.first?.split(separator: ":").last ?? "")
+            {
+                try await change(.update(member.id, host: own.host, port: port))
+            }
+            try await hosts.withdrawFromIngresses([old.host])
+        }
+        var listed: ServerAddress = own
+        if rotation.running.serial > 0 { listed.rotation = rotation.running.serial }
+        try await servers.publish(listed)
+    }
+
+    /// A replica at a new address hears nothing from the leader until the members know of it.
+    private func followMove(of host: HostIdentity) async throws {
+        let port = Int(host.storePort) + 1
+        guard host.name != own.name, let member = try await member(host.name),
+            !member.peerURLs.contains("https://\(host.address):\(port)")
+        else { return }
+        try await change(.update(member.id, host: "\(host.address)", port: port))
+        log.info("server \(host.name) has moved to \(host.address)")
+    }
+
+    private func member(_ name: String) async throws -> Member? {
+        admin == nil ? nil : try await store.status().members.first { $0.name == name }
+    }
+
     private func register(_ request: JoinRequest) async throws -> JoinResponse {
         try await authenticate(request)
         let host: HostIdentity = request.host
         let isNewServer: Bool = request.token != nil && host.role == .server
-        var files: [String: Bytes] = isNewServer ? try serverFiles() : [:]
+        var files: [String: Bytes] = isNewServer ? try sharedKeys.read() : [:]
         files.merge(try credentials.files(for: host, now: .now())) { _, new in new }
         let servers: [ServerAddress] = try await ServerList(store).all()
+        let authorities: Authorities? = try await authorities(for: request)
         let (range, isNew): (IPNetwork, Bool) = try await hosts.register(host)
         if isNewServer, admin != nil {
             do {
@@ -118,12 +180,19 @@ public final class JoinService: Sendable {
                 throw error
             }
         }
+        if host.role == .server, request.clusterID == cluster.clusterID {
+            try await followMove(of: host)
+        }
+        if let serial = request.rotation, request.isSettled == true {
+            try await rotation.note(serial, of: host.name)
+        }
         if isNew {
             log.info("\(host.role) \(host.name) at \(host.address) joined with pods in \(range)")
         }
         return JoinResponse(
             cluster: cluster, proof: credentials.proof(of: host), podCIDR: range,
-            servers: servers.isEmpty ? [own] : servers, files: files)
+            servers: servers.isEmpty ? [own] : servers, files: files,
+            rotation: rotation.running.serial, authorities: authorities)
     }
 
     /// The member is a learner until it has caught up, so a failed join cannot cost the quorum.
@@ -148,8 +217,7 @@ public final class JoinService: Sendable {
         guard name != own.name else {
             throw rejection(409, "\(name) can only be removed while another server is running")
         }
-        let members: [Member] = admin == nil ? [] : try await store.status().members
-        let member: Member? = members.first { $0.name == name }
+        let member: Member? = try await member(name)
         if let member { try await change(.remove(member.id)) }
         guard try await hosts.remove(name, revoking: true) || member != nil else {
             throw rejection(404, "there is no node \(name)")

@@ -9,6 +9,8 @@ public struct ServerAddress: Codable, Sendable, Hashable, CustomStringConvertibl
     public var name: String
     public var host: String
     public var port: UInt16
+    /// The serial of its `Authorities`, once the CAs have been rotated.
+    var rotation: Int?
 
     public init(name: String, host: String, port: UInt16) {
         self.name = name

@@ -28,7 +28,7 @@ extension AccessKeys {
         }
         let issued: Locked<(certificate: TLSCertificate, renewal: WallTime)?> = Locked(nil)
         let users: String = try Files.loadText(directory.pkiPath + "/api-ca.crt")
-        return FrontProxy(authorityPEM: pair.certificatePEM, clientAuthorityPEM: users) {
+        var proxy = FrontProxy(authorityPEM: pair.certificatePEM, clientAuthorityPEM: users) {
             let now: WallTime = .now()
             if let known = issued.withLock({ $0 }), now < known.renewal { return known.certificate }
             let leaf: CertificatePair = try authority.issue(
@@ -37,5 +37,7 @@ extension AccessKeys {
             issued.withLock { $0 = (certificate, now.adding(seconds: 86_400)) }
             return certificate
         }
+        proxy.replacesClientAuthorities = try Authorities.installed(in: directory).serial > 0
+        return proxy
     }
 }

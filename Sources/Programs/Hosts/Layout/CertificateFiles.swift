@@ -74,8 +74,10 @@ package enum CertificateFiles {
     package static func pair(
         certificate: String, key: String
     ) throws(CommandError) -> CertificatePair {
+        // During a rotation the file also has the CA that does not sign.
+        let text: String = try Files.loadText(certificate)
         let pair = CertificatePair(
-            certificatePEM: try Files.loadText(certificate), keyPEM: try Files.loadText(key))
+            certificatePEM: certificates(in: text).first ?? text, keyPEM: try Files.loadText(key))
         do throws(CertificatePair.Flaw) {
             try pair.check()
         } catch {
@@ -86,6 +88,18 @@ package enum CertificateFiles {
             }
         }
         return pair
+    }
+
+    /// The PEM blocks of a text, each ending in a newline.
+    package static func certificates(in text: String) -> [String] {
+        var blocks: [String] = []
+        var block: String = ""
+        for line in text.split(whereSeparator: \.isNewline) {
+            if line.hasPrefix("-----BEGIN CERTIFICATE") { block = "" }
+            block += line + "\n"
+            if line.hasPrefix("-----END CERTIFICATE") { blocks.append(block) }
+        }
+        return blocks
     }
 
     package static func authority(_ path: String) throws(CommandError) -> String {

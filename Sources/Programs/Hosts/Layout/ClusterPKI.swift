@@ -6,7 +6,7 @@ import Supervisor
 
 /// The cluster's authorities and certificates under `DATA-DIR/pki`.
 ///
-/// Authorities are made once. Everything they sign is issued anew on each start, and now and then
+/// Authorities stay until they are rotated. Everything they sign is issued anew on each start, and now and then
 /// while `martlet up` runs (`CertificateRenewal`): it costs milliseconds, never expires under a
 /// user's feet, and brings back a file that was lost.
 package struct ClusterPKI {
@@ -104,7 +104,7 @@ package struct ClusterPKI {
                 isClient: true),
             now: now)
         let text = Kubeconfig(
-            layout: layout, caPEM: api.pair.certificatePEM, admin: admin, servers: servers
+            layout: layout, caPEM: try directory.apiTrust(), admin: admin, servers: servers
         ).text
         try Files.save(directory.kubeconfigPath, text: text, mode: 0o600)
     }

@@ -17,7 +17,7 @@ struct AdminClient: Sendable {
             CertificateRequest(commonName: user, organizations: ["system:masters"], isClient: true),
             now: .now())
         let tls = TLSClientOptions(
-            authorityPEM: authority.pair.certificatePEM,
+            authorityPEM: try directory.apiTrust(),
             certificate: TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM))
         for server in try KnownServers(directory).all {
             if let open = try? await HTTPClientConnection.connect(

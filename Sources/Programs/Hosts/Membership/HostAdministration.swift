@@ -6,7 +6,7 @@ import Supervisor
 /// Manages tokens and hosts with the keys in a server's data directory.
 package struct HostAdministration {
     package let server: ServerAddress
-    private let servers: [ServerAddress]
+    let servers: [ServerAddress]
     let tls: TLSClientOptions
 
     package init(_ directory: DataDirectory) throws {
@@ -22,11 +22,13 @@ package struct HostAdministration {
             commonName: "kubernetes-admin", organizations: ["system:masters"], isClient: true)
         let pair: CertificatePair = try authority.issue(request, now: .now())
         tls = TLSClientOptions(
-            authorityPEM: authority.pair.certificatePEM,
+            authorityPEM: try directory.apiTrust(),
             certificate: TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM))
     }
 
-    private var client: JoinClient { JoinClient(servers: servers, tls: tls) }
+    var client: JoinClient { JoinClient(servers: servers, tls: tls) }
+
+    func client(of server: ServerAddress) -> JoinClient { JoinClient(servers: [server], tls: tls) }
 
     package func createToken(role: HostRole, seconds: Int64, description: String) async throws
         -> JoinToken

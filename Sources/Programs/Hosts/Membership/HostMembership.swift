@@ -1,6 +1,7 @@
 import Basics
 import Glibc
 import HTTP
+import Host
 import Logging
 import Objects
 import PKI
@@ -18,6 +19,10 @@ package actor HostMembership {
     private let link: SupervisorLink?
     private let log: Logger = .process
     private var host: HostSettings
+    /// The serial of the `Authorities` that this process started with.
+    private let rotation: Int
+    /// Whether a server knows that all processes of this host work with them.
+    private var isRotationReported: Bool = false
     private var lastFailure: String = ""
 
     package init(
@@ -28,6 +33,7 @@ package actor HostMembership {
         self.host = host
         self.servers = servers
         self.link = link
+        rotation = (try? Authorities.installed(in: directory))?.serial ?? 0
     }
 
     /// Replaces certificates with which the agent could not start.
@@ -37,12 +43,17 @@ package actor HostMembership {
         }
     }
 
-    /// Registers once, and again whenever renewal is due, until the task is cancelled.
-    package func run() async {
+    /// Registers once, and again whenever there is something to fetch or to report, until the task
+    /// is cancelled. A host without a connection may have missed a rotation.
+    package func run(isConnected: @Sendable () async -> Bool) async {
         var isRegistered: Bool = false
-        while !Task.isCancelled {
-            if !isRegistered || isRenewalDue { isRegistered = await register() }
-            try? await Task.sleep(for: .seconds(isRegistered ? 60 : 5))
+        for second in 0... {
+            var isDue: Bool = !isRegistered || isBehind || (!isRotationReported && isSettled)
+            if !isDue, second.isMultiple(of: 5) { isDue = await !isConnected() }
+            if isDue || (second.isMultiple(of: 60) && isRenewalDue) {
+                isRegistered = await register()
+            }
+            guard (try? await Task.sleep(for: .seconds(isRegistered ? 1 : 5))) != nil else { break }
         }
     }
 
@@ -50,10 +61,11 @@ package actor HostMembership {
     @discardableResult
     package func register() async -> Bool {
         do {
-            let authority: String = try CertificateFiles.authority(
-                directory.pkiPath + "/api-ca.crt")
-            let client = JoinClient(servers: servers.all, tls: .init(authorityPEM: authority))
-            try accept(try await client.ask(.register, JoinRequest(host.identity)))
+            var request = JoinRequest(host.identity)
+            request.clusterID = hexadecimal(try directory.readLayout().clusterID)
+            (request.rotation, request.isSettled) = (rotation, isSettled)
+            try accept(try await send(request))
+            if request.isSettled == true { isRotationReported = true }
             lastFailure = ""
             return true
         } catch let error as APIError where [409, 410].contains(error.code) {
@@ -68,18 +80,60 @@ package actor HostMembership {
         }
     }
 
+    private func send(_ request: JoinRequest) async throws -> JoinResponse {
+        var order: [ServerAddress] = servers.all
+        if isBehind { order.sort { $0.rotation ?? 0 > $1.rotation ?? 0 } }
+        let trusted: String = try directory.apiTrust()
+        var client = JoinClient(servers: order, tls: TLSClientOptions(authorityPEM: trusted))
+        client.patienceMilliseconds = 0
+        do {
+            return try await client.ask(.register, request)
+        } catch let error as APIError where error.code >= 500 || error.code == 429 {
+            var unverified = TLSClientOptions(authorityPEM: "")
+            unverified.verifiesServer = false
+            client = JoinClient(servers: order, tls: unverified)
+            client.patienceMilliseconds = 0
+            let successors: [Successor] = (try? await client.ask(.successors, true)) ?? []
+            let tls = TLSClientOptions(authorityPEM: Successor.extend(trusted, by: successors))
+            return try await JoinClient(servers: order, tls: tls).ask(.register, request)
+        }
+    }
+
     private func accept(_ response: JoinResponse) throws {
-        if isRenewalDue {
+        let newest: Int = try Authorities.newest(in: directory).serial
+        if var authorities = response.authorities, authorities.serial > newest {
+            for (name, content) in response.files {
+                authorities.files[name] = String(decoding: content, as: UTF8.self)
+            }
+            return try authorities.submit(to: directory)
+        }
+        // What a server signs at another step may not be trusted for long.
+        let isCurrent: Bool = response.rotation ?? 0 == newest
+        if isCurrent, isRenewalDue {
             try directory.install(response.files)
             log.info("renewed the node's certificates")
         }
-        var updated: HostSettings = host
+        // The supervisor also writes the file.
+        let stored: HostSettings = try HostSettings.read(directory) ?? host
+        var updated: HostSettings = stored
         updated.identity.podCIDR = response.podCIDR
+        if isCurrent { updated.identity.proof = response.proof }
         if host.identity.role == .agent { updated.disabled = response.cluster.disabled }
-        let hasMoved: Bool = updated.identity != host.identity
-        if hasMoved || updated.disabled != host.disabled { try updated.write(to: directory) }
+        if updated.identity != stored.identity || updated.disabled != stored.disabled {
+            try updated.write(to: directory)
+        }
+        let hasMoved: Bool = updated.identity.podCIDR != host.identity.podCIDR
         host = updated
         if hasMoved { end("the node's pod range is now \(response.podCIDR)", code: 1) }
+    }
+
+    private var isSettled: Bool { !Files.exists(directory.pendingAuthoritiesPath) }
+
+    /// Whether to fetch a newer step. Servers are given theirs in turn, unless they were skipped.
+    private var isBehind: Bool {
+        let others: [Int] = servers.all.filter { !["", host.identity.name].contains($0.name) }
+            .map { $0.rotation ?? 0 }
+        return (host.identity.role == .agent ? others.max() : others.min()) ?? 0 > rotation
     }
 
     private func end(_ reason: String, code: Int32) -> Never {

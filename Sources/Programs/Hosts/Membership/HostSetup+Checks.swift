@@ -12,7 +12,7 @@ import Supervisor
 
 extension HostSetup {
     static func address(
-        _ options: HostOptions, remembered: IPAddress?
+        _ options: HostOptions, remembered: HostSettings?
     ) throws(CommandError) -> HostAddress {
         if let given = options.address {
             guard let found = HostAddress(given) else {
@@ -20,7 +20,14 @@ extension HostSetup {
             }
             return found
         }
-        if let remembered, let found = HostAddress(remembered) { return found }
+        if let old = remembered?.identity.address, let found = HostAddress(old) { return found }
+        // An interface that is late at boot must not move the host to another network.
+        if let name = remembered?.interface, HostAddress.exists(interface: name) {
+            guard let found = HostAddress.first(on: name) else {
+                throw CommandError("\(name) has no IPv4 address; to use another, pass --node-ip")
+            }
+            return found
+        }
         guard let found = HostAddress.detect(server: options.server?.host) else {
             throw CommandError("this host has no IPv4 address besides loopback; see --node-ip")
         }
@@ -35,7 +42,7 @@ extension HostSetup {
         }
     }
 
-    func checkUnchanged(address: IPAddress) throws(CommandError) {
+    func checkUnchanged() throws(CommandError) {
         let old: HostIdentity = host.identity
         guard old.role == options.role, old.name == options.name ?? old.name else {
             throw CommandError(
@@ -45,10 +52,10 @@ extension HostSetup {
         guard old.role == .server, let layout = try? directory.readLayout(),
             layout.externalStore == nil
         else { return }
-        guard address == old.address, old.storePort == options.storePort ?? old.storePort else {
+        guard old.storePort == options.storePort ?? old.storePort else {
             throw CommandError(
-                "the replica of \(old.name) is at \(old.address):\(old.storePort); to move"
-                    + " a server, remove it and join it again, or restore a snapshot")
+                "the replica of \(old.name) has --store-port \(old.storePort); to change it,"
+                    + " remove the server and join it again, or restore a backup")
         }
     }
 

@@ -29,17 +29,18 @@ package struct HostSetup {
         var request: RuntimeSettings.Request = options.runtime
         if isNew, request.kind == nil { request.kind = .containerd }
         runtime = try RuntimeSettings.resolve(request, in: directory)
-        let found: HostAddress = try Self.address(options, remembered: stored?.identity.address)
+        let found: HostAddress = try Self.address(options, remembered: stored)
         let name: String = options.name ?? hostName().lowercased()
         host =
             stored
             ?? HostSettings(HostIdentity(name: name, role: options.role, address: found.address))
-        if !isNew { try checkUnchanged(address: found.address) }
+        if !isNew { try checkUnchanged() }
         host.identity.address = found.address
         host.identity.storePort = options.storePort ?? host.identity.storePort
         if !options.labels.isEmpty { host.identity.labels = options.labels }
         if !options.taints.isEmpty { host.identity.taints = options.taints }
         host.mtu = found.mtu
+        host.interface = found.interface
         host.apiPort = options.apiPort ?? host.apiPort
         if !options.tlsNames.isEmpty { host.tlsNames = options.tlsNames }
         host.server = options.server ?? host.server
@@ -117,6 +118,7 @@ package struct HostSetup {
         host.identity.podCIDR = response.podCIDR
         try directory.install(response.files)
         try directory.install(["api-ca.crt": Bytes(client.tls.authorityPEM.utf8)])
+        try response.authorities?.writeFiles(to: directory)
         try KnownServers(directory).save(response.servers)
         if options.role == .server, layout.externalStore == nil, !cluster.storeEndpoints.isEmpty {
             layout.externalStore = SharedKeys(directory).externalStore(cluster.storeEndpoints)
@@ -148,7 +150,8 @@ package struct HostSetup {
             throw CommandError("\(directory.path) has keys but no cluster.json; pass --restore")
         }
         if let token = try? options.readToken(),
-            !token.pins(try Files.loadText(directory.pkiPath + "/api-ca.crt"))
+            !token.pins(try directory.apiTrust()),
+            try !Authorities.installed(in: directory).formerPins.contains(token.authorityHash)
         {
             throw CommandError(
                 "the token pins another CA than that of the cluster in \(directory.path); to change"

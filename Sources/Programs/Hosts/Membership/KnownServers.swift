@@ -91,7 +91,7 @@ package final class KnownServers: Sendable {
     /// The random order spreads agents over the servers.
     private func set(_ listed: [ServerAddress]) {
         var ordered: [ServerAddress] = listed.shuffled()
-        if let own = host?.ownServer { ordered.insert(own, at: 0) }
+        if let own = host?.ownServer { ordered = [own] + ordered.filter { $0.name != own.name } }
         if let given = host?.server { ordered.append(given) }
         var seen: Set<GRPCChannel.Endpoint> = []
         let distinct: [ServerAddress] = ordered.filter { seen.insert($0.endpoint).inserted }

@@ -5,7 +5,9 @@ package import Supervisor
 /// The key material that a joining server receives.
 package struct SharedKeys: Sendable {
     /// Each host has its own files with these names.
-    private static let ownPrefixes: [String] = ["client.", "network.", "node."]
+    private static let ownPrefixes: [String] = [
+        "client.", "network.", "node.", Authorities.pendingName,
+    ]
     private static let etcdFiles: [String] = ["etcd-ca.crt", "etcd-client.crt", "etcd-client.key"]
 
     private let directory: DataDirectory

@@ -16,6 +16,8 @@ package struct HostSettings: Codable, Sendable {
     package var podNetwork: PodNetworkMode = .vxlan
     /// Of the interface that has the node's address.
     var mtu: Int64 = 1_500
+    /// That interface, whose address the host follows.
+    var interface: String?
     var apiPort: UInt16 = 6443
     package var tlsNames: [String] = []
     /// The value of `--server`, which is tried after the known servers.

@@ -33,11 +33,13 @@ extension ControlPlane {
         of member: Member, _ directory: DataDirectory, _ group: any EventLoopGroup
     ) async throws -> StoreStatus? {
         guard !member.clientURLs.isEmpty else { return nil }
+        let layout: ClusterLayout = try directory.readLayout()
         let pki: String = directory.pkiPath
         let own = ExternalStore(
-            endpoints: member.clientURLs, authorityPath: pki + "/ca.crt",
+            endpoints: directory.isJoinedHost && layout.externalStore == nil
+                ? [member.joinedClientURL] : member.clientURLs, authorityPath: pki + "/ca.crt",
             certificatePath: pki + "/client.crt", keyPath: pki + "/client.key")
-        let tls: TLSClientOptions? = try (directory.readLayout().externalStore ?? own).tls()
+        let tls: TLSClientOptions? = try (layout.externalStore ?? own).tls()
         let channel = GRPCChannel(endpoints: try own.addresses(), tls: tls, group: group)
         defer { channel.close() }
         return try await RemoteStore(channel: channel, timeoutMilliseconds: 1500).status()

@@ -20,12 +20,11 @@ extension ControlPlane {
         cluster.disabled = kubernetes.disabled.map(\.rawValue).sorted()
         cluster.tlsNames = host.tlsNames
         cluster.storeEndpoints = layout.externalStore?.endpoints ?? []
-        let keys = SharedKeys(directory)
-        cluster.encryptsSecrets = keys.hasSecretsKey
+        cluster.encryptsSecrets = SharedKeys(directory).hasSecretsKey
         return try await JoinService(
             cluster: cluster, own: own,
             credentials: HostCredentials(try ClusterPKI(directory, now: .now()).api),
-            pipeline: pipeline, admin: admin, serverFiles: { try keys.read() },
+            pipeline: pipeline, admin: admin, directory: directory,
             log: log)
     }
 

@@ -67,7 +67,8 @@ struct ControlPlane {
         api.withLock { $0 = server }
         let join: JoinService? = try await joinService(server.pipeline)
         let handler = VolumeTransfer.Relay(
-            tunnels: server.tunnels, next: RestoredVolumes.Offer(directory, next: withDashboard(server, signIn, group)))
+            tunnels: server.tunnels,
+            next: RestoredVolumes.Offer(directory, next: withDashboard(server, signIn, group)))
         var limits: HTTPLimits = self.limits
         limits.connectionsMax = DescriptorLimit.apiConnectionsMax
         let port = try await HTTPServer.start(

@@ -1,0 +1,41 @@
+import ArgumentParser
+import Basics
+import Glibc
+import Host
+import Hosts
+import Supervisor
+
+/// `martlet stop`
+struct StopCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "stop", abstract: "Stop the cluster, as Ctrl-C does, and wait for that.",
+        discussion: "Its state is kept. On a joined host only Martlet's processes stop, not pods.")
+
+    private static let patienceMilliseconds: UInt64 = 120_000
+
+    @OptionGroup var place: AnyDirectoryFlags
+
+    func run() async throws {
+        try await reportingErrors {
+            let directory: DataDirectory = place.directory
+            guard let running = RunningSupervisor(lockPath: directory.lockPath) else {
+                _ = try directory.readLayout()
+                return say("the cluster in \(directory.path) is not running")
+            }
+            if let unit = running.unit {
+                throw CommandError("systemd would start it again; run `systemctl stop \(unit)`")
+            }
+            guard kill(running.pid, SIGTERM) == 0 else {
+                throw Files.failure("cannot stop", "process \(running.pid)")
+            }
+            let end = MonotonicTime.now().advanced(milliseconds: Self.patienceMilliseconds)
+            while RunningSupervisor(lockPath: directory.lockPath)?.pid == running.pid {
+                guard MonotonicTime.now() < end else {
+                    throw CommandError("process \(running.pid) has not ended after two minutes")
+                }
+                try await Task.sleep(for: .milliseconds(100))
+            }
+            say("stopped the cluster in \(directory.path)")
+        }
+    }
+}
