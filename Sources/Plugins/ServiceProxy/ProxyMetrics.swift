@@ -6,6 +6,8 @@ public final class ProxyMetrics: MetricSource {
     private let delays: Histogram = Histogram(Histogram.doubling(from: 0.001, count: 19))
     private let lastSync: Gauge = Gauge()
 
+    public init() {}
+
     func synced(started: MonotonicTime, changed: MonotonicTime?) {
         let end: MonotonicTime = MonotonicTime.now()
         syncs.observe(from: started, to: end)

@@ -5,12 +5,13 @@ import HostState
 import Kinds
 public import Logging
 public import NIOCore
+public import ObjectCache
 import Objects
 public import Reconciling
 import ViewRules
 import Views
 
-/// Keeps the kernel's rules in step with Services and EndpointSlices.
+/// Keeps the kernel's rules of one IP family in step with Services and EndpointSlices.
 ///
 /// Changes that arrive while the backend is busy are merged by Service, so the backlog never
 /// exceeds the number of Services.
@@ -32,7 +33,7 @@ public final class ProxyPlugin: Sendable {
         var conflicts: [String: String] = [:]
     }
 
-    /// What compiles a Service again when the host's addresses change.
+    /// What compiles a Service again when the host's addresses or the ServiceCIDRs change.
     private struct Source {
         let service: CoreV1.Service
         let slices: [DiscoveryV1.EndpointSlice]
@@ -41,7 +42,9 @@ public final class ProxyPlugin: Sendable {
 
     private static let checkInterval: Duration = .seconds(5)
 
-    public let metrics: ProxyMetrics = ProxyMetrics()
+    private let metrics: ProxyMetrics
+    private let health: ProxyHealth
+    private let family: IPFamily
     private let host: Locked<HostTopology>
     private let backend: any ProxyBackend
     private let servers: @Sendable () -> [AddressPort]
@@ -50,19 +53,26 @@ public final class ProxyPlugin: Sendable {
     /// What the other hosts report, by node.
     private let remotePorts: Locked<[String: TakenPorts]> = Locked([:])
     private let problems: Locked<Problems> = Locked(Problems())
-    /// Of the exposed Services, if `nodePortRanges` is set. Whoever compiles holds this lock until
-    /// the result is posted, so that an older one never follows a newer.
+    /// Of the Services outside the Service range, and of the exposed ones if `nodePortRanges` is
+    /// set. Whoever compiles holds this lock until the result is posted, so that an older one never
+    /// follows a newer.
     private let sources: Locked<[String: Source]> = Locked([:])
     private let work: Locked<Work> = Locked(Work())
     private let wakeups: Mailbox<Void> = Mailbox()
+    /// Yields when a Service is outside the Service range.
+    private let strays = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
 
     /// `servers` gives the addresses of the API servers and the store, which no Service may take.
     public init(
-        host: HostTopology, backend: any ProxyBackend,
+        host: HostTopology, backend: any ProxyBackend, metrics: ProxyMetrics, health: ProxyHealth,
         servers: @escaping @Sendable () -> [AddressPort], log: Logger
     ) {
         var host: HostTopology = host
-        host.nodePortAddresses = HostInterface.addresses(in: host.nodePortRanges)
+        host.nodePortAddresses = HostInterface.addresses(in: host.nodePortRanges, host.family)
+        family = host.family
+        self.metrics = metrics
+        self.health = health
+        health.expect(host.family)
         self.host = Locked(host)
         self.backend = backend
         self.servers = servers
@@ -90,10 +100,11 @@ public final class ProxyPlugin: Sendable {
     ) {
         let old: HostTopology = host.withLock { $0 }
         var topology: HostTopology = old
-        for (index, node) in old.nodes.enumerated() {
-            topology.nodes[index].zone =
-                view.object(.node, "", node.name)?.label(ServiceLabels.zone)
+        let own: [Object?] = old.nodes.map { view.object(.node, "", $0.name) }
+        for (index, node) in own.enumerated() {
+            topology.nodes[index].zone = node?.label(ServiceLabels.zone)
         }
+        health.setEligible(own.isEmpty || !own.allSatisfy(Self.isLeaving))
         for change in changes
         where change.kind == .node && !old.nodes.contains(where: { $0.name == change.latest.name })
         {
@@ -110,6 +121,12 @@ public final class ProxyPlugin: Sendable {
             if work.changed == nil, !compiled.isEmpty { work.changed = MonotonicTime.now() }
             work.services?.merge(compiled) { _, new in new }
         }
+    }
+
+    private static func isLeaving(_ node: Object?) -> Bool {
+        guard let node else { return false }
+        return node.isBeingDeleted
+            || CoreV1.Node(node).spec.taints.contains { $0.key == "ToBeDeletedByClusterAutoscaler" }
     }
 
     private func compile(
@@ -137,6 +154,7 @@ public final class ProxyPlugin: Sendable {
                 namespace: key.namespace, cost: 0, service: CompiledService())
             var refusal: EventRecord?
             var exposure: EventRecord?
+            var isStray: Bool = false
             if let object, let cause = refusals[key] {
                 let message: String = "The Service gets no traffic: \(cause)"
                 refusal = EventRecord(.warning, "ServiceRefused", message, about: object)
@@ -144,14 +162,17 @@ public final class ProxyPlugin: Sendable {
                 entry.cost = cost
                 entry.service = RouteCompiler.compile(
                     CoreV1.Service(object), slices: slices, host: topology)
-                if entry.service.routes.contains(where: { $0.origin != .clusterIP }) {
+                let address: IPAddress? = RouteCompiler.clusterIP(of: CoreV1.Service(object), family)
+                isStray = address.map(topology.serviceRange.contains) == false
+                if isStray { strays.continuation.yield() }
+                if isStray || entry.service.routes.contains(where: { $0.origin != .clusterIP }) {
                     exposure = EventRecord(.warning, "PortInUse", "", about: object)
                 }
             }
             let name: String = "\(key.namespace)/\(key.name)"
             compiled[name] = entry
             sources[name] = nil
-            if let object, exposure != nil, !topology.nodePortRanges.isEmpty {
+            if let object, exposure != nil, isStray || !topology.nodePortRanges.isEmpty {
                 sources[name] = Source(service: CoreV1.Service(object), slices: slices, cost: cost)
             }
             problems.withLock { [refusal, exposure] in
@@ -162,12 +183,39 @@ public final class ProxyPlugin: Sendable {
         return compiled
     }
 
+    /// Serves the ranges of ServiceCIDRs on the host too, until the task is cancelled. They are
+    /// read only once a Service needs it, since a server of release 0.2 refuses that.
+    public func followServiceRanges(_ cache: ObjectCache, interface: HostInterface) async {
+        if !interface.addedRoutes(for: host.withLock { $0 }).isEmpty { strays.continuation.yield() }
+        for await _ in strays.stream {
+            await ViewFollower(cache: cache, kinds: [.serviceCIDR]).run { view, _ in
+                let ranges: [IPNetwork] = view.all(.serviceCIDR).flatMap(\.serviceRanges)
+                    .filter { $0.family == family }
+                sources.withLock { recompile($0) { $0.addedServiceRanges = ranges } }
+                let addresses: [IPAddress] = servers().map(\.address)
+                do {
+                    try await interface.route(
+                        added: ranges.filter { !addresses.contains(where: $0.contains) },
+                        for: host.withLock { $0 })
+                } catch {
+                    log.warning("cannot route the range of a ServiceCIDR: \(error)")
+                }
+            }
+        }
+    }
+
     /// Moves the node ports with the host's addresses.
     private func followAddresses(_ sources: [String: Source]) {
-        var topology: HostTopology = host.withLock { $0 }
-        let addresses: [IPAddress] = HostInterface.addresses(in: topology.nodePortRanges)
-        guard addresses != topology.nodePortAddresses else { return }
-        topology.nodePortAddresses = addresses
+        recompile(sources) {
+            $0.nodePortAddresses = HostInterface.addresses(in: $0.nodePortRanges, family)
+        }
+    }
+
+    private func recompile(_ sources: [String: Source], after change: (inout HostTopology) -> Void) {
+        let old: HostTopology = host.withLock { $0 }
+        var topology: HostTopology = old
+        change(&topology)
+        guard topology != old else { return }
         host.withLock { [topology] in $0 = topology }
         let compiled: [String: ServiceQueue.Entry] = sources.mapValues {
             ServiceQueue.Entry(
@@ -185,7 +233,7 @@ public final class ProxyPlugin: Sendable {
         var queue = ServiceQueue()
         var table = RouteTable()
         var listeners = ListenerSet(
-            group: group, reserved: host.withLock { $0.servedPorts }, log: log)
+            group: group, reserved: host.withLock { $0.servedPorts }, health: health, log: log)
         var flows = StaleFlows()
         var succeeded: Bool?
         var changed: MonotonicTime?
@@ -216,6 +264,7 @@ public final class ProxyPlugin: Sendable {
             }
             if failure == nil {
                 metrics.synced(started: started, changed: changed)
+                health.updated(family)
                 changed = nil
             }
             await listeners.update(arrived.mapValues(\.service))
@@ -223,7 +272,7 @@ public final class ProxyPlugin: Sendable {
             if succeeded != (failure == nil) { report(failure) }
             succeeded = failure == nil
             if failure == nil, !flows.isEmpty {
-                do { try await flows.delete() } catch {
+                do { try await flows.delete(family) } catch {
                     log.warning("stale UDP flows remain: \(error)")
                 }
                 flows = StaleFlows()
@@ -243,7 +292,7 @@ public final class ProxyPlugin: Sendable {
         taken.add(
             served: topology.servedPorts + servers().map { HostPort($0.port, at: $0.address) },
             listening: HostPort.listening(),
-            at: addresses.filter { !$0.isIPv6 } + topology.nodes.map(\.address))
+            at: addresses.filter { $0.family == family } + topology.nodes.map(\.address))
         for ports in remotePorts.withLock({ $0 }).values { taken.formUnion(ports) }
         return taken
     }

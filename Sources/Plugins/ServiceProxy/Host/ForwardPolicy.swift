@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 
 /// Lets the cluster's packets through a host that drops forwarded ones by default, as Docker and
 /// many firewalls arrange.
@@ -46,7 +47,8 @@ public struct ForwardPolicy: Sendable {
             if line.hasPrefix("table ") {
                 table = line.split(separator: " ").dropFirst().prefix(2).joined(separator: " ")
             } else if line.contains("hook forward"), line.contains("policy drop"),
-                !table.hasPrefix("ip6 "), !(isHandled && table == "ip filter")
+                !table.hasPrefix(host.family.other.nft + " "),
+                !(isHandled && table == host.family.nft + " filter")
             {
                 found.insert(table)
             }
@@ -70,7 +72,7 @@ public struct ForwardPolicy: Sendable {
     }
 
     private func listing() async -> (iptables: HostProgram, lines: [Substring])? {
-        guard let iptables = try? HostProgram("iptables", package: "iptables"),
+        guard let iptables = try? HostProgram(host.family.iptables, package: "iptables"),
             let text = try? await iptables.run(["-w", "-S", "FORWARD"])
         else { return nil }
         return (iptables, text.split(separator: "\n"))

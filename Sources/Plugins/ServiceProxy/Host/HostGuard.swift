@@ -1,5 +1,6 @@
 import Basics
 import HostState
+import Kinds
 
 /// An nftables table that keeps every other NAT rule away from Martlet's own ports and servers.
 ///
@@ -11,19 +12,23 @@ public struct HostGuard: Sendable {
     private let host: HostTopology
 
     public init(table: String, host: HostTopology) {
-        self.table = "ip \(table)-guard"
+        self.table = "\(host.family.nft) \(table)-guard"
         self.host = host
     }
 
     /// Writes the table for the topology's served ports and these addresses of servers.
     public func install(servers: [AddressPort]) async throws(ProxyError) {
-        var rules: [String] = host.servedPorts.map { port in
-            let local: String = "fib daddr type local ip daddr != \(host.serviceRange)"
-            let address: String = port.address.map { "ip daddr \($0)" } ?? local
+        let target: String = host.family.nft + " daddr"
+        let ports: [HostPort] = host.servedPorts.filter { $0.address?.family != host.family.other }
+        var rules: [String] = ports.map { port in
+            let local: String = "fib daddr type local \(target) != \(host.serviceRange)"
+            let address: String = port.address.map { "\(target) \($0)" } ?? local
             let transport: String = port.isUDP ? "udp" : "tcp"
             return "\(transport) dport \(port.number) \(address) dnat to :\(port.number)"
         }
-        rules += servers.map { "ip daddr \($0.address) tcp dport \($0.port) dnat to \($0)" }
+        rules += servers.filter { $0.address.family == host.family }.map {
+            "\(target) \($0.address) tcp dport \($0.port) dnat to \($0)"
+        }
         var lines: [String] = removal + ["table \(table) {"]
         for hook in ["prerouting", "output"] {
             lines += ["chain \(hook) {", "type nat hook \(hook) priority -150;"] + rules + ["}"]
@@ -36,9 +41,14 @@ public struct HostGuard: Sendable {
     public func keep(servers: () -> [AddressPort]) async {
         var installed: Set<AddressPort>?
         while (try? await Task.sleep(for: .seconds(5))) != nil {
-            let wanted: [AddressPort] = servers()
+            let wanted: [AddressPort] = servers().filter { $0.address.family == host.family }
+            let hasNoRules: Bool =
+                wanted.isEmpty
+                && host.servedPorts.allSatisfy { $0.address?.family == host.family.other }
             let listing: String = (try? await run(["list chain \(table) output"])) ?? ""
-            let isIntact: Bool = listing.split(whereSeparator: \.isWhitespace).contains("dnat")
+            let isIntact: Bool =
+                listing.split(whereSeparator: \.isWhitespace).contains("dnat")
+                || hasNoRules && !listing.isEmpty
             guard !isIntact || installed != Set(wanted) else { continue }
             installed = (try? await install(servers: wanted)) == nil ? nil : Set(wanted)
         }

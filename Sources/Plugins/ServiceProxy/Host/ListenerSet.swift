@@ -9,6 +9,7 @@ import NIOCore
 struct ListenerSet {
     private let group: any EventLoopGroup
     private let reserved: [HostPort]
+    private let health: ProxyHealth
     private let log: Logger
     private var services: [String: [AddressPort: HostListener]] = [:]
     /// Health check handlers read their current answer from here.
@@ -17,7 +18,8 @@ struct ListenerSet {
     private var failed: Set<AddressPort> = []
 
     /// `reserved` ports stay closed, also while the process that they belong to restarts.
-    init(group: any EventLoopGroup, reserved: [HostPort], log: Logger) {
+    init(group: any EventLoopGroup, reserved: [HostPort], health: ProxyHealth, log: Logger) {
+        self.health = health
         self.group = group
         self.reserved = reserved
         self.log = log
@@ -76,15 +78,19 @@ struct ListenerSet {
     }
 
     private func healthHandler(_ address: AddressPort) -> AsyncHTTPHandler {
-        AsyncHTTPHandler(bodyBytesMax: 0) { [wanted] _, writer in
+        AsyncHTTPHandler(bodyBytesMax: 0) { [wanted, health] _, writer in
             guard
                 case .healthCheck(let namespace, let name, let count) =
                     wanted.withLock({ $0[address] })
             else { return writer.respond(status: 503, headers: [:], body: []) }
             let service: JSON = ["namespace": .string(namespace), "name": .string(name)]
-            let body: JSON = ["service": service, "localEndpoints": .integer(Int64(count))]
+            let isHealthy: Bool = health.isHealthy
+            let body: JSON = [
+                "service": service, "localEndpoints": .integer(Int64(count)),
+                "serviceProxyHealthy": .bool(isHealthy),
+            ]
             writer.respond(
-                status: count > 0 ? 200 : 503,
+                status: count > 0 && isHealthy ? 200 : 503,
                 headers: [
                     "content-type": "application/json",
                     "x-load-balancing-endpoint-weight": String(count),

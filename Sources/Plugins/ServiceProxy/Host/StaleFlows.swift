@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 
 /// Finds the tracked UDP flows that a route update has made wrong.
 ///
@@ -46,9 +47,10 @@ public struct StaleFlows: Sendable {
         return commands
     }
 
-    func delete() async throws(ProxyError) {
+    func delete(_ family: IPFamily) async throws(ProxyError) {
         let conntrack = try HostProgram("conntrack", package: "conntrack")
-        for arguments in deletions(in: try await conntrack.run(["-L", "-p", "udp"])) {
+        let list: [String] = ["-L", "-p", "udp", "-f", family.rawValue.lowercased()]
+        for arguments in deletions(in: try await conntrack.run(list)) {
             // It also fails when the flows have expired in the meantime.
             _ = try? await conntrack.run(arguments)
         }

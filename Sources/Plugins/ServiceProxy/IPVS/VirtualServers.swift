@@ -47,13 +47,14 @@ package struct VirtualServers: Sendable {
     /// Makes these frontends, and those of `routes`, match `routes`.
     package mutating func update(_ frontends: Set<Frontend>, to routes: RouteSet) -> [String] {
         var lines: [String] = []
+        let clientMask: String = host.clusterRange.base.isIPv6 ? " -M 128" : ""
         for frontend in frontends.union(routes.frontends.keys) {
             let name: String = Self.name(frontend)
             guard let route = routes.frontends[frontend], Self.serves(route, host) else {
                 if servers.removeValue(forKey: frontend) != nil { lines.append("-D " + name) }
                 continue
             }
-            let persistence: String = route.affinitySeconds.map { " -p \($0)" } ?? ""
+            let persistence: String = route.affinitySeconds.map { " -p \($0)" + clientMask } ?? ""
             lines.append("\(servers[frontend] == nil ? "-A" : "-E") \(name) -s rr\(persistence)")
             var states: [AddressPort: State] = servers[frontend] ?? [:]
             for backend in route.action.backends where states[backend] != .serving {
@@ -99,9 +100,14 @@ package struct VirtualServers: Sendable {
     }
 
     private static func parse(_ text: String) -> AddressPort? {
-        guard text.utf8.count == 13, let address = UInt32(text.prefix(8), radix: 16),
-            let port = UInt16(text.suffix(4), radix: 16)
-        else { return nil }
+        guard let port = UInt16(text.suffix(4), radix: 16) else { return nil }
+        // IPv6 addresses are in brackets, IPv4 addresses in hexadecimal.
+        if text.hasPrefix("[") {
+            return IPAddress(String(text.dropFirst().dropLast(6))).map { AddressPort($0, port) }
+        }
+        guard text.utf8.count == 13, let address = UInt32(text.prefix(8), radix: 16) else {
+            return nil
+        }
         return AddressPort(IPAddress(v4: address), port)
     }
 }

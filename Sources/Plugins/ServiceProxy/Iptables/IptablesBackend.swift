@@ -1,3 +1,5 @@
+import Kinds
+
 /// Routes Services with iptables. Outbound NAT stays in the cluster's nftables table.
 public struct IptablesBackend: ProxyBackend {
     private let script: IptablesScript
@@ -9,9 +11,9 @@ public struct IptablesBackend: ProxyBackend {
     public init(table: String, host: HostTopology) throws(ProxyError) {
         script = IptablesScript(host: host)
         base = try NftablesBackend(table: table, host: host, routesServices: false)
-        iptables = try HostProgram("iptables", package: "iptables")
-        save = try HostProgram("iptables-save", package: "iptables")
-        restore = try HostProgram("iptables-restore", package: "iptables")
+        iptables = try HostProgram(host.family.iptables, package: "iptables")
+        save = try HostProgram(host.family.iptables + "-save", package: "iptables")
+        restore = try HostProgram(host.family.iptables + "-restore", package: "iptables")
     }
 
     public func replace(with routes: RouteSet) async throws(ProxyError) {

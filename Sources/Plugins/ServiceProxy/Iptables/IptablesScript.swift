@@ -1,4 +1,5 @@
 import Basics
+import Crypto
 
 /// Writes input for `iptables-restore --noflush`. It touches only the cluster's own chains.
 struct IptablesScript: Sendable {
@@ -7,14 +8,14 @@ struct IptablesScript: Sendable {
     /// The `nat` table cannot refuse a packet, so it leaves one of these marks for `filter`.
     private static let dropMark: String = "0x8000/0xc000"
     private static let rejectMark: String = "0xc000/0xc000"
-    /// A classic BPF program that matches when the source and destination addresses are equal.
-    private static let isHairpin: String = "6,32 0 0 12,7 0 0 0,32 0 0 16,29 0 1 0,6 0 0 1,6 0 0 0"
 
     let prefix: String
     private let host: HostTopology
 
     init(host: HostTopology) {
-        prefix = "MT\(host.clusterRange.base.bytes.hex)-"
+        // Chain names have room for four bytes.
+        let base: Bytes = host.clusterRange.base.bytes
+        prefix = "MT\((base.count == 4 ? base : Bytes(SHA256.hash(data: base).prefix(4))).hex)-"
         self.host = host
     }
 
@@ -78,6 +79,25 @@ struct IptablesScript: Sendable {
         return lines.isEmpty ? [] : ["*" + table] + lines + ["COMMIT"]
     }
 
+    /// A classic BPF program that matches when the source and destination addresses are equal.
+    private var isHairpin: String {
+        let (start, words): (Int, Int) = host.clusterRange.base.isIPv6 ? (8, 4) : (12, 1)
+        var program: [String] = []
+        for word in 0..<words {
+            let source: Int = start + 4 * word
+            let toMismatch: Int = 4 * (words - 1 - word) + 1
+            program += ["32 0 0 \(source)", "7 0 0 0", "32 0 0 \(source + 4 * words)"]
+            program.append("29 0 \(toMismatch) 0")
+        }
+        program += ["6 0 0 1", "6 0 0 0"]
+        return "\(program.count)," + program.joined(separator: ",")
+    }
+
+    /// The address that is this number below 256.
+    private func lowBits(_ number: UInt128) -> String {
+        host.clusterRange.base.isIPv6 ? "::" + String(number, radix: 16) : "0.0.0.\(number)"
+    }
+
     private var natChains: Chains {
         let foreign: String = "! -s \(host.clusterRange) -j RETURN"
         var services: [String] = [
@@ -89,14 +109,15 @@ struct IptablesScript: Sendable {
         for bucket in 0..<IptablesRules.bucketCount {
             let name: String = "\(prefix)CLUSTER-\(bucket)"
             chains[name] = []
-            services.append("-d 0.0.0.\(bucket)/0.0.0.\(IptablesRules.bucketCount - 1) -j \(name)")
+            let mask: String = lowBits(IptablesRules.bucketCount - 1)
+            services.append("-d \(lowBits(bucket))/\(mask) -j \(name)")
         }
         chains[prefix + "SERVICES"] = services + ["-d \(host.serviceRange) -j \(prefix)REJECT"]
         chains[prefix + "EXTERNAL"] = []
         chains[prefix + "DROP"] = ["-j MARK --set-xmark \(Self.dropMark)", "-j ACCEPT"]
         chains[prefix + "REJECT"] = ["-j MARK --set-xmark \(Self.rejectMark)", "-j ACCEPT"]
         chains[prefix + "HAIRPIN"] = [
-            "-m conntrack --ctstate DNAT -m bpf --bytecode \"\(Self.isHairpin)\" -j MASQUERADE"
+            "-m conntrack --ctstate DNAT -m bpf --bytecode \"\(isHairpin)\" -j MASQUERADE"
         ]
         return chains
     }

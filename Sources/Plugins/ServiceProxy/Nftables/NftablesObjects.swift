@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 
 /// The chains, sets and elements that implement some routes.
 struct NftablesObjects {
@@ -13,6 +14,7 @@ struct NftablesObjects {
     /// The bit that kube-proxy uses for the same purpose, which other software leaves alone.
     static let masqueradeMark: String = "0x4000"
 
+    private let family: IPFamily
     /// Rules by chain name.
     private(set) var chains: [String: [String]] = [:]
     /// Declarations by set name. The name determines the declaration.
@@ -21,6 +23,7 @@ struct NftablesObjects {
     private(set) var elements: [Element: String] = [:]
 
     init(_ routes: RouteSet, host: HostTopology) {
+        family = host.family
         for route in routes.routes {
             let body: [String] = rules(route, host)
             chains["service-" + route.name] = body
@@ -42,18 +45,18 @@ struct NftablesObjects {
         if let allowed = route.allowedSources {
             guard !allowed.isEmpty else { return ["drop"] }
             let list: String = allowed.map(\.description).joined(separator: ", ")
-            body.append("ip saddr != { \(list) } drop")
+            body.append("\(family.nft) saddr != { \(list) } drop")
         }
         let mark: String = "meta mark set meta mark | " + Self.masqueradeMark
-        let inside: String = "ip saddr \(host.clusterRange) "
+        let inside: String = "\(family.nft) saddr \(host.clusterRange) "
         switch route.masquerade {
         case .always: body.append(mark)
-        case .outsideCluster: body.append("ip saddr != \(host.clusterRange) " + mark)
+        case .outsideCluster: body.append("\(family.nft) saddr != \(host.clusterRange) " + mark)
         case .never: break
         }
         if !host.filtersBridges { body.append(inside + mark) }
         for rule in route.sourceRules {
-            body += rules(rule.action, of: route).map { "ip saddr \(rule.source) \($0)" }
+            body += rules(rule.action, of: route).map { "\(family.nft) saddr \(rule.source) \($0)" }
         }
         if let action = route.hostAction {
             body += ([mark] + rules(action, of: route)).map { "fib saddr type local " + $0 }
@@ -73,11 +76,14 @@ struct NftablesObjects {
         if let seconds = route.affinitySeconds {
             var choices: [String] = []
             for backend in backends {
+                // A name cannot have a colon.
+                let address: String =
+                    family == .ipv4 ? backend.address.description : backend.address.bytes.hex
                 let set: String =
-                    "affinity-\(route.portName)/\(backend.address)/\(backend.port)/\(seconds)"
-                sets[set] = "{ type ipv4_addr; flags dynamic,timeout; timeout \(seconds)s; }"
-                let choice: String = "update @\(set) { ip saddr } \(dnat) to \(backend)"
-                body.append("ip saddr @\(set) \(choice)")
+                    "affinity-\(route.portName)/\(address)/\(backend.port)/\(seconds)"
+                sets[set] = "{ type \(family.nftType); flags dynamic,timeout; timeout \(seconds)s; }"
+                let choice: String = "update @\(set) { \(family.nft) saddr } \(dnat) to \(backend)"
+                body.append("\(family.nft) saddr @\(set) \(choice)")
                 choices.append(choice)
             }
             // A client that no longer fits into the sets falls through to the plain rules.
@@ -88,7 +94,8 @@ struct NftablesObjects {
         }
         let entries: [String] = backends.enumerated().map { "\($0) : \($1.address) . \($1.port)" }
         let map: String = "map { \(entries.joined(separator: ", ")) }"
-        return body + ["\(dnat) ip addr . port to numgen random mod \(backends.count) \(map)"]
+        let choice: String = "numgen random mod \(backends.count) \(map)"
+        return body + ["\(dnat) \(family.nft) addr . port to \(choice)"]
     }
 
     /// Rules that run one of the statements, each with the same probability.

@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 
 /// Writes input for `nft -f`. Each script is one atomic transaction on the cluster's own table.
 public struct NftablesScript: Sendable {
@@ -6,7 +7,7 @@ public struct NftablesScript: Sendable {
     private let host: HostTopology
 
     public init(table: String, host: HostTopology) {
-        self.table = "ip " + table
+        self.table = "\(host.family.nft) \(table)"
         self.host = host
     }
 
@@ -52,36 +53,39 @@ public struct NftablesScript: Sendable {
         return lines
     }
 
+    private var ip: String { host.family.nft }
+    private var type: String { host.family.nftType }
     private var podInterfaces: String { "\"\(HostTopology.interfacePrefix)*\"" }
 
     private var forwarding: [String] {
         let pods: IPNetwork = host.clusterRange
         let mark: String = NftablesObjects.masqueradeMark
-        let outbound: String = "ip saddr \(pods) ip daddr != \(pods) ip daddr != 224.0.0.0/4"
+        let onLink: String = host.family == .ipv4 ? "224.0.0.0/4" : "{ fe80::/10, ff00::/8 }"
+        let outbound: String = "\(ip) saddr \(pods) \(ip) daddr != \(pods) \(ip) daddr != \(onLink)"
         var lines: [String] = [
-            "add table \(table)", "add set \(table) hairpins { type ipv4_addr . ipv4_addr; }",
+            "add table \(table)", "add set \(table) hairpins { type \(type) . \(type); }",
         ]
         lines += chain(
             "postrouting", hook: "nat hook postrouting priority 100",
             [
                 "meta mark & \(mark) != 0 meta mark set meta mark ^ \(mark) masquerade random",
-                "oifname != \"lo\" ip saddr . ip daddr @hairpins masquerade random",
+                "oifname != \"lo\" \(ip) saddr . \(ip) daddr @hairpins masquerade random",
                 "\(outbound) oifname != \"lo\" masquerade random",
             ])
         // The DNS server and the API relay are for this host and its pods, not for its neighbours.
         let stranger: String =
-            host.hasForeignPodInterfaces ? "ip saddr != \(pods)" : "iifname != \(podInterfaces)"
+            host.hasForeignPodInterfaces ? "\(ip) saddr != \(pods)" : "iifname != \(podInterfaces)"
         lines += chain(
             "input", hook: "filter hook input priority 0",
-            ["ip daddr \(host.hostAddress) iifname != \"lo\" \(stranger) drop"])
+            ["\(ip) daddr \(host.hostAddress) iifname != \"lo\" \(stranger) drop"])
         return lines
     }
 
     private var dispatch: [String] {
-        let key: String = "ip daddr . meta l4proto . th dport"
-        let foreign: String = "ip saddr != \(host.clusterRange) return"
+        let key: String = "\(ip) daddr . meta l4proto . th dport"
+        let foreign: String = "\(ip) saddr != \(host.clusterRange) return"
         var lines: [String] = ["cluster-ips", "external-ips"].map {
-            "add map \(table) \($0) { type ipv4_addr . inet_proto . inet_service : verdict; }"
+            "add map \(table) \($0) { type \(type) . inet_proto . inet_service : verdict; }"
         }
         lines += chain("refuse", ["meta l4proto tcp reject with tcp reset", "reject"])
         lines += chain(
@@ -91,8 +95,8 @@ public struct NftablesScript: Sendable {
                 // Pods of another cluster may mean a Service of their own by the same address.
                 host.ownsServiceRange ? "iifname \(podInterfaces) \(foreign)" : foreign,
                 // A restored cluster may have Services outside its range, and in another's.
-                "ip daddr != \(host.serviceRange) \(foreign)",
-                "\(key) vmap @cluster-ips", "ip daddr \(host.serviceRange) goto refuse",
+                "\(ip) daddr != \(host.serviceRange) \(foreign)",
+                "\(key) vmap @cluster-ips", "\(ip) daddr \(host.serviceRange) goto refuse",
             ])
         for hook in ["prerouting", "output"] {
             lines += chain(hook, hook: "nat hook \(hook) priority -100", ["jump services"])

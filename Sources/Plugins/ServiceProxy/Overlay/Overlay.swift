@@ -44,8 +44,11 @@ public final class Overlay: Sendable {
             guard let known = peers.withLock({ $0 }) else { continue }
             let wanted: Set<OverlayPlan.Peer> = Set(known.values)
             // The kernel drops routes when their interface goes down.
-            let present: Set<IPNetwork> = Set(HostInterface.routes().map(\.destination))
-            if applied?.allSatisfy({ present.contains($0.podRange) }) == false { applied = nil }
+            let routes: [HostInterface.Route] = clusterRanges.flatMap {
+                HostInterface.routes($0.family)
+            }
+            let present: Set<IPNetwork> = Set(routes.map(\.destination))
+            if applied?.allSatisfy({ present.isSuperset(of: $0.ranges) }) == false { applied = nil }
             guard wanted != applied else { continue }
             do throws(ProxyError) {
                 if applied == nil || applied == [] { try await createDevice() }
@@ -59,6 +62,10 @@ public final class Overlay: Sendable {
             }
         }
         await timer
+    }
+
+    private var clusterRanges: [IPNetwork] {
+        [plan.clusterRange, plan.ipv6ClusterRange].compactMap { $0 }
     }
 
     private func scheduleChecks() async {
@@ -79,6 +86,10 @@ public final class Overlay: Sendable {
         }
         commands.append("address replace \(plan.own.podRange.base)/32 dev \(device)")
         commands.append("link set \(device) mtu \(mtu) up")
+        // The source of the host's own and of masqueraded packets, which peers must route back.
+        if let source = plan.own.ipv6Range?.address(at: 1) {
+            commands.append("address replace \(source.assignment) dev \(device)")
+        }
         try await ip.run(["-batch", "-"], input: commands)
     }
 
@@ -88,11 +99,15 @@ public final class Overlay: Sendable {
         let added: [OverlayPlan.Peer] = wanted.subtracting(applied).sorted {
             $0.address < $1.address
         }
-        let ranges: Set<IPNetwork> = Set(wanted.map(\.podRange))
+        let ranges: Set<IPNetwork> = Set(wanted.flatMap(\.ranges))
         var commands: [String] = added.flatMap(plan.routes)
-        let listed: String = try await ip.run([
-            "route", "show", "root", "\(plan.clusterRange)", "proto", OverlayPlan.routeProtocol,
-        ])
+        var listed: String = ""
+        for range in clusterRanges {
+            listed += try await ip.run([
+                range.family.ipOption, "route", "show", "root", "\(range)", "proto",
+                OverlayPlan.routeProtocol,
+            ])
+        }
         for line in listed.split(separator: "\n") {
             guard let range = IPNetwork(String(line.prefix { $0 != " " })), !ranges.contains(range)
             else { continue }

@@ -1,11 +1,12 @@
 import Basics
 import ClusterMutants
 import HostState
+import Kinds
 import Objects
 import Reconciling
 import Views
 
-/// Which pod has which address.
+/// Which pod has which address of one family.
 ///
 /// On this host the agents' records decide, because a status may be late or gone. Elsewhere the
 /// statuses decide, and an address that two pods report belongs to neither.
@@ -16,6 +17,7 @@ struct AddressBook {
     }
 
     private let nodes: Set<String>
+    private let family: IPFamily
     private var reports: [IPAddress: [ObjectReference: Report]] = [:]
     /// The stored pods of this host, by uid. Their labels are newer than those in a record.
     private var stored: [String: PodIdentity] = [:]
@@ -29,14 +31,17 @@ struct AddressBook {
     /// Local addresses that other hosts still take for another pod's.
     private(set) var contested: Set<IPAddress> = []
 
-    init(nodes: [String]) { self.nodes = Set(nodes) }
+    init(nodes: [String], family: IPFamily) {
+        self.nodes = Set(nodes)
+        self.family = family
+    }
 
     /// Takes a change of a pod, and returns the addresses to `resolve`.
     mutating func apply(_ change: Change) -> Set<IPAddress> {
         var touched: Set<IPAddress> = []
         if let old = change.old {
             stored[old.uid] = nil
-            if let address = Self.address(of: old) {
+            if let address = address(of: old) {
                 reports[address]?[change.reference] = nil
                 if reports[address]?.isEmpty == true { reports[address] = nil }
                 touched.insert(address)
@@ -45,7 +50,7 @@ struct AddressBook {
         if let new = change.new {
             let report = Report(pod: PodIdentity(new), node: CoreV1.Pod(new).spec.nodeName)
             if nodes.contains(report.node) { stored[new.uid] = report.pod }
-            if let address = Self.address(of: new) {
+            if let address = address(of: new) {
                 reports[address, default: [:]][change.reference] = report
                 touched.insert(address)
             }
@@ -62,7 +67,7 @@ struct AddressBook {
     mutating func apply(_ byNode: [String: [PodRecord]]) -> Set<IPAddress> {
         var new: [IPAddress: PodIdentity] = [:]
         for record in byNode.values.joined() where !record.usesHostNetwork {
-            if !record.address.isIPv6 { new[record.address] = record.pod }
+            for address in record.addresses where address.family == family { new[address] = record.pod }
         }
         var touched: Set<IPAddress> = Set(new.keys).union(records.keys).filter {
             new[$0] != records[$0]
@@ -104,11 +109,12 @@ struct AddressBook {
     }
 
     /// A finished pod keeps its address in its status, but another pod may have it by now.
-    private static func address(of object: Object) -> IPAddress? {
+    private func address(of object: Object) -> IPAddress? {
         let pod = CoreV1.Pod(object)
         guard !pod.spec.hostNetwork, !["Succeeded", "Failed"].contains(pod.status.phase) else {
             return nil
         }
-        return IPAddress(routable: pod.status.podIP)
+        return IPAddress(routable: pod.status.podIP, family)
+            ?? pod.status.podIPs.compactMap { IPAddress(routable: $0.ip, family) }.first
     }
 }

@@ -37,7 +37,8 @@ struct AgentFiles {
     /// The addresses that have left the pod for which they were last answered.
     var released: [IPAddress] {
         records.flatMap { (node, records) -> [IPAddress] in
-            let held: Set<[String]> = Set(records.map { [$0.address.description, $0.pod.uid] })
+            let held: Set<[String]> = Set(
+                records.flatMap { record in record.addresses.map { ["\($0)", record.pod.uid] } })
             return answers[node, default: [:]].filter { !held.contains([$0.key, $0.value.uid]) }
                 .keys.compactMap { IPAddress($0) }
         }
@@ -58,14 +59,15 @@ struct AgentFiles {
     }
 
     /// Answers every record. A pod that has been cleared stays so, since its rules remain.
-    mutating func answer(warn: (String) -> Void, problem: (IPAddress) -> String?) {
+    mutating func answer(warn: (String) -> Void, problem: (PodRecord) -> String?) {
         for (node, records) in records {
             var new: [String: Clearance] = [:]
             for record in records {
                 let address: String = record.address.description
                 var answer = Clearance(uid: record.pod.uid, token: record.token, problem: nil)
-                if answers[node]?[address] != answer { answer.problem = problem(record.address) }
-                new[address] = answer
+                if answers[node]?[address] != answer { answer.problem = problem(record) }
+                // The entry for a second address only tells when that is released.
+                for own in record.addresses { new[own.description] = answer }
             }
             guard new != answers[node] || unwritten.contains(node),
                 let directory = directories[node]

@@ -1,6 +1,7 @@
 import Basics
 import Crypto
 import Documents
+import Kinds
 import Objects
 import Reconciling
 import Views
@@ -9,8 +10,8 @@ enum Direction: String, CaseIterable {
     case ingress, egress
 
     /// The selected pod's address in a packet.
-    var pod: String { self == .ingress ? "ip daddr" : "ip saddr" }
-    var peer: String { self == .ingress ? "ip saddr" : "ip daddr" }
+    func pod(_ family: IPFamily) -> String { family.nft + (self == .ingress ? " daddr" : " saddr") }
+    func peer(_ family: IPFamily) -> String { family.nft + (self == .ingress ? " saddr" : " daddr") }
 }
 
 /// One NetworkPolicy as nftables chains, which name pods only through sets. A rule's peers lead
@@ -44,11 +45,12 @@ struct CompiledPolicy {
     private(set) var criteria: [PodGroup.Criterion] = []
     private let namespace: String
     private let warning: EventRecord
-    private let apiRelay: AddressPort?
+    private let family: IPFamily
+    /// The addresses and TCP ports of each egress rule. Nil allows all.
+    private var destinations: [(blocks: [AddressBlock]?, ports: NumberRanges?)] = []
 
-    /// An egress rule for the API's usual port also covers `apiRelay`.
-    init(_ object: Object, apiRelay: AddressPort?) {
-        self.apiRelay = apiRelay
+    init(_ object: Object, family: IPFamily) {
+        self.family = family
         let policy = NetworkingV1.NetworkPolicy(object)
         let spec: NetworkingV1.NetworkPolicySpec = policy.spec
         let rules: [Direction: [Rule]] = [
@@ -90,6 +92,14 @@ struct CompiledPolicy {
         return event
     }
 
+    /// Whether an egress rule allows TCP to this port of a host.
+    func allowsEgress(to target: AddressPort) -> Bool {
+        destinations.contains { blocks, ports in
+            ports?.contains(UInt128(target.port)) != false
+                && blocks?.contains(where: { $0.contains(target.address) }) != false
+        }
+    }
+
     /// A name for a chain or set of a namespace.
     static func name(_ role: String, _ namespace: String, _ identity: Bytes = []) -> String {
         let readable: String = NameRules.dnsLabel(namespace).isEmpty ? namespace : "-"
@@ -104,6 +114,11 @@ struct CompiledPolicy {
     private mutating func add(
         _ rule: Rule, _ direction: Direction, to chain: String, portChain: String
     ) {
+        if direction == .egress {
+            let blocks: [AddressBlock] = rule.peers.compactMap { AddressBlock($0.ipBlock, family) }
+            let ports: NumberRanges = Self.numbers(rule.ports, .tcp)
+            destinations.append((rule.peers.isEmpty ? nil : blocks, rule.ports.isEmpty ? nil : ports))
+        }
         let peers: [String] = rule.peers.isEmpty ? [""] : matches(rule.peers, direction)
         let ports: [String] = rule.ports.isEmpty ? [""] : matches(rule.ports, direction)
         guard let port = ports.first, !peers.isEmpty else { return }
@@ -120,10 +135,10 @@ struct CompiledPolicy {
         _ peers: [NetworkingV1.NetworkPolicyPeer], _ direction: Direction
     ) -> [String] {
         var matches: [String] = []
-        var blocks: [ClosedRange<UInt64>] = []
+        var blocks: [ClosedRange<UInt128>] = []
         for peer in peers {
             guard !peer.ipBlock.exists else {
-                blocks += Self.ranges(peer.ipBlock)
+                blocks += AddressBlock(peer.ipBlock, family)?.ranges ?? []
                 continue
             }
             let pods: JSON = peer.podSelector.exists ? peer.podSelector.json : [:]
@@ -133,10 +148,10 @@ struct CompiledPolicy {
                 scope: spaces.map { .namespaces(LabelSelector(stored: $0)) }
                     ?? .namespace(namespace), pods: LabelSelector(stored: pods))
             criteria.append(criterion)
-            matches.append("\(direction.peer) @\(criterion.name) ")
+            matches.append("\(direction.peer(family)) @\(criterion.name) ")
         }
-        if let set = Self.set(blocks, { IPAddress(v4: UInt32(clamping: $0)).description }) {
-            matches.append("\(direction.peer) \(set) ")
+        if let set = NumberRanges(blocks).text({ AddressBlock.text($0, family) }) {
+            matches.append("\(direction.peer(family)) \(set) ")
         }
         return matches
     }
@@ -146,7 +161,6 @@ struct CompiledPolicy {
         _ ports: [NetworkingV1.NetworkPolicyPort], _ direction: Direction
     ) -> [String] {
         var matches: [String] = []
-        var numbers: [TransportProtocol: [ClosedRange<UInt64>]] = [:]
         for port in ports {
             guard let transport = TransportProtocol(field: port.protocol) else { continue }
             if let name = port.port?.stringValue {
@@ -156,60 +170,30 @@ struct CompiledPolicy {
                     name: Self.name(direction.rawValue + "-ports", namespace, Bytes(key.utf8)),
                     scope: direction == .ingress ? .namespace(namespace) : .all, port: key)
                 criteria.append(criterion)
-                matches.append("ip daddr . \(transport.rawValue) dport @\(criterion.name) ")
-            } else if let first = UInt16(port: port.port?.intValue ?? 1),
-                let last = UInt16(port: port.endPort ?? port.port?.intValue ?? 65_535),
-                first <= last
-            {
-                numbers[transport, default: []].append(UInt64(first)...UInt64(last))
+                matches.append(
+                    "\(family.nft) daddr . \(transport.rawValue) dport @\(criterion.name) ")
             }
         }
-        if direction == .egress, let apiRelay,
-            numbers[.tcp]?.contains(where: { $0.contains(6443) }) == true
-        {
-            matches.append("ip daddr \(apiRelay.address) tcp dport \(apiRelay.port) ")
-        }
         for transport: TransportProtocol in [.tcp, .udp, .sctp] {
-            guard let set = Self.set(numbers[transport] ?? [], { String($0) }) else { continue }
+            guard let set = Self.numbers(ports, transport).text({ String($0) }) else { continue }
             matches.append("\(transport.rawValue) dport \(set) ")
         }
         return matches
     }
 
-    /// None for a block that is not IPv4 or has an exception that is not.
-    private static func ranges(_ block: NetworkingV1.IPBlock) -> [ClosedRange<UInt64>] {
-        func range(_ text: String) -> ClosedRange<UInt64>? {
-            guard let network = IPNetwork(text), let base = network.base.v4 else { return nil }
-            return UInt64(base)...UInt64(base) + UInt64(network.hostMask)
+    /// Of the ports that are not given by name.
+    private static func numbers(
+        _ ports: [NetworkingV1.NetworkPolicyPort], _ transport: TransportProtocol
+    ) -> NumberRanges {
+        var ranges: [ClosedRange<UInt128>] = []
+        for port in ports
+        where TransportProtocol(field: port.protocol) == transport && port.port?.stringValue == nil {
+            guard let first = UInt16(port: port.port?.intValue ?? 1),
+                let last = UInt16(port: port.endPort ?? port.port?.intValue ?? 65_535),
+                first <= last
+            else { continue }
+            ranges.append(UInt128(first)...UInt128(last))
         }
-        let holes: [ClosedRange<UInt64>] = block.except.compactMap(range)
-        guard let whole = range(block.cidr), holes.count == block.except.count else { return [] }
-        var parts: [ClosedRange<UInt64>] = []
-        var next: UInt64 = whole.lowerBound
-        for hole in merged(holes) where hole.overlaps(whole) {
-            if next < hole.lowerBound { parts.append(next...hole.lowerBound - 1) }
-            next = hole.upperBound + 1
-        }
-        return next <= whole.upperBound ? parts + [next...whole.upperBound] : parts
-    }
-
-    private static func merged(_ ranges: [ClosedRange<UInt64>]) -> [ClosedRange<UInt64>] {
-        var merged: [ClosedRange<UInt64>] = []
-        for range in ranges.sorted(by: { $0.lowerBound < $1.lowerBound }) {
-            if let last = merged.last, range.lowerBound <= last.upperBound + 1 {
-                merged[merged.count - 1] = last.lowerBound...max(last.upperBound, range.upperBound)
-            } else {
-                merged.append(range)
-            }
-        }
-        return merged
-    }
-
-    private static func set(_ ranges: [ClosedRange<UInt64>], _ text: (UInt64) -> String) -> String?
-    {
-        let items: [String] = merged(ranges).map {
-            text($0.lowerBound) + ($0.lowerBound < $0.upperBound ? "-" + text($0.upperBound) : "")
-        }
-        return items.count > 1 ? "{ \(items.joined(separator: ", ")) }" : items.first
+        return NumberRanges(ranges)
     }
 }

@@ -1,5 +1,6 @@
 import Basics
 import HostState
+import Kinds
 import Objects
 import Reconciling
 
@@ -9,16 +10,19 @@ import Reconciling
 struct NamespacePolicies {
     private static let membersMax: Int = 100_000
 
+    private let family: IPFamily
     private var policies: [String: CompiledPolicy] = [:]
     /// Oldest first, each with the limit that it exceeds. Nil after a change.
     private var ranked: [(policy: CompiledPolicy, excess: String?)]?
     private var groups: [String: PodGroup] = [:]
     private(set) var refusals: [EventRecord] = []
 
+    init(family: IPFamily) { self.family = family }
+
     var isEmpty: Bool { policies.isEmpty }
 
-    mutating func apply(_ change: Change, apiRelay: AddressPort?) {
-        policies[change.latest.name] = change.new.map { CompiledPolicy($0, apiRelay: apiRelay) }
+    mutating func apply(_ change: Change) {
+        policies[change.latest.name] = change.new.map { CompiledPolicy($0, family: family) }
         ranked = nil
     }
 
@@ -36,8 +40,11 @@ struct NamespacePolicies {
     }
 
     /// The rules for the namespace's pods on this host. A pod with unknown labels is isolated.
+    ///
+    /// A policy that lets pods reach one of `api.servers` also lets them reach `api.relay`.
     mutating func objects(
-        for namespace: String, _ book: AddressBook, _ labels: PodGroup.NamespaceLabels
+        for namespace: String, _ book: AddressBook, _ labels: PodGroup.NamespaceLabels,
+        api: (relay: AddressPort, servers: [AddressPort])?
     ) -> PolicyObjects {
         let pods: [IPAddress: PodIdentity] = book.local.filter { $0.value.namespace == namespace }
         var objects = PolicyObjects()
@@ -69,6 +76,12 @@ struct NamespacePolicies {
                 continue
             }
             objects.chains.merge(policy.chains) { _, new in new }
+            if let api, let chain = policy.entries[.egress],
+                api.servers.contains(where: policy.allowsEgress)
+            {
+                objects.chains[chain]?.append(
+                    "\(family.nft) daddr \(api.relay.address) tcp dport \(api.relay.port) accept")
+            }
             for criterion in policy.criteria {
                 objects.sets[criterion.name] = PolicyObjects.AddressSet(
                     hasPorts: criterion.port != nil, members: used[criterion.name]?.members ?? [:])
@@ -76,7 +89,7 @@ struct NamespacePolicies {
             objects.sets[policy.subjects.set] = PolicyObjects.AddressSet(selected)
             for (direction, chain) in policy.entries {
                 jumps[direction, default: []].append(
-                    "\(direction.pod) @\(policy.subjects.set) jump \(chain)")
+                    "\(direction.pod(family)) @\(policy.subjects.set) jump \(chain)")
             }
         }
         groups = used

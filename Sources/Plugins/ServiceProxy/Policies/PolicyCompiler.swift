@@ -1,10 +1,10 @@
 package import Basics
 package import HostState
-import Kinds
+package import Kinds
 package import Objects
 package import Reconciling
 
-/// Turns NetworkPolicies into the rules for one host's pods. Pure.
+/// Turns NetworkPolicies into the rules of one IP family for one host's pods. Pure.
 ///
 /// A policy is compiled when it changes. A change of a pod reaches only the namespaces whose
 /// rules name it.
@@ -14,6 +14,8 @@ package struct PolicyCompiler {
     /// By namespace, as of the last `compile`.
     package private(set) var objects: [String: PolicyObjects] = [:]
     private let apiRelay: AddressPort?
+    private let family: IPFamily
+    private var apiServers: [AddressPort] = []
     private var book: AddressBook
     private var policies: [String: NamespacePolicies] = [:]
     private var labels: PodGroup.NamespaceLabels = [:]
@@ -22,8 +24,9 @@ package struct PolicyCompiler {
     private var relabelled: Set<String> = []
     private var outdated: Set<String> = []
 
-    package init(nodes: [String], apiRelay: AddressPort? = nil) {
-        book = AddressBook(nodes: nodes)
+    package init(nodes: [String], apiRelay: AddressPort? = nil, family: IPFamily = .ipv4) {
+        book = AddressBook(nodes: nodes, family: family)
+        self.family = family
         self.apiRelay = apiRelay
     }
 
@@ -51,8 +54,7 @@ package struct PolicyCompiler {
                 if labels[change.latest.name] != new { relabelled.insert(change.latest.name) }
                 labels[change.latest.name] = new
             } else if change.old?.spec != change.new?.spec || change.old?.uid != change.new?.uid {
-                policies[change.latest.namespace, default: NamespacePolicies()].apply(
-                    change, apiRelay: apiRelay)
+                policies[change.latest.namespace, default: NamespacePolicies(family: family)].apply(change)
                 outdated.insert(change.latest.namespace)
             }
         }
@@ -61,6 +63,13 @@ package struct PolicyCompiler {
     /// Takes all records of this host, by node. A node without an entry is judged by statuses.
     package mutating func apply(records: [String: [PodRecord]]) {
         touched.formUnion(book.apply(records))
+    }
+
+    /// Takes the endpoints of the API. A rule that allows one of them also allows the relay.
+    package mutating func apply(apiServers servers: [AddressPort]) {
+        guard apiRelay != nil, servers.sorted() != apiServers else { return }
+        apiServers = servers.sorted()
+        outdated.formUnion(objects.keys)
     }
 
     /// Brings `objects` up to date, and returns the namespaces that needed work.
@@ -83,8 +92,11 @@ package struct PolicyCompiler {
             }
         }
         let compiled: Set<String> = outdated.filter { policies[$0] != nil }
+        let api: (relay: AddressPort, servers: [AddressPort])? = apiRelay.map {
+            ($0, apiServers + [AddressPort($0.address, 6443)])
+        }
         for namespace in compiled {
-            let made: PolicyObjects? = policies[namespace]?.objects(for: namespace, book, labels)
+            let made: PolicyObjects? = policies[namespace]?.objects(for: namespace, book, labels, api: api)
             objects[namespace] = made?.entrances.isEmpty == false ? made : nil
             if policies[namespace]?.isEmpty == true { policies[namespace] = nil }
         }

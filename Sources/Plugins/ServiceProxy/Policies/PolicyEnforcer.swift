@@ -30,19 +30,25 @@ public final class PolicyEnforcer: Sendable {
         }
     }
 
+    /// The rules of one IP family.
+    private struct Lane {
+        var compiler: PolicyCompiler
+        var table: PolicyTable
+    }
+
     private static let checkMilliseconds: UInt64 = 5_000
 
-    private let script: PolicyScript
+    private let scripts: [PolicyScript]
     private let directories: [String: String]
     private let warn: @Sendable (String) -> Void
     private let refused: Locked<[EventRecord]> = Locked([])
 
-    /// `directories` holds each node's directory by its name.
+    /// `hosts` has the topology of each family, and `directories` each node's directory by name.
     public init(
-        table: String, host: HostTopology, directories: [String: String],
+        table: String, hosts: [HostTopology], directories: [String: String],
         warn: @escaping @Sendable (String) -> Void
     ) {
-        script = PolicyScript(table: table + "-policy", host: host)
+        scripts = hosts.map { PolicyScript(table: table + "-policy", host: $0) }
         self.directories = directories
         self.warn = warn
     }
@@ -55,67 +61,97 @@ public final class PolicyEnforcer: Sendable {
         directories.values.contains { PodRecord.read(in: $0)?.isEmpty == false }
     }
 
-    /// Runs until the task is cancelled, and leaves the rules in place.
-    public func run(cache: ObjectCache) async {
+    /// Runs until the task is cancelled, and leaves the rules in place. `apiServers` gives the
+    /// endpoints for which the host's relay stands.
+    public func run(cache: ObjectCache, apiServers: () -> [AddressPort]) async {
         let wakeup = Wakeup()
         var agents = AgentFiles(directories, wakeup: wakeup)
         var inputs = Inputs()
         inputs.subscribe(to: [.networkPolicy], cache, wakeup)
-        var compiler = PolicyCompiler(
-            nodes: script.host.nodes.map(\.name), apiRelay: script.host.apiRelay)
-        var table = PolicyTable(script)
+        var lanes: [Lane] = scripts.map { script in
+            let host: HostTopology = script.host
+            let compiler = PolicyCompiler(
+                nodes: host.nodes.map(\.name), apiRelay: host.apiRelay, family: host.family)
+            return Lane(compiler: compiler, table: PolicyTable(script))
+        }
         var nextCheck: MonotonicTime = .now()
         var failure: ProxyError?
         while !Task.isCancelled {
-            if agents.read() { compiler.apply(records: agents.records) }
+            if agents.read() {
+                for index in lanes.indices { lanes[index].compiler.apply(records: agents.records) }
+            }
             // A policy that was stored before a pod must not arrive after it. Without a server,
             // the last known policies are all there is.
             if agents.hasUnanswered { try? await cache.synchronize([.networkPolicy], .current) }
-            compiler.apply(inputs.take())
+            let changes: [Change] = inputs.take()
+            for index in lanes.indices {
+                lanes[index].compiler.apply(changes)
+                lanes[index].compiler.apply(apiServers: apiServers())
+            }
             // A cluster without policies does not pay for sending every pod to every host.
-            if compiler.hasPolicies, inputs.subscriptions.count == 1 {
+            if lanes.contains(where: \.compiler.hasPolicies), inputs.subscriptions.count == 1 {
                 inputs.subscribe(to: [.namespace, .pod], cache, wakeup)
                 continue
             }
             let isDue: Bool = nextCheck <= .now()
             if isDue { nextCheck = .now().advanced(milliseconds: Self.checkMilliseconds) }
             if inputs.missing.isEmpty, !Task.isCancelled {
-                if !compiler.compile().isEmpty {
-                    refused.withLock { [refusals = compiler.refusals] in $0 = refusals }
+                let error: ProxyError? = await write(&lanes, verifying: isDue)
+                if let error, failure == nil {
+                    warn("cannot update the NetworkPolicy rules: \(error)")
                 }
-                do throws(ProxyError) {
-                    let content = PolicyScript.Content(compiler)
-                    try await table.write(compiler.hasPolicies ? content : nil, verifying: isDue)
-                    failure = nil
-                } catch {
-                    if failure == nil { warn("cannot update the NetworkPolicy rules: \(error)") }
-                    failure = error
-                }
-                await answer(&agents, compiler, table, failure)
+                failure = error
+                await answer(&agents, lanes, failure)
             }
             await wakeup.wait(until: min(nextCheck, agents.nextPoll ?? nextCheck))
         }
     }
 
-    /// Removes the table, whatever it holds.
+    /// Removes the tables, whatever they hold.
     public func remove() async throws(ProxyError) {
-        var table = PolicyTable(script)
-        try await table.write(nil, verifying: false)
+        for script in scripts {
+            var table = PolicyTable(script)
+            try await table.write(nil, verifying: false)
+        }
     }
 
-    private func answer(
-        _ agents: inout AgentFiles, _ compiler: PolicyCompiler, _ table: PolicyTable,
-        _ failure: ProxyError?
-    ) async {
-        let isBridged: Bool = !script.host.filtersBridges && !script.host.hasForeignPodInterfaces
+    /// Returns the first failure. One family's failure does not leave the other's rules behind.
+    private func write(_ lanes: inout [Lane], verifying: Bool) async -> ProxyError? {
+        var failure: ProxyError?
+        var hasCompiled: Bool = false
+        for index in lanes.indices {
+            if !lanes[index].compiler.compile().isEmpty { hasCompiled = true }
+            let content: PolicyScript.Content? =
+                lanes[index].compiler.hasPolicies ? PolicyScript.Content(lanes[index].compiler) : nil
+            do { try await lanes[index].table.write(content, verifying: verifying) } catch {
+                failure = failure ?? error
+            }
+        }
+        if hasCompiled {
+            refused.withLock { [all = lanes.flatMap(\.compiler.refusals)] in $0 = all }
+        }
+        return failure
+    }
+
+    private func answer(_ agents: inout AgentFiles, _ lanes: [Lane], _ failure: ProxyError?) async {
+        let isBridged: Bool = scripts.contains {
+            !$0.host.filtersBridges && !$0.host.hasForeignPodInterfaces
+        }
         let problem: String? =
             failure?.description ?? (isBridged ? "the kernel module br_netfilter is missing" : nil)
         // Outdated rules may take a new pod for the previous owner of its address.
         var holdsAll: Bool = false
-        if failure != nil { holdsAll = await table.hasRules() }
-        if compiler.hasPolicies {
+        for lane in lanes where failure != nil && !holdsAll {
+            holdsAll = await lane.table.hasRules()
+        }
+        if lanes.contains(where: \.compiler.hasPolicies) {
             for address in agents.released { await PolicyTable.forgetConnections(of: address) }
         }
-        agents.answer(warn: warn) { holdsAll || compiler.isolates($0) ? problem : nil }
+        agents.answer(warn: warn) { record in
+            let isIsolated: Bool = lanes.contains { lane in
+                record.addresses.contains { lane.compiler.isolates($0) }
+            }
+            return holdsAll || isIsolated ? problem : nil
+        }
     }
 }

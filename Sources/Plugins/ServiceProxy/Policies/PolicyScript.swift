@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 
 /// Writes the nftables table that enforces NetworkPolicies. Each script is one atomic transaction.
 package struct PolicyScript: Sendable {
@@ -23,13 +24,17 @@ package struct PolicyScript: Sendable {
         self.host = host
     }
 
-    var removal: [String] { ["add table ip \(table)", "delete table ip \(table)"] }
+    /// The table with its family.
+    var place: String { "\(family.nft) \(table)" }
+    private var family: IPFamily { host.family }
+
+    var removal: [String] { ["add table \(place)", "delete table \(place)"] }
 
     package func replacement(_ content: Content) -> [String] {
         let established: String = "ct state established,related accept"
         var lines: [String] =
-            removal + ["table ip \(table) {", "set contested { type ipv4_addr; }"]
-        lines += Direction.allCases.map { "map \($0.rawValue) { type ipv4_addr : verdict; }" }
+            removal + ["table \(place) {", "set contested { type \(family.nftType); }"]
+        lines += Direction.allCases.map { "map \($0.rawValue) { type \(family.nftType) : verdict; }" }
         // At this hook every proxy mode has chosen the endpoint, and none has masqueraded yet.
         // Each direction has a base chain, because `accept` ends only one of them.
         for (priority, direction) in [Direction.egress, .ingress].enumerated() {
@@ -38,21 +43,34 @@ package struct PolicyScript: Sendable {
                 "type filter hook postrouting priority \(priority);", established,
                 "fib saddr type local accept",
             ]
+            lines += linkRules("oifname", ["saddr", "daddr"])
+            let (pod, peer): (String, String) = (direction.pod(family), direction.peer(family))
             // A host with several nodes is the only one.
             if host.nodes.count == 1 {
                 lines.append(
-                    "\(direction.pod) @contested \(direction.peer) \(host.clusterRange) "
-                        + "\(direction.peer) != \(host.nodes[0].podRange) drop")
+                    "\(pod) @contested \(peer) \(host.clusterRange) "
+                        + "\(peer) != \(host.nodes[0].podRange) drop")
             }
-            lines += ["\(direction.pod) vmap @\(direction.rawValue)", "}"]
+            lines += ["\(pod) vmap @\(direction.rawValue)", "}"]
         }
         // The priority puts this after IPVS, so it sees only packets that are for the host itself.
         lines += [
             "chain input {", "type filter hook input priority 200;", established,
-            "iifname \"lo\" accept", "ip daddr \(host.hostAddress) th dport 53 accept",
-            "ip saddr vmap @egress", "}", "}",
+            "iifname \"lo\" accept",
         ]
+        if family == .ipv4 { lines.append("ip daddr \(host.hostAddress) th dport 53 accept") }
+        lines += linkRules("iifname", ["saddr"])
+        lines += ["\(family.nft) saddr vmap @egress", "}", "}"]
         return lines + update(from: Content(), to: content)
+    }
+
+    /// Lets IPv6 neighbours find each other. Every pod also has a link-local address, which no
+    /// policy names, so nothing else may use those on the pods' bridges.
+    private func linkRules(_ interface: String, _ sides: [String]) -> [String] {
+        guard family == .ipv6 else { return [] }
+        let bridges: String = "\(interface) \"\(HostTopology.interfacePrefix)*\""
+        return ["icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } ip6 hoplimit 255 accept"]
+            + sides.map { "\(bridges) ip6 \($0) fe80::/10 drop" }
     }
 
     /// Mentions only what differs.
@@ -65,11 +83,10 @@ package struct PolicyScript: Sendable {
         }
         old.sets["contested"] = PolicyObjects.AddressSet(before.contested)
         new.sets["contested"] = PolicyObjects.AddressSet(after.contested)
-        let place: String = "ip " + table
         var lines: [String] = []
         for (name, set) in new.sets where old.sets[name] != set {
             if old.sets[name] == nil {
-                let type: String = set.hasPorts ? "ipv4_addr . inet_service" : "ipv4_addr"
+                let type: String = family.nftType + (set.hasPorts ? " . inet_service" : "")
                 lines.append("add set \(place) \(name) { type \(type); }")
             }
             lines += elements("delete", name, of: old.sets[name], without: set)
@@ -109,6 +126,6 @@ package struct PolicyScript: Sendable {
             return set.hasPorts ? "\(address) . \(port)" : address.description
         }
         let list: String = items.joined(separator: ", ")
-        return items.isEmpty ? [] : ["\(verb) element ip \(table) \(name) { \(list) }"]
+        return items.isEmpty ? [] : ["\(verb) element \(place) \(name) { \(list) }"]
     }
 }

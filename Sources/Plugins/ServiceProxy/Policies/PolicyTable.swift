@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 
 /// The kernel's policy table, and what it is known to hold.
 struct PolicyTable {
@@ -37,7 +38,7 @@ struct PolicyTable {
     }
 
     func hasRules() async -> Bool {
-        let command: [String] = ["list", "chain", "ip", script.table, "input"]
+        let command: [String] = ["list", "chain", script.host.family.nft, script.table, "input"]
         let listing: String? = try? await Self.nft().run(command)
         return listing?.split(whereSeparator: \.isWhitespace).contains("vmap") == true
     }

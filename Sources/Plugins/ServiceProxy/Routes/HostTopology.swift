@@ -1,7 +1,8 @@
 public import Basics
 public import HostState
+public import Kinds
 
-/// The cluster's addresses on one host, which may run several nodes.
+/// The cluster's addresses of one IP family on one host, which may run several nodes.
 public struct HostTopology: Sendable, Hashable {
     public struct Node: Sendable, Hashable {
         public var name: String
@@ -30,7 +31,9 @@ public struct HostTopology: Sendable, Hashable {
     public var nodePortRanges: [IPNetwork] = []
     /// Those addresses, as the proxy last found them.
     var nodePortAddresses: [IPAddress] = []
-    /// The endpoint of the `kubernetes` Service, where its port is not the API's own.
+    /// The ranges of the ServiceCIDRs, as the proxy last found them.
+    package var addedServiceRanges: [IPNetwork] = []
+    /// Takes the traffic for the `kubernetes` Service, because it knows which servers answer.
     public var apiRelay: AddressPort?
     /// The source of the host's own packets to Services, where all hosts share `hostAddress`.
     public var sourceAddress: IPAddress?
@@ -43,6 +46,8 @@ public struct HostTopology: Sendable, Hashable {
     /// The ports of Martlet's own processes on this host.
     public var servedPorts: [HostPort] = []
     var usesIPVS: Bool = false
+
+    public var family: IPFamily { clusterRange.family }
 
     public init(
         serviceRange: IPNetwork, clusterRange: IPNetwork, hostAddress: IPAddress, nodes: [Node]

@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 import ViewRules
 import Views
 
@@ -16,10 +17,10 @@ struct PortEndpoints {
     /// The slices that have a port, by its protocol and name, each with its number there.
     typealias Index = [String: [(number: UInt16, slice: DiscoveryV1.EndpointSlice)]]
 
-    static func index(_ slices: [DiscoveryV1.EndpointSlice]) -> Index {
+    static func index(_ slices: [DiscoveryV1.EndpointSlice], _ family: IPFamily) -> Index {
         var index: Index = [:]
         for slice in slices
-        where slice.addressType == "IPv4" && slice.metadata.labels[ServiceLabels.headless] == nil {
+        where slice.addressType == family.rawValue && slice.metadata.labels[ServiceLabels.headless] == nil {
             var seen: Set<String> = []
             for port in slice.ports {
                 let key: String = key(port.protocol, port.name ?? "")
@@ -36,10 +37,14 @@ struct PortEndpoints {
         "\(TransportProtocol(field: transport)?.rawValue ?? "")/\(name)"
     }
 
-    init(_ port: CoreV1.ServicePort, _ index: Index) {
+    init(only backend: AddressPort) {
+        ready = [Entry(backend: backend, endpoint: DiscoveryV1.Endpoint())]
+    }
+
+    init(_ port: CoreV1.ServicePort, _ index: Index, _ family: IPFamily) {
         for (number, slice) in index[Self.key(port.protocol, port.name)] ?? [] {
             for endpoint in slice.endpoints {
-                guard let address = IPAddress(routable: endpoint.addresses.first ?? "") else {
+                guard let address = IPAddress(routable: endpoint.addresses.first ?? "", family) else {
                     continue
                 }
                 let entry = Entry(backend: AddressPort(address, number), endpoint: endpoint)
@@ -100,15 +105,5 @@ extension UInt16 {
     init?(port: Int64?) {
         guard let port, port > 0 else { return nil }
         self.init(exactly: port)
-    }
-}
-
-extension IPAddress {
-    /// An IPv4 address that a rule may name: not unspecified, loopback, link-local or multicast.
-    init?(routable text: String) {
-        guard let number = IPAddress(text)?.v4 else { return nil }
-        let first: UInt32 = number >> 24
-        guard first != 0, first != 127, first >> 4 != 14, number >> 16 != 0xa9fe else { return nil }
-        self.init(v4: number)
     }
 }

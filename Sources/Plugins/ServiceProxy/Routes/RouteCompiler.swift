@@ -1,4 +1,5 @@
 import Basics
+import Kinds
 import Objects
 public import Views
 
@@ -24,15 +25,24 @@ public struct RouteCompiler {
         return compiler.result
     }
 
+    static func clusterIP(of service: CoreV1.Service, _ family: IPFamily) -> IPAddress? {
+        ([service.spec.clusterIP] + service.spec.clusterIPs.dropFirst())
+            .compactMap { IPAddress(routable: $0, family) }.first
+    }
+
     private mutating func addPorts(_ slices: [DiscoveryV1.EndpointSlice]) {
         let metadata: MetaV1.ObjectMeta = service.metadata
-        guard spec.type != "ExternalName", let clusterIP = IPAddress(routable: spec.clusterIP),
+        guard spec.type != "ExternalName", let clusterIP = Self.clusterIP(of: service, host.family),
             NameRules.dnsLabel(metadata.namespace).isEmpty,
             NameRules.dnsLabel(metadata.name).isEmpty,
             metadata.labels["service.kubernetes.io/service-proxy-name"] == nil
         else { return }
         var ports: [String: PortEndpoints] = [:]
-        let index: PortEndpoints.Index = PortEndpoints.index(slices)
+        let index: PortEndpoints.Index = PortEndpoints.index(slices, host.family)
+        let isAPI: Bool = metadata.namespace == "default" && metadata.name == "kubernetes"
+        let isAdded: Bool =
+            !host.serviceRange.contains(clusterIP)
+            && host.addedServiceRanges.contains { $0.contains(clusterIP) }
         for port in spec.ports {
             guard let transport = TransportProtocol(field: port.protocol),
                 let number = UInt16(port: port.port)
@@ -40,20 +50,23 @@ public struct RouteCompiler {
             let name: String =
                 "\(metadata.namespace)/\(metadata.name)/\(transport.rawValue)/\(number)"
             guard ports[name] == nil else { continue }
-            let endpoints = PortEndpoints(port, index)
+            var endpoints = PortEndpoints(port, index, host.family)
+            if isAPI, number == 443, let relay = host.apiRelay {
+                endpoints = PortEndpoints(only: relay)
+            }
             ports[name] = endpoints
             let route = ServiceRoute(
-                portName: name, name: name, origin: .clusterIP, transport: transport,
+                portName: name, name: name, origin: isAdded ? .addedClusterIP : .clusterIP, transport: transport,
                 destinations: [AddressPort(clusterIP, number)], masquerade: .outsideCluster,
-                action: endpoints.cluster(), affinitySeconds: affinitySeconds)
+                action: endpoints.cluster(from: soleNode), affinitySeconds: affinitySeconds)
             addInternal(route, endpoints)
             addExternal(route, endpoints, .loadBalancer, loadBalancerAddresses, number)
-            let external: [IPAddress] = spec.externalIPs.compactMap(IPAddress.init(routable:))
+            let external: [IPAddress] = spec.externalIPs.compactMap { IPAddress(routable: $0, host.family) }
             addExternal(route, endpoints, .externalIP, external, number)
             guard let nodePort = UInt16(port: port.nodePort) else { continue }
             addExternal(route, endpoints, .nodePort, entrances.map { $0.address }, nodePort)
             if transport == .tcp {
-                result.listeners[AddressPort(IPAddress(v4: 0x7f00_0001), nodePort)] =
+                result.listeners[AddressPort(host.family.loopback, nodePort)] =
                     .relay(host.nodes.map { AddressPort($0.address, nodePort) })
             }
         }
@@ -86,7 +99,7 @@ public struct RouteCompiler {
             let nodes: [HostTopology.Node] = node.map { [$0] } ?? host.nodes
             let action: ServiceRoute.Action =
                 actions[node]
-                ?? (isLocal ? endpoints.local(to: nodes) : endpoints.cluster(from: node))
+                ?? (isLocal ? endpoints.local(to: nodes) : endpoints.cluster(from: node ?? soleNode))
             actions[node] = action
             if let index = routes.firstIndex(where: { $0.action == action }) {
                 routes[index].destinations.append(AddressPort(address, port))
@@ -121,6 +134,9 @@ public struct RouteCompiler {
         }
     }
 
+    /// Its topology hints also apply to the host's own packets and further addresses.
+    private var soleNode: HostTopology.Node? { host.nodes.count == 1 ? host.nodes[0] : nil }
+
     private var entrances: [Entrance] {
         var all: [Entrance] = host.nodes.map { ($0.address, [$0]) }
         if let address = host.externalAddress { all.append((address, host.nodes)) }
@@ -134,7 +150,7 @@ public struct RouteCompiler {
     private var loadBalancerAddresses: [IPAddress] {
         guard spec.type == "LoadBalancer" else { return [] }
         return service.status.loadBalancer.ingress.compactMap {
-            $0.ipMode == "Proxy" ? nil : IPAddress(routable: $0.ip)
+            $0.ipMode == "Proxy" ? nil : IPAddress(routable: $0.ip, host.family)
         }
     }
 
@@ -147,7 +163,7 @@ public struct RouteCompiler {
         return list.split(separator: ",").map(String.init)
     }
 
-    /// The allowed IPv4 ranges, without those that lie inside another one.
+    /// The allowed ranges of this family, without those that lie inside another one.
     private var sourceRanges: [IPNetwork]? {
         let texts: [String] = Self.sourceRangeTexts(of: service)
         guard !texts.isEmpty else { return nil }
@@ -156,7 +172,7 @@ public struct RouteCompiler {
             $0.base == $1.base ? $0.prefixLength < $1.prefixLength : $0.base < $1.base
         }
         var ranges: [IPNetwork] = []
-        for range in sorted where !range.base.isIPv6 && ranges.last?.overlaps(range) != true {
+        for range in sorted where range.family == host.family && ranges.last?.overlaps(range) != true {
             ranges.append(range)
         }
         return ranges

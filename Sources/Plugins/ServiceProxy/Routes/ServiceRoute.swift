@@ -13,7 +13,9 @@ public struct AddressPort: Sendable, Hashable, Comparable, CustomStringConvertib
         self.port = port
     }
 
-    public var description: String { "\(address):\(port)" }
+    public var description: String {
+        address.isIPv6 ? "[\(address)]:\(port)" : "\(address):\(port)"
+    }
 
     public static func < (left: AddressPort, right: AddressPort) -> Bool {
         left.address == right.address ? left.port < right.port : left.address < right.address
@@ -36,7 +38,10 @@ public struct Frontend: Sendable, Hashable {
 public struct ServiceRoute: Sendable, Hashable {
     /// When two Services claim a frontend, the earlier case wins.
     public enum Origin: Sendable, Comparable {
-        case clusterIP, nodePort, loadBalancer, externalIP
+        case clusterIP
+        /// A cluster IP from a ServiceCIDR. Such a range may overlap the host's own addresses.
+        case addedClusterIP
+        case nodePort, loadBalancer, externalIP
     }
 
     public enum Action: Sendable, Hashable {
