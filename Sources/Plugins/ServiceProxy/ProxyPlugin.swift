@@ -162,7 +162,8 @@ public final class ProxyPlugin: Sendable {
                 entry.cost = cost
                 entry.service = RouteCompiler.compile(
                     CoreV1.Service(object), slices: slices, host: topology)
-                let address: IPAddress? = RouteCompiler.clusterIP(of: CoreV1.Service(object), family)
+                let address: IPAddress? = RouteCompiler.clusterIP(
+                    of: CoreV1.Service(object), family)
                 isStray = address.map(topology.serviceRange.contains) == false
                 if isStray { strays.continuation.yield() }
                 if isStray || entry.service.routes.contains(where: { $0.origin != .clusterIP }) {
@@ -211,7 +212,8 @@ public final class ProxyPlugin: Sendable {
         }
     }
 
-    private func recompile(_ sources: [String: Source], after change: (inout HostTopology) -> Void) {
+    private func recompile(_ sources: [String: Source], after change: (inout HostTopology) -> Void)
+    {
         let old: HostTopology = host.withLock { $0 }
         var topology: HostTopology = old
         change(&topology)

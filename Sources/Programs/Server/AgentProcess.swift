@@ -49,7 +49,7 @@ package struct AgentProcess {
         let network: NetworkSettings = try NetworkSettings.read(directory)
         let runtime: any ContainerRuntime = try await makeRuntime(
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
-            joined?.nodeNetwork ?? NodeNetwork(), group)
+            network.nodeNetwork(ofNode: node, joined), group)
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
         if joined != nil { configuration.kubeletRoot = "/var/lib/kubelet" }

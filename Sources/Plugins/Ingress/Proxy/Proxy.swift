@@ -26,7 +26,14 @@ package final class Proxy: Sendable {
     /// Binds. Clients wait in the kernel's queue until the channel's `autoRead` is switched on.
     package func listen(host: String, port: Int, isTLS: Bool) async throws -> any Channel {
         let tls = isTLS ? try certificates.makeContext() : nil
-        return try await ServerBootstrap(group: group)
+        var bootstrap = ServerBootstrap(group: group)
+        if host == "::" {
+            // IPv4 clients have their own listener, where their addresses keep the usual form.
+            bootstrap = bootstrap.serverChannelOption(
+                ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only), value: 1)
+        }
+        return
+            try await bootstrap
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.backlog, value: 4096)
             .serverChannelOption(.autoRead, value: false)

@@ -39,7 +39,12 @@ struct CompiledService: Sendable {
         }
         for source in sources.dropFirst() {
             guard let object = source.transientObject else { continue }
-            add(DiscoveryV1.EndpointSlice(object.json), rule)
+            let slice = DiscoveryV1.EndpointSlice(object.json)
+            // A dual-stack Service lists each of its pods once for each family.
+            if !spec.selector.isEmpty, spec.ipFamilies.dropFirst().contains(slice.addressType) {
+                continue
+            }
+            add(slice, rule)
         }
     }
 

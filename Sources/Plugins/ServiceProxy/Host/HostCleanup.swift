@@ -14,7 +14,9 @@ public enum HostCleanup {
             try await HostGuard(table: table, host: host).remove()
             try await ForwardPolicy(table: table, host: host).remove()
             let command: [String] = [host.family.ipOption, "route"]
-            let own: [String] = ["root", "\(host.clusterRange)", "proto", OverlayPlan.routeProtocol]
+            let own: [String] = [
+                "root", "\(host.clusterRange)", "proto", OverlayPlan.routeProtocol,
+            ]
             // Listing fails on a host that has no routing table.
             if (try? await ip.run(command + ["show"] + own)) != nil {
                 try await ip.run(command + ["flush"] + own)

@@ -114,7 +114,8 @@ public struct HostInterface: Sendable {
         if !Files.exists("/proc/sys/net/bridge") {
             _ = try? await HostProgram("modprobe", package: "kmod").run(["br_netfilter"])
         }
-        host.filtersBridges = KernelSettings.set("bridge/bridge-nf-call-" + host.family.iptables, to: "1")
+        host.filtersBridges = KernelSettings.set(
+            "bridge/bridge-nf-call-" + host.family.iptables, to: "1")
     }
 
     public func remove() async throws(ProxyError) { try await ip.run(["link", "delete", name]) }

@@ -81,7 +81,8 @@ struct NftablesObjects {
                     family == .ipv4 ? backend.address.description : backend.address.bytes.hex
                 let set: String =
                     "affinity-\(route.portName)/\(address)/\(backend.port)/\(seconds)"
-                sets[set] = "{ type \(family.nftType); flags dynamic,timeout; timeout \(seconds)s; }"
+                sets[set] =
+                    "{ type \(family.nftType); flags dynamic,timeout; timeout \(seconds)s; }"
                 let choice: String = "update @\(set) { \(family.nft) saddr } \(dnat) to \(backend)"
                 body.append("\(family.nft) saddr @\(set) \(choice)")
                 choices.append(choice)

@@ -67,7 +67,9 @@ struct AddressBook {
     mutating func apply(_ byNode: [String: [PodRecord]]) -> Set<IPAddress> {
         var new: [IPAddress: PodIdentity] = [:]
         for record in byNode.values.joined() where !record.usesHostNetwork {
-            for address in record.addresses where address.family == family { new[address] = record.pod }
+            for address in record.addresses where address.family == family {
+                new[address] = record.pod
+            }
         }
         var touched: Set<IPAddress> = Set(new.keys).union(records.keys).filter {
             new[$0] != records[$0]

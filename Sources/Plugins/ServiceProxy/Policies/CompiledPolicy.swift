@@ -11,7 +11,9 @@ enum Direction: String, CaseIterable {
 
     /// The selected pod's address in a packet.
     func pod(_ family: IPFamily) -> String { family.nft + (self == .ingress ? " daddr" : " saddr") }
-    func peer(_ family: IPFamily) -> String { family.nft + (self == .ingress ? " saddr" : " daddr") }
+    func peer(_ family: IPFamily) -> String {
+        family.nft + (self == .ingress ? " saddr" : " daddr")
+    }
 }
 
 /// One NetworkPolicy as nftables chains, which name pods only through sets. A rule's peers lead
@@ -117,7 +119,8 @@ struct CompiledPolicy {
         if direction == .egress {
             let blocks: [AddressBlock] = rule.peers.compactMap { AddressBlock($0.ipBlock, family) }
             let ports: NumberRanges = Self.numbers(rule.ports, .tcp)
-            destinations.append((rule.peers.isEmpty ? nil : blocks, rule.ports.isEmpty ? nil : ports))
+            destinations.append(
+                (rule.peers.isEmpty ? nil : blocks, rule.ports.isEmpty ? nil : ports))
         }
         let peers: [String] = rule.peers.isEmpty ? [""] : matches(rule.peers, direction)
         let ports: [String] = rule.ports.isEmpty ? [""] : matches(rule.ports, direction)
@@ -187,7 +190,8 @@ struct CompiledPolicy {
     ) -> NumberRanges {
         var ranges: [ClosedRange<UInt128>] = []
         for port in ports
-        where TransportProtocol(field: port.protocol) == transport && port.port?.stringValue == nil {
+        where TransportProtocol(field: port.protocol) == transport && port.port?.stringValue == nil
+        {
             guard let first = UInt16(port: port.port?.intValue ?? 1),
                 let last = UInt16(port: port.endPort ?? port.port?.intValue ?? 65_535),
                 first <= last

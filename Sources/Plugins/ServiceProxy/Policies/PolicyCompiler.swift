@@ -54,7 +54,8 @@ package struct PolicyCompiler {
                 if labels[change.latest.name] != new { relabelled.insert(change.latest.name) }
                 labels[change.latest.name] = new
             } else if change.old?.spec != change.new?.spec || change.old?.uid != change.new?.uid {
-                policies[change.latest.namespace, default: NamespacePolicies(family: family)].apply(change)
+                policies[change.latest.namespace, default: NamespacePolicies(family: family)].apply(
+                    change)
                 outdated.insert(change.latest.namespace)
             }
         }
@@ -96,7 +97,8 @@ package struct PolicyCompiler {
             ($0, apiServers + [AddressPort($0.address, 6443)])
         }
         for namespace in compiled {
-            let made: PolicyObjects? = policies[namespace]?.objects(for: namespace, book, labels, api: api)
+            let made: PolicyObjects? = policies[namespace]?.objects(
+                for: namespace, book, labels, api: api)
             objects[namespace] = made?.entrances.isEmpty == false ? made : nil
             if policies[namespace]?.isEmpty == true { policies[namespace] = nil }
         }

@@ -122,7 +122,8 @@ public final class PolicyEnforcer: Sendable {
         for index in lanes.indices {
             if !lanes[index].compiler.compile().isEmpty { hasCompiled = true }
             let content: PolicyScript.Content? =
-                lanes[index].compiler.hasPolicies ? PolicyScript.Content(lanes[index].compiler) : nil
+                lanes[index].compiler.hasPolicies
+                ? PolicyScript.Content(lanes[index].compiler) : nil
             do { try await lanes[index].table.write(content, verifying: verifying) } catch {
                 failure = failure ?? error
             }

@@ -34,7 +34,9 @@ package struct PolicyScript: Sendable {
         let established: String = "ct state established,related accept"
         var lines: [String] =
             removal + ["table \(place) {", "set contested { type \(family.nftType); }"]
-        lines += Direction.allCases.map { "map \($0.rawValue) { type \(family.nftType) : verdict; }" }
+        lines += Direction.allCases.map {
+            "map \($0.rawValue) { type \(family.nftType) : verdict; }"
+        }
         // At this hook every proxy mode has chosen the endpoint, and none has masqueraded yet.
         // Each direction has a base chain, because `accept` ends only one of them.
         for (priority, direction) in [Direction.egress, .ingress].enumerated() {

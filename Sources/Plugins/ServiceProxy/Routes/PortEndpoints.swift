@@ -20,7 +20,9 @@ struct PortEndpoints {
     static func index(_ slices: [DiscoveryV1.EndpointSlice], _ family: IPFamily) -> Index {
         var index: Index = [:]
         for slice in slices
-        where slice.addressType == family.rawValue && slice.metadata.labels[ServiceLabels.headless] == nil {
+        where slice.addressType == family.rawValue
+            && slice.metadata.labels[ServiceLabels.headless] == nil
+        {
             var seen: Set<String> = []
             for port in slice.ports {
                 let key: String = key(port.protocol, port.name ?? "")
@@ -44,7 +46,8 @@ struct PortEndpoints {
     init(_ port: CoreV1.ServicePort, _ index: Index, _ family: IPFamily) {
         for (number, slice) in index[Self.key(port.protocol, port.name)] ?? [] {
             for endpoint in slice.endpoints {
-                guard let address = IPAddress(routable: endpoint.addresses.first ?? "", family) else {
+                guard let address = IPAddress(routable: endpoint.addresses.first ?? "", family)
+                else {
                     continue
                 }
                 let entry = Entry(backend: AddressPort(address, number), endpoint: endpoint)

@@ -56,12 +56,15 @@ public struct RouteCompiler {
             }
             ports[name] = endpoints
             let route = ServiceRoute(
-                portName: name, name: name, origin: isAdded ? .addedClusterIP : .clusterIP, transport: transport,
+                portName: name, name: name, origin: isAdded ? .addedClusterIP : .clusterIP,
+                transport: transport,
                 destinations: [AddressPort(clusterIP, number)], masquerade: .outsideCluster,
                 action: endpoints.cluster(from: soleNode), affinitySeconds: affinitySeconds)
             addInternal(route, endpoints)
             addExternal(route, endpoints, .loadBalancer, loadBalancerAddresses, number)
-            let external: [IPAddress] = spec.externalIPs.compactMap { IPAddress(routable: $0, host.family) }
+            let external: [IPAddress] = spec.externalIPs.compactMap {
+                IPAddress(routable: $0, host.family)
+            }
             addExternal(route, endpoints, .externalIP, external, number)
             guard let nodePort = UInt16(port: port.nodePort) else { continue }
             addExternal(route, endpoints, .nodePort, entrances.map { $0.address }, nodePort)
@@ -99,7 +102,8 @@ public struct RouteCompiler {
             let nodes: [HostTopology.Node] = node.map { [$0] } ?? host.nodes
             let action: ServiceRoute.Action =
                 actions[node]
-                ?? (isLocal ? endpoints.local(to: nodes) : endpoints.cluster(from: node ?? soleNode))
+                ?? (isLocal
+                    ? endpoints.local(to: nodes) : endpoints.cluster(from: node ?? soleNode))
             actions[node] = action
             if let index = routes.firstIndex(where: { $0.action == action }) {
                 routes[index].destinations.append(AddressPort(address, port))
@@ -172,7 +176,8 @@ public struct RouteCompiler {
             $0.base == $1.base ? $0.prefixLength < $1.prefixLength : $0.base < $1.base
         }
         var ranges: [IPNetwork] = []
-        for range in sorted where range.family == host.family && ranges.last?.overlaps(range) != true {
+        for range in sorted
+        where range.family == host.family && ranges.last?.overlaps(range) != true {
             ranges.append(range)
         }
         return ranges

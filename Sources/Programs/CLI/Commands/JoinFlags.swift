@@ -23,7 +23,7 @@ struct JoinFlags: ParsableArguments {
 
     @Option(
         name: [.long, .customLong("node-address")],
-        help: "IPv4 address at which other hosts reach this one. By default detected.")
+        help: "IPv4 address at which other hosts reach this one, or V4,V6. By default detected.")
     var nodeIp: String?
 
     @Option(help: ArgumentHelp("Label of a new Node; repeatable.", valueName: "key=value"))
@@ -71,11 +71,16 @@ struct JoinFlags: ParsableArguments {
         options.tokenPath = tokenFile
         options.name = nodeName
         if let nodeIp {
-            guard let address = IPAddress(nodeIp), !address.isIPv6, !address.isLoopback else {
+            let (first, second): (String, String?) = NetworkOptions.families(of: nodeIp)
+            options.address = IPAddress(first)
+            options.ipv6Address = second.flatMap { IPAddress($0) }
+            guard let address = options.address, !address.isIPv6, !address.isLoopback else {
                 throw ValidationError(
                     "--node-ip is an IPv4 address outside loopback, not \(nodeIp)")
             }
-            options.address = address
+            if let second, IPv6Ranges.serviceRange(second + "/64") == nil {
+                throw ValidationError("--node-ip \(nodeIp): \(second) is not a global IPv6 address")
+            }
         }
         for text in commaSeparated(nodeLabel) {
             let key = String(text.prefix { $0 != "=" })

@@ -5,10 +5,16 @@ import ServiceProxy
 
 /// The flags of the Service proxy, DNS and ingress.
 struct NetworkFlags: ParsableArguments {
-    @Option(help: "Range of Service addresses, fixed at the first start. Usually 10.96.0.0/16.")
+    @Option(
+        help: ArgumentHelp(
+            "Range of Service addresses, fixed at the first start. Usually 10.96.0.0/16."
+                + " For dual stack, V4,V6."))
     var serviceCidr: String?
 
-    @Option(help: "Range of pod addresses; each node gets a /24. Usually 10.244.0.0/16.")
+    @Option(
+        help: ArgumentHelp(
+            "Range of pod addresses; each node gets a /24. Usually 10.244.0.0/16."
+                + " For dual stack, V4,V6; each node also gets a /64."))
     var clusterCidr: String?
 
     @Option(help: "How Services are routed: nftables (the default), iptables or ipvs.")
@@ -22,7 +28,7 @@ struct NetworkFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Also open node ports on the host's addresses in these IPv4 ranges, or only on the"
+            "Also open node ports on the host's addresses in these ranges, or only on the"
                 + " node's with `primary`. By default on all in iptables mode, else `primary`.",
             valueName: "cidr,..."))
     var nodeportAddresses: String?
@@ -33,15 +39,33 @@ struct NetworkFlags: ParsableArguments {
     @Option(help: "Ingress HTTPS port. By default 8443 on loopback, or 443 on a joined host.")
     var ingressTlsPort: Int?
 
+    @Option(help: "Port of the proxy's /healthz and /livez; 0 turns it off. By default 10256.")
+    var proxyHealthPort: Int?
+
     func validate() throws {
         let parsed: NetworkOptions = options
         if let serviceCidr, parsed.serviceRange == nil {
             throw ValidationError(
-                "--service-cidr \(serviceCidr) is not an IPv4 unicast range from /12 to /28")
+                "--service-cidr \(serviceCidr) is not an IPv4 unicast range from /12 to /28"
+                    + Self.hint(serviceCidr))
+        }
+        if let serviceCidr, serviceCidr.contains(","), parsed.ipv6ServiceRange == nil {
+            throw ValidationError(
+                "--service-cidr \(serviceCidr) does not end in an IPv6 unicast range from /64 to /124"
+            )
         }
         if let clusterCidr, parsed.clusterRange == nil {
             throw ValidationError(
-                "--cluster-cidr \(clusterCidr) is not an IPv4 unicast range from /8 to /23")
+                "--cluster-cidr \(clusterCidr) is not an IPv4 unicast range from /8 to /23"
+                    + Self.hint(clusterCidr))
+        }
+        if let clusterCidr, clusterCidr.contains(","), parsed.ipv6ClusterRange == nil {
+            throw ValidationError(
+                "--cluster-cidr \(clusterCidr) does not end in an IPv6 unicast range from /32 to /63"
+            )
+        }
+        if let port = proxyHealthPort, !(0...65_535).contains(port) {
+            throw ValidationError("--proxy-health-port must be from 0 to 65535, not \(port)")
         }
         if let proxyMode, parsed.proxyMode == nil {
             throw ValidationError("--proxy-mode \(proxyMode) is not nftables, iptables or ipvs")
@@ -51,7 +75,7 @@ struct NetworkFlags: ParsableArguments {
         }
         if let nodeportAddresses, parsed.nodePortRanges == nil {
             throw ValidationError(
-                "--nodeport-addresses \(nodeportAddresses) is not `primary` or IPv4 ranges")
+                "--nodeport-addresses \(nodeportAddresses) is not `primary` or address ranges")
         }
         for text in dnsUpstream where DNSUpstream(text) == nil {
             throw ValidationError("--dns-upstream \(text) is not an IP address with optional port")
@@ -64,10 +88,21 @@ struct NetworkFlags: ParsableArguments {
         }
     }
 
+    private static func hint(_ text: String) -> String {
+        text.contains(":") ? "; an IPv6 range comes second, as in V4,V6" : ""
+    }
+
     var options: NetworkOptions {
         var options = NetworkOptions()
-        options.serviceRange = serviceCidr.flatMap(NetworkOptions.serviceRange)
-        options.clusterRange = clusterCidr.flatMap(NetworkOptions.clusterRange)
+        if let (first, second) = serviceCidr.map(NetworkOptions.families) {
+            options.serviceRange = NetworkOptions.serviceRange(first)
+            options.ipv6ServiceRange = second.flatMap(IPv6Ranges.serviceRange)
+        }
+        if let (first, second) = clusterCidr.map(NetworkOptions.families) {
+            options.clusterRange = NetworkOptions.clusterRange(first)
+            options.ipv6ClusterRange = second.flatMap(IPv6Ranges.clusterRange)
+        }
+        options.healthPort = proxyHealthPort ?? options.healthPort
         options.proxyMode = proxyMode.flatMap(ProxyMode.init)
         options.nodePortRanges = nodeportAddresses.flatMap(NetworkOptions.nodePortRanges)
         options.dnsUpstreams = dnsUpstream.compactMap(DNSUpstream.init)
@@ -80,6 +115,7 @@ struct NetworkFlags: ParsableArguments {
     var arguments: [String] {
         let ports: [String] = options.ingressPortFlags.map { "\($0)=\($1)" }
         let nodePorts: [String] = nodeportAddresses.map { ["--nodeport-addresses=\($0)"] } ?? []
-        return ports + nodePorts + dnsUpstream.map { "--dns-upstream=\($0)" }
+        let health: [String] = proxyHealthPort.map { ["--proxy-health-port=\($0)"] } ?? []
+        return ports + nodePorts + health + dnsUpstream.map { "--dns-upstream=\($0)" }
     }
 }

@@ -17,6 +17,7 @@ struct HostRegistry: Sendable {
 
     let pipeline: WritePipeline
     let clusterRange: IPNetwork
+    let ipv6Range: IPNetwork?
     private var store: any Store { pipeline.cache.store }
 
     /// Creates the host's Node if it is missing, and returns its pod range.
@@ -132,7 +133,8 @@ struct HostRegistry: Sendable {
         node.metadata.name = host.name
         node.metadata.labels = labels
         node.spec.podCIDR = range.description
-        node.spec.podCIDRs = [range.description]
+        let second: IPNetwork? = ipv6Range?.nodeRange(matching: range, in: clusterRange)
+        node.spec.podCIDRs = [range, second].compactMap { $0?.description }
         node.spec.taints = host.taints.map { given in
             var taint = CoreV1.Taint()
             taint.key = given.key

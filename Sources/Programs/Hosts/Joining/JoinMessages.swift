@@ -22,6 +22,8 @@ public struct ClusterDescription: Codable, Sendable {
     public var clusterID: String
     public var serviceCIDR: IPNetwork
     public var clusterCIDR: IPNetwork
+    /// Nil in an IPv4 cluster.
+    public var ipv6: IPv6Ranges?
     public var podNetwork: PodNetworkMode = .vxlan
     public var proxyMode: String = ""
     public var disabled: [String] = []

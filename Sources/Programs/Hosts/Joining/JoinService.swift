@@ -39,7 +39,8 @@ public final class JoinService: Sendable {
         rotation = try RotationService(directory, store: pipeline.cache.store)
         self.log = log
         store = pipeline.cache.store
-        hosts = HostRegistry(pipeline: pipeline, clusterRange: cluster.clusterCIDR)
+        hosts = HostRegistry(
+            pipeline: pipeline, clusterRange: cluster.clusterCIDR, ipv6Range: cluster.ipv6?.cluster)
         tokens = TokenRegistry(store: pipeline.cache.store)
         noteRevoked(try await store.records(under: HostRegistry.revokedPrefix))
     }

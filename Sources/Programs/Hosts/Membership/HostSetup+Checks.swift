@@ -2,6 +2,7 @@ import Basics
 import Glibc
 import HTTP
 import Host
+import Kinds
 import NIOCore
 import NIOPosix
 import Objects
@@ -79,6 +80,7 @@ extension HostSetup {
             throw CommandError(
                 "\(flag) \(range) overlaps the node address \(host.identity.address)")
         }
+        try checkIPv6()
         guard host.podNetwork != .cni || runtime.kind != .process else {
             throw CommandError("--pod-network cni needs --runtime containerd or cri")
         }
@@ -94,10 +96,10 @@ extension HostSetup {
 
     /// Only for a new host: later, the cluster's own routes are among them.
     func checkRoutes() throws(CommandError) {
-        for route in HostInterface.routes() {
+        for route in HostInterface.routes() + HostInterface.routes(.ipv6) {
             for (flag, range) in ranges where route.conflicts(with: range) {
                 // The user's network may be in place already.
-                if host.podNetwork == .cni, range == network.clusterRange { continue }
+                if host.podNetwork == .cni, flag == "--cluster-cidr" { continue }
                 let hint: String =
                     route.belongsToCluster ? "; stop that cluster, or run `martlet reset`" : ""
                 throw CommandError(
@@ -150,7 +152,8 @@ extension HostSetup {
     }
 
     private var ranges: [(String, IPNetwork)] {
-        [("--cluster-cidr", network.clusterRange), ("--service-cidr", network.serviceRange)]
+        network.clusterRanges.map { ("--cluster-cidr", $0) }
+            + network.serviceRanges.map { ("--service-cidr", $0) }
     }
 
     private static func require<Value: Equatable>(

@@ -81,6 +81,7 @@ package struct HostSetup {
         let asked: NetworkOptions = options.kubernetes.network
         network.serviceRange = asked.serviceRange ?? network.serviceRange
         network.clusterRange = asked.clusterRange ?? network.clusterRange
+        try network.adoptIPv6(asked, mayAdd: true)
         host.podNetwork = options.podNetwork ?? .vxlan
         try check(hasReplica: options.externalStore == nil)
         try checkRoutes()
@@ -135,6 +136,7 @@ package struct HostSetup {
         }
         network.serviceRange = cluster.serviceCIDR
         network.clusterRange = cluster.clusterCIDR
+        network.ipv6 = cluster.ipv6
         network.proxyMode = ProxyMode(rawValue: cluster.proxyMode) ?? .nftables
         host.podNetwork = cluster.podNetwork
         if options.role == .agent { host.disabled = cluster.disabled }

@@ -13,6 +13,9 @@ package struct StoredCluster {
     /// `containerRuntimeVersion` by node name.
     private var runtimes: [String: String] = [:]
     private var serviceRange: IPNetwork?
+    private var ipv6ServiceRange: IPNetwork?
+    /// The lowest IPv6 range of a node.
+    private var ipv6PodRange: IPNetwork?
     private var hasSealedSecrets: Bool = false
     private var volumes: [LocalVolume] = []
     private var isKubernetes: Bool = false
@@ -34,12 +37,16 @@ package struct StoredCluster {
             else { return }
             runtimes[name] =
                 json.path("status", "nodeInfo", "containerRuntimeVersion")?.stringValue ?? ""
+            let second: JSON? = json.path("spec", "podCIDRs")?.elements.dropFirst().first
+            let found: [IPNetwork?] = [ipv6PodRange, IPNetwork(second?.stringValue ?? "")]
+            ipv6PodRange = found.compactMap { $0 }.min { $0.base < $1.base }
         }
         try each(.serviceCIDR) { stored in
             guard let json = try? stored.decode(), json.path("metadata", "name") == "kubernetes"
             else { return }
             let ranges: [JSON] = json.path("spec", "cidrs")?.elements ?? []
             serviceRange = ranges.first?.stringValue.flatMap(NetworkOptions.serviceRange)
+            ipv6ServiceRange = ranges.last?.stringValue.flatMap(IPv6Ranges.serviceRange)
         }
     }
 
@@ -71,6 +78,11 @@ package struct StoredCluster {
         if let serviceRange, !Files.exists(NetworkSettings.path(in: directory)), own == nil {
             var network = NetworkSettings()
             network.serviceRange = serviceRange
+            if let service = ipv6ServiceRange, let node = ipv6PodRange,
+                let cluster = IPv6Ranges.clusterRange("\(node.base)/56")
+            {
+                network.ipv6 = IPv6Ranges(service: service, cluster: cluster)
+            }
             try network.write(to: directory)
         }
         var lacks: [String] = [

@@ -10,6 +10,7 @@ package struct HostOptions: Sendable {
     package var tokenPath: String?
     package var name: String?
     package var address: IPAddress?
+    package var ipv6Address: IPAddress?
     package var labels: [String: String] = [:]
     package var taints: [NodeTaint] = []
     package var cniConfiguration: String?

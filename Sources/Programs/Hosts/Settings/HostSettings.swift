@@ -1,7 +1,7 @@
-import Basics
+package import Basics
 import Documents
 import Host
-package import PodRuntime
+import PodRuntime
 import ServiceProxy
 package import Supervisor
 
@@ -14,6 +14,8 @@ package struct HostSettings: Codable, Sendable {
     private var format: Int64 = HostSettings.formatVersion
     package var identity: HostIdentity
     package var podNetwork: PodNetworkMode = .vxlan
+    /// The node's second address in a dual-stack cluster, if the host has one.
+    package var ipv6Address: IPAddress?
     /// Of the interface that has the node's address.
     var mtu: Int64 = 1_500
     /// That interface, whose address the host follows.
@@ -33,9 +35,10 @@ package struct HostSettings: Codable, Sendable {
         max(mtu, 576) - (podNetwork == .vxlan ? OverlayPlan.vxlanOverheadBytes : 0)
     }
 
-    package var nodeNetwork: NodeNetwork {
+    var nodeNetwork: NodeNetwork {
         var network = NodeNetwork()
         network.address = identity.address
+        network.ipv6Address = ipv6Address
         network.mtu = podMTU
         if podNetwork == .cni { network.cni = (cniConfiguration, cniPlugins) }
         return network

@@ -7,12 +7,16 @@ package import ServiceProxy
 package struct NetworkOptions: Sendable {
     package var serviceRange: IPNetwork?
     package var clusterRange: IPNetwork?
+    package var ipv6ServiceRange: IPNetwork?
+    package var ipv6ClusterRange: IPNetwork?
     package var proxyMode: ProxyMode?
     /// Where the host has further addresses with node ports.
     package var nodePortRanges: [IPNetwork]?
     package var dnsUpstreams: [DNSUpstream] = []
     package var ingressPort: Int?
     package var ingressTLSPort: Int?
+    /// 0 turns it off.
+    package var healthPort: Int = 10_256
 
     package init() {}
 
@@ -20,6 +24,12 @@ package struct NetworkOptions: Sendable {
     package var ingressPortFlags: [(flag: String, port: Int)] {
         [("--ingress-port", ingressPort), ("--ingress-tls-port", ingressTLSPort)]
             .compactMap { flag, port in port.map { (flag, $0) } }
+    }
+
+    /// Splits `V4` or `V4,V6`.
+    package static func families(of text: String) -> (ipv4: String, ipv6: String?) {
+        guard let comma = text.firstIndex(of: ",") else { return (text, nil) }
+        return (String(text[..<comma]), String(text[comma...].dropFirst()))
     }
 
     package static func serviceRange(_ text: String) -> IPNetwork? {
@@ -32,9 +42,7 @@ package struct NetworkOptions: Sendable {
     package static func nodePortRanges(_ text: String) -> [IPNetwork]? {
         if text == "primary" { return [] }
         let parts: [Substring] = text.split(separator: ",", omittingEmptySubsequences: false)
-        let ranges: [IPNetwork] = parts.compactMap { IPNetwork(String($0)) }.filter {
-            !$0.base.isIPv6
-        }
+        let ranges: [IPNetwork] = parts.compactMap { IPNetwork(String($0)) }
         return ranges.count == parts.count ? ranges : nil
     }
 

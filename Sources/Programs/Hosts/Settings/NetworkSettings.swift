@@ -1,6 +1,6 @@
 package import Basics
 import CMartlet
-import Controllers
+package import Controllers
 import Documents
 import Host
 package import ServiceProxy
@@ -8,7 +8,9 @@ package import Supervisor
 
 /// The cluster's address ranges, remembered in `DATA-DIR/network.json`.
 package struct NetworkSettings: Sendable, Hashable {
-    private static let formatVersion: Int64 = 1
+    /// An IPv4 cluster keeps format 1, which release 0.2 reads.
+    private static let formatVersion: Int64 = 2
+    static let ipv6MTUMin: Int64 = 1_280
 
     /// Whether this process may create interfaces and packet rules.
     package static let isPrivileged: Bool = martlet_can_isolate()
@@ -21,6 +23,15 @@ package struct NetworkSettings: Sendable, Hashable {
     /// A range that the user did not name is replaced when something else on the host uses it.
     var isClusterRangeFixed: Bool = false
     package var proxyMode: ProxyMode = .nftables
+    /// Nil in an IPv4 cluster.
+    package var ipv6: IPv6Ranges?
+
+    /// One for each family, IPv4 first.
+    var serviceRanges: [IPNetwork] { [serviceRange, ipv6?.service].compactMap { $0 } }
+    var clusterRanges: [IPNetwork] { [clusterRange, ipv6?.cluster].compactMap { $0 } }
+    /// As `--service-cidr` gives them.
+    package var serviceCIDR: String { serviceRanges.map(\.description).joined(separator: ",") }
+    package var podRanges: PodRanges { PodRanges(clusterRange, ipv6: ipv6?.cluster) }
 
     /// `10.N.0.0/16`
     static func privateRange(_ number: UInt8) -> IPNetwork {
@@ -42,7 +53,7 @@ package struct NetworkSettings: Sendable, Hashable {
     }
 
     package func podRange(ofNode name: String) -> IPNetwork? {
-        PodRanges(clusterRange).range(ofNode: name)
+        podRanges.range(ofNode: name)
     }
 
     /// What pods use; nil for the host's own. A replacement for our server gets the usual address.
@@ -72,21 +83,29 @@ package struct NetworkSettings: Sendable, Hashable {
             }
             return value
         }
-        return NetworkSettings(
+        var settings = NetworkSettings(
             serviceRange: try field("serviceCIDR", NetworkOptions.serviceRange),
             clusterRange: try field("clusterCIDR", NetworkOptions.clusterRange),
             isClusterRangeFixed: json["clusterCIDRFixed"]?.boolValue ?? false,
             proxyMode: try field("proxyMode", ProxyMode.init))
+        if format > 1 {
+            settings.ipv6 = IPv6Ranges(
+                service: try field("serviceCIDRv6", IPv6Ranges.serviceRange),
+                cluster: try field("clusterCIDRv6", IPv6Ranges.clusterRange))
+        }
+        return settings
     }
 
     package func write(to directory: DataDirectory) throws(CommandError) {
-        let json: JSON = [
-            "format": .integer(Self.formatVersion),
+        var json: JSON = [
+            "format": .integer(ipv6 == nil ? 1 : Self.formatVersion),
             "serviceCIDR": .string(serviceRange.description),
             "clusterCIDR": .string(clusterRange.description),
             "clusterCIDRFixed": .bool(isClusterRangeFixed),
             "proxyMode": .string(proxyMode.rawValue),
         ]
+        json["serviceCIDRv6"] = ipv6.map { .string($0.service.description) }
+        json["clusterCIDRv6"] = ipv6.map { .string($0.cluster.description) }
         try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
     }
 }

@@ -3,6 +3,7 @@ package import ClusterDNS
 import Controllers
 import Glibc
 import Host
+import Kinds
 import ServiceProxy
 package import Supervisor
 
@@ -47,7 +48,14 @@ package struct RangeSelection {
                 Array(244...255) + Array(128...243), avoiding: settings.serviceRange,
                 flag: "--cluster-cidr")
         }
-        let capacity: Int = PodRanges(settings.clusterRange).capacity
+        try settings.adoptIPv6(options, mayAdd: true)
+        try settings.checkIPv6(options)
+        if let range = settings.ipv6?.cluster,
+            let conflict = reserve(range, among: HostInterface.routes(.ipv6), for: settings)
+        {
+            throw CommandError("--cluster-cidr \(range) overlaps \(conflict)")
+        }
+        let capacity: Int = settings.podRanges.capacity
         guard nodeCount <= capacity else {
             throw CommandError(
                 "--cluster-cidr \(settings.clusterRange) has room for \(counted(capacity, "node")),"
@@ -62,6 +70,12 @@ package struct RangeSelection {
         if range.overlaps(settings.serviceRange) {
             return "the Service range \(settings.serviceRange)"
         }
+        return reserve(range, among: routes, for: settings)
+    }
+
+    private func reserve(
+        _ range: IPNetwork, among routes: [HostInterface.Route], for settings: NetworkSettings
+    ) -> String? {
         for route in routes where route.conflicts(with: range) {
             let isOtherCluster: Bool =
                 route.interface.hasPrefix(NetworkSettings.interfacePrefix)

@@ -38,6 +38,9 @@ extension NetworkSettings {
             add([plain, tls], at: joined == nil ? loopback : nil)
         }
         add([options.schedulerMetricsPort, options.proxyMetricsPort], at: loopback)
+        if options.isEnabled(.proxy) {
+            add([options.network.healthPort], at: joined == nil ? loopback : nil)
+        }
         let relay: Int? =
             joined == nil ? layout.replicas.first?.apiPort : Int(HostSettings.relayPort)
         add([relay], at: hostAddress)

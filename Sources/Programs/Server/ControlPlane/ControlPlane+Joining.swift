@@ -1,3 +1,4 @@
+import APIServer
 import Basics
 import Hosts
 import Logging
@@ -15,6 +16,7 @@ extension ControlPlane {
         var cluster = ClusterDescription(
             clusterID: hexadecimal(layout.clusterID), serviceCIDR: network.serviceRange,
             clusterCIDR: network.clusterRange)
+        cluster.ipv6 = network.ipv6
         cluster.podNetwork = host.podNetwork
         cluster.proxyMode = network.proxyMode.rawValue
         cluster.disabled = kubernetes.disabled.map(\.rawValue).sorted()
@@ -26,6 +28,18 @@ extension ControlPlane {
             credentials: HostCredentials(try ClusterPKI(directory, now: .now()).api),
             pipeline: pipeline, admin: admin, directory: directory,
             log: log)
+    }
+
+    /// Gives the endpoints of the `kubernetes` Service. Nil under `martlet up`, whose servers only
+    /// the relay reaches.
+    func serverLister() throws -> (@Sendable () async throws -> [SystemNetwork.Server])? {
+        guard let own = try HostSettings.read(directory)?.ownServer else { return nil }
+        return { [store] in
+            let listed: [ServerAddress] = try await ServerList(store).all()
+            return (listed.isEmpty ? [own] : listed).compactMap { server in
+                IPAddress(server.host).map { (server.name, $0, Int(server.port)) }
+            }
+        }
     }
 
     /// Rewrites the kubeconfig whenever servers join or leave, until the task is cancelled.

@@ -43,8 +43,9 @@ struct ControlPlane {
         var options = APIServer.Options()
         options.port = replica.apiPort
         let network: NetworkSettings = try NetworkSettings.read(directory)
-        options.serviceRange = network.serviceRange.description
+        options.serviceRange = network.serviceCIDR
         options.network = try network.systemNetwork(directory, kubernetes)
+        options.network?.servers = try serverLister()
         options.log = log
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
         options.auditLog = try kubernetes.access.openAuditLog(log)

@@ -64,16 +64,16 @@ package struct HostReset {
             kubernetes: KubernetesOptions()
         ).makeRuntime(
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
-            joined?.nodeNetwork ?? NodeNetwork(), MultiThreadedEventLoopGroup.singleton)
+            network.nodeNetwork(ofNode: node, joined), MultiThreadedEventLoopGroup.singleton)
         await runtime.stopEverything(graceMilliseconds: 2_000)
         await runtime.shutdown()
     }
 
     private func removeNetwork() async throws {
-        let host: HostTopology = try NetworkProcess(
+        let hosts: [HostTopology] = try NetworkProcess(
             directory: directory, kubernetes: KubernetesOptions(), link: nil
-        ).topology(network)
+        ).topologies(network)
         try await HostCleanup.run(
-            table: network.tableName, interface: network.interfaceName, host: host)
+            table: network.tableName, interface: network.interfaceName, hosts: hosts)
     }
 }

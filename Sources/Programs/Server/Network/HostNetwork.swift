@@ -3,19 +3,18 @@ import ClusterDNS
 import Hosts
 import Logging
 import NIOCore
+import ObjectCache
 import ServiceProxy
+import Supervisor
 
 /// The parts of the network that need root: interface, packet rules, DNS and the API relay.
 ///
 /// A part that cannot start is reported and stays nil; the others run without it.
 struct HostNetwork: Sendable {
-    private(set) var proxy: ProxyPlugin?
     private(set) var policies: PolicyEnforcer?
     private(set) var dns: DNSPlugin?
-    private(set) var hostGuard: HostGuard?
-    private(set) var forwarding: ForwardPolicy?
-    private var interface: HostInterface?
-    private var backend: (any ProxyBackend)?
+    /// IPv4 first.
+    private var families: [FamilyNetwork] = []
     private var relay: (any Channel)?
     private let process: NetworkProcess
 
@@ -25,24 +24,54 @@ struct HostNetwork: Sendable {
             process.warn("the Service proxy, NetworkPolicies and DNS are off: they need root")
             return
         }
-        var host: HostTopology = process.topology(settings)
-        // Agents wait for the enforcer's answers, so it runs whatever else fails.
-        defer { startPolicies(settings, host) }
-        do {
-            interface = try HostInterface(name: settings.interfaceName)
-            try await interface?.create(for: &host)
-        } catch {
-            process.warn("the Service proxy and cluster DNS are off: \(error)")
-            return
+        await process.names.refresh(process.serverHosts, waitingMilliseconds: 1_000)
+        for topology in process.topologies(settings) {
+            families.append(await FamilyNetwork(process, settings, topology))
         }
-        let everywhere: [IPNetwork?] =
-            settings.proxyMode == .iptables ? [IPNetwork("0.0.0.0/0")] : []
-        host.nodePortRanges =
-            process.kubernetes.network.nodePortRanges ?? everywhere.compactMap { $0 }
-        await startProxy(settings, host)
-        await openForwarding(settings, host)
+        // Agents wait for the enforcer's answers, so it runs whatever else fails.
+        startPolicies(settings)
+        guard families[0].isUp else { return }
+        if process.kubernetes.isEnabled(.proxy) {
+            do { try KernelSettings.setConnectionTimeouts() } catch {
+                process.log.warning("\(error)")
+            }
+        }
         await startRelay(settings, group)
         if process.kubernetes.isEnabled(.dns) { await startDNS(settings, group) }
+    }
+
+    var proxies: [ProxyPlugin] { families.compactMap(\.proxy) }
+
+    /// Keeps the rules until the task is cancelled. It reports ready once every proxy has tried.
+    func run(_ cache: ObjectCache, _ group: any EventLoopGroup) async {
+        let waiting: Locked<Set<Int>> = Locked(
+            Set(families.indices.filter { families[$0].proxy != nil }))
+        await withDiscardingTaskGroup { tasks in
+            tasks.addTask { await policies?.run(cache: cache) { process.apiServers } }
+            tasks.addTask { await process.names.keep { process.serverHosts } }
+            tasks.addTask { await serveHealth(group) }
+            for (index, family) in families.enumerated() {
+                tasks.addTask {
+                    await family.run(cache, group) { failure in
+                        if let failure {
+                            process.warn("the Service proxy is off until this is fixed: \(failure)")
+                        }
+                        waiting.withLock { _ = $0.remove(index) }
+                        if waiting.withLock({ $0.isEmpty }) { process.link?.send(.ready) }
+                    }
+                }
+            }
+        }
+    }
+
+    private func serveHealth(_ group: any EventLoopGroup) async {
+        let port: Int = process.kubernetes.network.healthPort
+        guard port > 0, !proxies.isEmpty, process.kubernetes.isEnabled(.proxy) else { return }
+        // The IPv6 wildcard also takes IPv4 clients.
+        let everywhere: String = families.count > 1 ? "::" : "0.0.0.0"
+        await process.proxyHealth.serve(
+            host: process.joined == nil ? ClusterLayout.Replica.loopback : everywhere, port: port,
+            group: group, log: process.log)
     }
 
     func remove() async {
@@ -53,56 +82,18 @@ struct HostNetwork: Sendable {
         if let policies, !policies.hasPods {
             do { try await policies.remove() } catch { process.log.warning("\(error)") }
         }
-        do { try await forwarding?.remove() } catch { process.log.warning("\(error)") }
-        do { try await hostGuard?.remove() } catch { process.log.warning("\(error)") }
-        do { try await backend?.remove() } catch { process.log.warning("\(error)") }
-        do { try await interface?.remove() } catch { process.log.warning("\(error)") }
-    }
-
-    private mutating func openForwarding(_ settings: NetworkSettings, _ host: HostTopology) async {
-        let policy = ForwardPolicy(table: settings.tableName, host: host)
-        forwarding = policy
-        do { try await policy.open() } catch {
-            process.warn("the host's FORWARD policy drops the pods' packets: \(error)")
-        }
-        for table in await policy.otherTables() {
-            process.warn(
-                "the nftables table \(table) drops forwarded packets by default; pods reach"
-                    + " nothing unless it accepts those from and to \(host.clusterRange)")
+        for family in families { await family.removeRules() }
+        do { try await families.first?.interface?.remove() } catch {
+            process.log.warning("\(error)")
         }
     }
 
-    private mutating func startPolicies(_ settings: NetworkSettings, _ host: HostTopology) {
+    private mutating func startPolicies(_ settings: NetworkSettings) {
         guard process.kubernetes.isEnabled(.networkPolicy) else { return }
         policies = PolicyEnforcer(
-            table: settings.tableName, host: host, directories: process.nodeDirectories,
+            table: settings.tableName, hosts: families.map(\.host),
+            directories: process.nodeDirectories,
             warn: process.warn)
-    }
-
-    private mutating func startProxy(_ settings: NetworkSettings, _ host: HostTopology) async {
-        let routesServices: Bool = process.kubernetes.isEnabled(.proxy)
-        do {
-            if routesServices {
-                backend = try await settings.proxyMode.backend(
-                    table: settings.tableName, interface: settings.interfaceName, host: host)
-            } else {
-                backend = try NftablesBackend(
-                    table: settings.tableName, host: host, routesServices: false)
-            }
-        } catch {
-            return process.warn("the Service proxy and outbound NAT are off: \(error)")
-        }
-        hostGuard = HostGuard(table: settings.tableName, host: host)
-        do { try await hostGuard?.install(servers: process.serverPorts) } catch {
-            process.log.warning("cannot guard the host's own ports: \(error)")
-        }
-        proxy = backend.map { [process] in
-            ProxyPlugin(host: host, backend: $0, servers: { process.serverPorts }, log: process.log)
-        }
-        if routesServices, !host.ownsServiceRange {
-            process.warn(
-                "cluster IPs work only from pods: this host already routes \(host.serviceRange)")
-        }
     }
 
     private mutating func startRelay(_ settings: NetworkSettings, _ group: any EventLoopGroup) async
@@ -128,7 +119,8 @@ struct HostNetwork: Sendable {
         let given: [DNSUpstream] = process.kubernetes.network.dnsUpstreams
         let log: Logger = process.log
         let zone = ClusterZone(
-            serverAddress: address, ranges: [settings.serviceRange, settings.clusterRange])
+            serverAddress: address,
+            ranges: families.flatMap { [$0.host.serviceRange, $0.host.clusterRange] })
         do {
             dns = try await DNSPlugin.start(
                 address: address, port: 53, zone: zone, loop: group.next(),

@@ -1,4 +1,5 @@
 import Basics
+import Controllers
 import HTTP
 import Hosts
 import Ingress
@@ -12,7 +13,13 @@ import Views
 
 /// What the network process does differently on a joined host.
 extension NetworkProcess {
-    func topology(_ settings: NetworkSettings) -> HostTopology {
+    /// One for each family, IPv4 first.
+    func topologies(_ settings: NetworkSettings) -> [HostTopology] {
+        let first: HostTopology = topology(settings)
+        return [first, settings.ipv6Topology(beside: first, joined)].compactMap { $0 }
+    }
+
+    private func topology(_ settings: NetworkSettings) -> HostTopology {
         var topology: HostTopology = settings.topology(layout)
         topology.servedPorts = settings.servedPorts(layout, joined, kubernetes)
         guard let joined, let range = joined.identity.podCIDR else { return topology }
@@ -37,40 +44,57 @@ extension NetworkProcess {
     var serverPorts: [AddressPort] {
         var found: [AddressPort] = []
         for server in servers.all {
-            guard let address = IPAddress(server.host) else { continue }
-            found.append(AddressPort(address, server.port))
-            guard let identity = joined?.identity, identity.role == .server else { continue }
-            for port in Set([2379, UInt16(clamping: identity.storePort)]) {
-                found += [AddressPort(address, port), AddressPort(address, port &+ 1)]
+            var ports: Set<UInt16> = [server.port]
+            if let identity = joined?.identity, identity.role == .server {
+                for port in [2379, identity.storePort] { ports.formUnion([port, port &+ 1]) }
+            }
+            for address in names.addresses(of: server.host) {
+                found += ports.sorted().map { AddressPort(address, $0) }
             }
         }
-        for endpoint in (try? layout.externalStore?.addresses()) ?? [] {
-            guard let address = IPAddress(endpoint.host) else { continue }
-            found.append(AddressPort(address, UInt16(clamping: endpoint.port)))
+        for endpoint in storeEndpoints {
+            let port = UInt16(clamping: endpoint.port)
+            found += names.addresses(of: endpoint.host).map { AddressPort($0, port) }
         }
-        return found.filter {
-            !$0.address.isIPv6 && !$0.address.isLoopback && $0.address.value != 0
+        return found.filter { !$0.address.isLoopback && $0.address.value != 0 }
+    }
+
+    /// The addresses and names behind `serverPorts`.
+    var serverHosts: [String] { servers.all.map(\.host) + storeEndpoints.map(\.host) }
+
+    /// The endpoints of the `kubernetes` Service on joined hosts.
+    var apiServers: [AddressPort] {
+        servers.all.filter { !$0.name.isEmpty }.compactMap { server in
+            IPAddress(server.host).map { AddressPort($0, server.port) }
         }
+    }
+
+    private var storeEndpoints: [GRPCChannel.Endpoint] {
+        (try? layout.externalStore?.addresses()) ?? []
     }
 
     func makeOverlay(_ settings: NetworkSettings) throws -> Overlay? {
         guard let joined, joined.podNetwork != .cni, let range = joined.identity.podCIDR else {
             return nil
         }
+        var own = OverlayPlan.Peer(podRange: range, address: joined.identity.address)
+        own.ipv6Range = settings.podRanges.ipv6Range(matching: range)
+        own.ipv6Address = joined.ipv6Address
         let plan = OverlayPlan(
-            own: OverlayPlan.Peer(podRange: range, address: joined.identity.address),
-            clusterRange: settings.clusterRange, usesVXLAN: joined.podNetwork == .vxlan)
+            own: own, clusterRange: settings.clusterRange, ipv6ClusterRange: settings.ipv6?.cluster,
+            usesVXLAN: joined.podNetwork == .vxlan)
         return try Overlay(plan, mtu: joined.podMTU)
     }
 
     /// Every host serves the ingress. Only servers are published, which keeps the status short.
-    var joinedIngressOptions: IngressOptions? {
+    func joinedIngressOptions(_ settings: NetworkSettings) -> IngressOptions? {
         guard let identity = joined?.identity else { return nil }
         let ports: (plain: Int?, tls: Int?) = kubernetes.ingressPorts(isJoined: true)
+        let own: [IPAddress?] = [identity.address, joined?.ipv6Address]
         return IngressOptions(
-            listenAddresses: ["0.0.0.0"],
+            listenAddresses: settings.ipv6 == nil ? ["0.0.0.0"] : ["0.0.0.0", "::"],
             port: ports.plain, tlsPort: ports.tls,
-            statusAddresses: identity.role == .server ? ["\(identity.address)"] : [],
+            statusAddresses: identity.role == .server ? own.compactMap { $0?.description } : [],
             hostName: identity.name)
     }
 

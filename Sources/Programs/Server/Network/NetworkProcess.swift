@@ -27,6 +27,9 @@ package struct NetworkProcess: Sendable {
     let kubernetes: KubernetesOptions
     let link: SupervisorLink?
     let log: Logger = .process
+    let names: ResolvedNames = ResolvedNames()
+    let proxyMetrics: ProxyMetrics = ProxyMetrics()
+    let proxyHealth: ProxyHealth = ProxyHealth()
 
     package init(
         directory: DataDirectory, kubernetes: KubernetesOptions, link: SupervisorLink?
@@ -55,17 +58,15 @@ package struct NetworkProcess: Sendable {
         let cache = ObjectCache(
             store: store, scope: .perKind, log: log)
         let network = await HostNetwork(self, settings, group: group)
-        let ingress: IngressPlugin? = await startIngress(store, cache, group)
+        let ingress: IngressPlugin? = await startIngress(settings, store, cache, group)
         await stop.run(grace: .seconds(2)) {
             await withTaskGroup(of: Void.self) { tasks in
-                tasks.addTask { await network.policies?.run(cache: cache) }
-                tasks.addTask { await network.hostGuard?.keep { serverPorts } }
-                tasks.addTask { await network.forwarding?.keep() }
+                tasks.addTask { await network.run(cache, group) }
                 tasks.addTask { await store.run() }
                 tasks.addTask {
                     let name: String = joined?.identity.name ?? hostName()
                     await NetworkWarnings(store: store, hostName: name, log: log).run {
-                        (network.proxy?.warnings ?? []) + (network.policies?.warnings ?? [])
+                        network.proxies.flatMap(\.warnings) + (network.policies?.warnings ?? [])
                     }
                 }
                 tasks.addTask { await servers.follow(channel) }
@@ -73,11 +74,11 @@ package struct NetworkProcess: Sendable {
                 tasks.addTask { await ingress?.run() }
                 tasks.addTask {
                     await MetricsPort.serve(
-                        [network.proxy?.metrics, ingress?.recorder], on: kubernetes.proxyMetricsPort
+                        [network.proxies.isEmpty ? nil : proxyMetrics, ingress?.recorder],
+                        on: kubernetes.proxyMetricsPort
                     )
                 }
                 tasks.addTask { await follow(cache, network) }
-                tasks.addTask { await network.proxy?.run(group: group, report: report) }
             }
         }
         await network.remove()
@@ -100,20 +101,21 @@ package struct NetworkProcess: Sendable {
     }
 
     private func startIngress(
-        _ store: any Store, _ cache: ObjectCache, _ group: any EventLoopGroup
+        _ settings: NetworkSettings, _ store: any Store, _ cache: ObjectCache,
+        _ group: any EventLoopGroup
     ) async -> IngressPlugin? {
         guard kubernetes.isEnabled(.ingress) else { return nil }
         let host: String = joined?.identity.address.description ?? ClusterLayout.Replica.loopback
         let ports: (plain: Int?, tls: Int?) = kubernetes.ingressPorts(isJoined: false)
         let local = IngressOptions(
-            listenAddresses: [host],
+            listenAddresses: settings.ipv6 == nil ? [host] : [host, "::1"],
             port: ports.plain, tlsPort: ports.tls,
             statusAddresses: [host], hostName: hostName())
         let recorder: RequestRecorder? =
             kubernetes.logsIngressRequests || kubernetes.proxyMetricsPort != nil
             ? RequestRecorder(accessLog: kubernetes.logsIngressRequests ? log : nil) : nil
         let ingress: IngressPlugin = await IngressPlugin.start(
-            joinedIngressOptions ?? local, store: store, cache: cache, group: group,
+            joinedIngressOptions(settings) ?? local, store: store, cache: cache, group: group,
             recorder: recorder,
             log: log)
         for failure in ingress.failures {
@@ -135,18 +137,13 @@ package struct NetworkProcess: Sendable {
         await follower.run { view, changes in
             await network.dns?.observe(view, changes)
             if kubernetes.isEnabled(.proxy) {
-                network.proxy?.observe(view, changes)
+                for proxy in network.proxies { proxy.observe(view, changes) }
             } else if isFirst {
-                network.proxy?.observe(ClusterView(kinds: []), [])
+                for proxy in network.proxies { proxy.observe(ClusterView(kinds: []), []) }
             }
-            if isFirst, network.proxy == nil { link?.send(.ready) }
+            if isFirst, network.proxies.isEmpty { link?.send(.ready) }
             isFirst = false
         }
-    }
-
-    private func report(_ failure: ProxyError?) {
-        if let failure { warn("the Service proxy is off until this is fixed: \(failure)") }
-        link?.send(.ready)
     }
 
     private func clientTLS() throws(CommandError) -> TLSClientOptions {

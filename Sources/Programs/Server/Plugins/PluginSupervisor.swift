@@ -109,8 +109,7 @@ struct PluginSupervisor: Sendable {
         if let userProgram {
             arguments = [userProgram, "--socket-folder", socket.folder, "--crash-dir", folder]
             do {
-                let range: IPNetwork = try NetworkSettings.read(directory).serviceRange
-                arguments += ["--service-cidr", range.description]
+                arguments += ["--service-cidr", try NetworkSettings.read(directory).serviceCIDR]
             } catch {
                 return "cannot start: \(error)"
             }

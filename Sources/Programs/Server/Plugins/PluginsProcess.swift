@@ -50,7 +50,7 @@ package struct PluginsProcess: Sendable {
         let leading: Locked<Int> = Locked(0)
         var environment: PluginEnvironment = try server.environment(
             namesOnly: [.event],
-            serviceRange: try NetworkSettings.read(directory).serviceRange.description, log: log)
+            serviceRange: try NetworkSettings.read(directory).serviceCIDR, log: log)
         environment.crashDirectory = directory.pluginsPath(replica)
         environment.onLeadership = { leads in leading.withLock { $0 += leads ? 1 : -1 } }
         let standby: Task<Void, any Error> = Task {
@@ -86,9 +86,7 @@ package struct PluginsProcess: Sendable {
         controllers.serverURL = (try? directory.readLayout())?.replicas.first.map {
             "https://\($0.host):\($0.apiPort)"
         }
-        controllers.podRanges = (try? NetworkSettings.read(directory)).map {
-            PodRanges($0.clusterRange)
-        }
+        controllers.podRanges = (try? NetworkSettings.read(directory))?.podRanges
         controllers.servesLoadBalancers =
             NetworkSettings.hasHostAddress && kubernetes.isEnabled(.proxy)
             && kubernetes.isEnabled(.loadBalancer)

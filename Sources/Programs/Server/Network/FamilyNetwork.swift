@@ -1,0 +1,106 @@
+import Basics
+import Hosts
+import Kinds
+import Logging
+import NIOCore
+import ObjectCache
+import ServiceProxy
+
+/// The host's routes and Service rules for one IP family.
+///
+/// A part that cannot start is reported and stays nil; the others run without it.
+struct FamilyNetwork: Sendable {
+    /// With what the kernel turned out to allow.
+    private(set) var host: HostTopology
+    private(set) var interface: HostInterface?
+    private(set) var isUp: Bool = false
+    private(set) var proxy: ProxyPlugin?
+    private var hostGuard: HostGuard?
+    private var forwarding: ForwardPolicy?
+    private var backend: (any ProxyBackend)?
+    private let process: NetworkProcess
+
+    init(_ process: NetworkProcess, _ settings: NetworkSettings, _ topology: HostTopology) async {
+        self.process = process
+        host = topology
+        do {
+            interface = try HostInterface(name: settings.interfaceName)
+            try await interface?.create(for: &host)
+        } catch {
+            let isFirst: Bool = host.family == .ipv4
+            process.warn(
+                "\(isFirst ? "the Service proxy and cluster DNS are" : "IPv6 is") off: \(error)")
+            // Policies may then miss the traffic within a bridge.
+            if !isFirst { host.filtersBridges = false }
+            return
+        }
+        isUp = true
+        let everywhere: [String] = settings.proxyMode == .iptables ? ["0.0.0.0/0", "::/0"] : []
+        let ranges: [IPNetwork] =
+            process.kubernetes.network.nodePortRanges ?? everywhere.compactMap { IPNetwork($0) }
+        host.nodePortRanges = ranges.filter { $0.family == topology.family }
+        await startProxy(settings)
+        await openForwarding(settings)
+    }
+
+    /// Runs until the task is cancelled. `report` is told whether the Service rules are in place.
+    func run(
+        _ cache: ObjectCache, _ group: any EventLoopGroup,
+        report: @escaping @Sendable (ProxyError?) -> Void
+    ) async {
+        await withDiscardingTaskGroup { tasks in
+            tasks.addTask { await hostGuard?.keep { process.serverPorts } }
+            tasks.addTask { await forwarding?.keep() }
+            guard let proxy, let interface else { return }
+            tasks.addTask { await proxy.followServiceRanges(cache, interface: interface) }
+            tasks.addTask { await proxy.run(group: group, report: report) }
+        }
+    }
+
+    func removeRules() async {
+        do { try await forwarding?.remove() } catch { process.log.warning("\(error)") }
+        do { try await hostGuard?.remove() } catch { process.log.warning("\(error)") }
+        do { try await backend?.remove() } catch { process.log.warning("\(error)") }
+    }
+
+    private mutating func openForwarding(_ settings: NetworkSettings) async {
+        let policy = ForwardPolicy(table: settings.tableName, host: host)
+        forwarding = policy
+        do { try await policy.open() } catch {
+            process.warn("the host's FORWARD policy drops the pods' packets: \(error)")
+        }
+        for table in await policy.otherTables() {
+            process.warn(
+                "the nftables table \(table) drops forwarded packets by default; pods reach"
+                    + " nothing unless it accepts those from and to \(host.clusterRange)")
+        }
+    }
+
+    private mutating func startProxy(_ settings: NetworkSettings) async {
+        let routesServices: Bool = process.kubernetes.isEnabled(.proxy)
+        do {
+            if routesServices {
+                backend = try await settings.proxyMode.backend(
+                    table: settings.tableName, interface: settings.interfaceName, host: host)
+            } else {
+                backend = try NftablesBackend(
+                    table: settings.tableName, host: host, routesServices: false)
+            }
+        } catch {
+            return process.warn("the Service proxy and outbound NAT are off: \(error)")
+        }
+        hostGuard = HostGuard(table: settings.tableName, host: host)
+        do { try await hostGuard?.install(servers: process.serverPorts) } catch {
+            process.log.warning("cannot guard the host's own ports: \(error)")
+        }
+        proxy = backend.map { [process, host] in
+            ProxyPlugin(
+                host: host, backend: $0, metrics: process.proxyMetrics, health: process.proxyHealth,
+                servers: { process.serverPorts }, log: process.log)
+        }
+        if routesServices, !host.ownsServiceRange {
+            process.warn(
+                "cluster IPs work only from pods: this host already routes \(host.serviceRange)")
+        }
+    }
+}
