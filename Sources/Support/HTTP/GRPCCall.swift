@@ -13,15 +13,13 @@ final class GRPCCall: HTTPResponseReceiver, @unchecked Sendable {
     // Sendable because all state belongs to the event loop, once the call has been handed there.
     /// Messages delivered and not consumed beyond which the sender's window is held back.
     private static let unconsumedBytesMax = 512 * 1024
-    /// A client trusts its server with more than a server its clients.
-    private static let messageBytesMax = 1 << 30
 
     let channel: GRPCChannel
     private let path: String
     private var receiver: (any GRPCClientReceiver)?
     private var connection: HTTPClientConnection?
     private var stream: (any HTTPClientStream)?
-    private var deframer = GRPCDeframer(messageBytesMax: messageBytesMax)
+    private var deframer: GRPCDeframer
     private var unsent: [ByteBuffer] = []
     private var isEnded = false
     private var head: (status: Int, headers: HTTPHeaders)?
@@ -40,6 +38,7 @@ final class GRPCCall: HTTPResponseReceiver, @unchecked Sendable {
         self.channel = channel
         self.path = path
         self.receiver = receiver
+        deframer = GRPCDeframer(messageBytesMax: channel.answerBytesMax)
     }
 
     func startTimer() {

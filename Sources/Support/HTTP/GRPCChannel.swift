@@ -39,6 +39,8 @@ public final class GRPCChannel: @unchecked Sendable {
     private let limits: HTTPLimits
     /// Metadata `token` of every call: who calls, to etcd's services.
     let token: String?
+    /// The largest message that a server may send. Set it before the first call.
+    package var answerBytesMax: Int = 1 << 30
 
     private var connection: HTTPClientConnection?
     /// Connections that take no more requests and are finishing their open ones.
