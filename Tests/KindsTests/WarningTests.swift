@@ -4,12 +4,13 @@ import Objects
 import Testing
 
 @Test func `What nothing acts on is named in a warning`() {
-    let pod: JSON = ["resourceClaims": [["name": "gpu"]]]
+    let pod: JSON = ["volumes": [["name": "v", "iscsi": [:]]]]
     let job: JSON = ["spec": ["template": ["spec": pod]]]
     let warnings = Strategy.warnings(.job, job, old: nil)
     #expect(warnings.first?.hasSuffix("is not implemented by Martlet") == true)
-    let stored = Strategy.warnings(.volumeAttachment, [:], old: nil)
-    #expect(stored.last == "the object is stored, but Martlet does not implement CSI")
+    #expect(Strategy.warnings(.volumeAttachment, [:], old: nil).isEmpty)
+    let gpus: JSON = ["spec": ["extendedResourceName": "example.com/gpu"]]
+    #expect(Strategy.warnings(.deviceClass, gpus, old: nil).count == 1)
     #expect(Strategy.warnings(.job, job, old: job).isEmpty)
 }
 
@@ -20,10 +21,11 @@ import Testing
         }
     }
     #expect(paths(["hostPath": ["path": "/data"], "volumeMode": "Filesystem"]).isEmpty)
-    #expect(paths(["csi": ["driver": "d"]]) == ["spec.csi"])
-    #expect(paths(["nfs": [:], "mountOptions": ["ro"]]) == ["spec.nfs", "spec.mountOptions"])
+    #expect(paths(["csi": ["driver": "d"], "volumeMode": "Block"]).isEmpty)
+    #expect(paths(["nfs": [:], "mountOptions": ["ro"]]).isEmpty)
+    #expect(paths(["iscsi": [:], "mountOptions": ["ro"]]) == ["spec.iscsi", "spec.mountOptions"])
     #expect(
-        paths(["local": [:], "volumeMode": "Block", "persistentVolumeReclaimPolicy": "Recycle"])
+        paths(["hostPath": [:], "volumeMode": "Block", "persistentVolumeReclaimPolicy": "Recycle"])
             == ["spec.volumeMode", "spec.persistentVolumeReclaimPolicy"])
 }
 

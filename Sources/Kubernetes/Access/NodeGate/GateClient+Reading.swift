@@ -13,6 +13,8 @@ extension GateClient {
         case boundPods
         case podSummaries
         case ownEvent
+        /// The objects whose `spec.nodeName` is the agent's node.
+        case ofNode(ResourceKind)
         /// One object, while one of the client's pods or an Ingress refers to it.
         case ifReferenced(Reference)
         case nothing
@@ -29,6 +31,9 @@ extension GateClient {
         if readableKinds.contains(where: { Self.lies(range, in: $0) }) { return .everything }
         if case .agent = self, Self.lies(range, in: .pod) { return .boundPods }
         if Self.lies(range, in: .pod) { return .podSummaries }
+        for kind: ResourceKind in [.volumeAttachment, .resourceSlice] {
+            if case .agent = self, Self.lies(range, in: kind) { return .ofNode(kind) }
+        }
         guard range.end == .single, let place = ResourceKind.parse(key: range.start) else {
             return .nothing
         }
@@ -39,7 +44,7 @@ extension GateClient {
             return .ifReferenced(
                 Reference(kind: .namespace, namespace: place.name, name: place.name))
         case (_, .secret), (.agent, .configMap), (.agent, .persistentVolumeClaim),
-            (.agent, .serviceAccount):
+            (.agent, .serviceAccount), (.agent, .resourceClaim):
             return .ifReferenced(
                 Reference(kind: place.kind, namespace: place.namespace, name: place.name))
         default: return .nothing
@@ -50,6 +55,7 @@ extension GateClient {
         guard case .agent(let node) = self else { return false }
         return key == ResourceKind.node.key(namespace: "", name: node)
             || key == ResourceKind.lease.key(namespace: "kube-node-lease", name: node)
+            || key == ResourceKind.csiNode.key(namespace: "", name: node)
     }
 
     /// Throws `permissionDenied` unless the client needs the object.
@@ -66,8 +72,44 @@ extension GateClient {
                 else { continue }
                 if Self.names(of: reference.kind, in: user).contains(reference.name) { return }
             }
+            if reference.kind == .secret, try await isForDriver(reference, cache, freshness) {
+                return
+            }
         }
         throw .permissionDenied
+    }
+
+    /// Whether the CSI volume of one of the node's pods needs the Secret on the node.
+    private func isForDriver(
+        _ secret: Reference, _ cache: ObjectCache, _ freshness: ObjectCache.Freshness
+    ) async throws(StoreError) -> Bool {
+        guard case .agent(let node) = self else { return false }
+        for cached in try await cache.list(ObjectSelector(.pod, node: node), freshness).objects {
+            guard let pod = cached.object, StaticPod.mirrored(by: pod) == nil else { continue }
+            for name in Self.names(of: .persistentVolumeClaim, in: pod) where !name.isEmpty {
+                guard
+                    let claim = try await cache.object(
+                        .persistentVolumeClaim, namespace: pod.namespace, name: name, freshness)?
+                        .object,
+                    case let bound = CoreV1.PersistentVolumeClaim(claim).spec.volumeName,
+                    let volume = try await cache.object(
+                        .persistentVolume, namespace: "", name: bound, freshness)?.object
+                else { continue }
+                // Anybody can name a volume in a claim; the volume must name the claim too.
+                let spec: CoreV1.PersistentVolumeSpec = CoreV1.PersistentVolume(volume).spec
+                guard spec.claimRef.uid == claim.uid else { continue }
+                let needed: [CoreV1.SecretReference] = [
+                    spec.csi.nodeStageSecretRef, spec.csi.nodePublishSecretRef,
+                    spec.csi.nodeExpandSecretRef,
+                ]
+                if needed.contains(where: {
+                    $0.namespace == secret.namespace && $0.name == secret.name
+                }) {
+                    return true
+                }
+            }
+        }
+        return false
     }
 
     private static func lies(_ range: KeyRange, in kind: ResourceKind) -> Bool {

@@ -12,13 +12,13 @@ extension GateClient {
     func mayAttempt(_ mutation: CommitRequest.Mutation, on kind: ResourceKind) -> Bool {
         guard case .put(let key, _, let lease) = mutation else {
             guard case .agent = self else { return false }
-            return kind == .pod || kind == .persistentVolume
+            return kind == .pod || kind == .persistentVolume || kind == .resourceSlice
         }
         if kind == .event { return true }
         // An object on a lease would be deleted when the lease expires.
         guard lease == 0 else { return false }
         switch self {
-        case .agent: return kind == .pod || isOwnNodeOrLease(key)
+        case .agent: return kind == .pod || kind == .persistentVolumeClaim || isOwnNodeOrLease(key)
         case .network: return kind == .ingress || kind == .ingressClass
         }
     }
@@ -34,14 +34,14 @@ extension GateClient {
             return .replace(old, with: event.json)
         case .pod where old == nil:
             guard StaticPod.isMirror(new, of: host) else { return nil }
-        case .pod, .ingress:
+        case .pod, .ingress, .persistentVolumeClaim:
             guard let old, Self.withoutStatus(old) == Self.withoutStatus(new) else { return nil }
             if new.kind == .pod, CoreV1.Pod(old).spec.nodeName != host { return nil }
         case .ingressClass:
             guard old == nil, new.name == "martlet",
                 NetworkingV1.IngressClass(new).spec.controller == "martlet.io/ingress"
             else { return nil }
-        case .node, .lease: break
+        case .node, .lease, .csiNode: break
         default: return nil
         }
         return old.map { .replace($0, with: new.json) } ?? .create(new)
@@ -55,6 +55,8 @@ extension GateClient {
             guard old.isBeingDeleted || StaticPod.mirrored(by: old) != nil,
                 CoreV1.Pod(old).spec.nodeName == host
             else { return nil }
+        } else if old.kind == .resourceSlice {
+            guard old.spec["nodeName"]?.stringValue == host else { return nil }
         } else {
             let volume = CoreV1.PersistentVolume(old)
             guard old.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path",

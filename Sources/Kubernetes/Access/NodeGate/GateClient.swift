@@ -38,7 +38,7 @@ public enum GateClient: Sendable, Hashable {
     /// The kinds that it may list and watch in full.
     var readableKinds: [ResourceKind] {
         switch self {
-        case .agent: [.service, .runtimeClass, .persistentVolume]
+        case .agent: [.service, .runtimeClass, .persistentVolume, .csiDriver]
         case .network:
             [
                 .service, .endpointSlice, .node, .ingress, .ingressClass, .networkPolicy,

@@ -18,6 +18,11 @@ struct GatedCommit {
 
     func run() async throws(StoreError) -> CommitResponse {
         let kinds: [ResourceKind] = try checkShape()
+        for (mutation, kind) in zip(request.mutations, kinds) where kind == .persistentVolumeClaim {
+            guard case .ifReferenced(let claim) = client.visibility(of: .key(Self.key(of: mutation)))
+            else { throw .permissionDenied }
+            try await client.require(claim, pipeline.cache)
+        }
         for number in 0..<Self.attemptsMax {
             // The first attempt reads locally. Only a current read may lead to a refusal.
             do {
@@ -130,7 +135,7 @@ struct GatedCommit {
         var isStatusOnly: Bool = false
         if case .replace(_, let json) = write {
             sent = json
-            isStatusOnly = kind == .pod || kind == .ingress
+            isStatusOnly = kind == .pod || kind == .ingress || kind == .persistentVolumeClaim
         }
         sent.set(nil, at: "metadata", "managedFields")
         if isStatusOnly { sent["spec"] = nil }

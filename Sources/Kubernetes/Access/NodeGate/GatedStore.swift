@@ -1,4 +1,5 @@
 public import Basics
+import Documents
 import Kinds
 import ObjectCache
 import Objects
@@ -72,6 +73,12 @@ public final class GatedStore: Store {
                 else { throw .permissionDenied }
             }
             return Self.answer(request, with: response.keyValues, at: response.revision)
+        case .ofNode(let kind):
+            let response: RangeResponse = try await store.range(whole)
+            let own: [KeyValue] = response.keyValues.filter {
+                (try? Object.decode($0, as: kind))?.spec["nodeName"]?.stringValue == client.host
+            }
+            return Self.answer(request, with: own, at: response.revision)
         case .boundPods where whole == RangeRequest(ResourceKind.pod.prefix()):
             let list: CachedList = try await cache.list(boundPods, .current)
             return Self.answer(request, with: list.objects.map(\.keyValue), at: list.revision)
@@ -100,7 +107,7 @@ public final class GatedStore: Store {
         case .boundPods: cache.storeWatch(request, boundPods)
         case .ifReferenced(let reference): ReferencedWatch(request, client, reference, cache)
         case .podSummaries: PodSummaries(request, store)
-        case .ownEvent, .nothing: RefusedWatch()
+        case .ownEvent, .ofNode, .nothing: RefusedWatch()
         }
     }
 

@@ -101,8 +101,35 @@ extension TokenService {
         let wanted: Set<String> = Set(sources.map { $0.serviceAccountToken.audience })
         for audience in spec.audiences
         where audience != TokenClaims.issuer && !wanted.contains(audience) {
+            if try await driverAudiences(of: pod, session).contains(audience) { continue }
             throw .forbidden("pod \"\(pod.name)\" has no token with audience \"\(audience)\"")
         }
+    }
+
+    /// The audiences that the CSI drivers of a pod's volumes ask for.
+    private func driverAudiences(of pod: Object, _ session: AdmissionSession)
+        async throws(APIError) -> [String]
+    {
+        var audiences: [String] = []
+        for volume in CoreV1.Pod(pod).spec.volumes {
+            var driver: String = volume.csi.driver
+            let name: String =
+                volume.ephemeral.exists
+                ? "\(pod.name)-\(volume.name)" : volume.persistentVolumeClaim.claimName
+            if !name.isEmpty,
+                let claim = try await session.object(
+                    .persistentVolumeClaim, namespace: pod.namespace, name: name),
+                let bound = try await session.object(
+                    .persistentVolume, name: CoreV1.PersistentVolumeClaim(claim).spec.volumeName)
+            {
+                driver = CSIVolume(bound)?.driver ?? ""
+            }
+            guard !driver.isEmpty, let found = try await session.object(.csiDriver, name: driver)
+            else { continue }
+            let requests: [JSON] = found.spec["tokenRequests"]?.elements ?? []
+            audiences += requests.compactMap { $0["audience"]?.stringValue }
+        }
+        return audiences
     }
 
     /// The OpenID Connect document at a path, if there is one.

@@ -76,7 +76,9 @@ struct Evaluator {
         let key: CELValue = try evaluate(node.children[1])
         var found: CELValue? = nil
         switch operand {
-        case .map(let map): found = map[key]
+        case .map(let map):
+            found = map[key]
+            if found == nil, map.defaultsToEmptyMap { found = .map(try CELMap([])) }
         case .list(let list):
             guard let index: Int128 = key.wholeNumber else { throw CELError.noOverload }
             if index >= 0, index < list.count {

@@ -22,6 +22,11 @@ public enum VolumeRules {
         return [claim.exists ? "\(claim.namespace)/\(claim.name)" : className(of: volume) ?? ""]
     }
 
+    /// VolumeAttachments by their node.
+    public static let attachmentsByNode: ObjectIndex = ObjectIndex { cached in
+        cached.object?.spec["nodeName"]?.stringValue.map { [$0] } ?? []
+    }
+
     /// The claims that a pod mounts, including those of its ephemeral volumes.
     public static func claims(of pod: Object) -> [(name: String, isEphemeral: Bool)] {
         CoreV1.Pod(pod).spec.volumes.compactMap { volume in

@@ -11,7 +11,7 @@ extension AdmissionChain {
         ]
         chain.validators = [
             PodStatusRules(), NodeRestriction(), LimitRanger(), SecretReferences(), PodSecurity(),
-            SingleDefaultPriority(), ClaimResize(), PodResize(),
+            SingleDefaultPriority(), ClaimResize(), PodResize(), DeviceAdminAccess(),
         ]
         return chain
     }

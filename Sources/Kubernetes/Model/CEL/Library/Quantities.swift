@@ -18,6 +18,14 @@ private struct Amount: OpaqueValue, Comparable {
     }
 }
 
+extension CELValue {
+    /// What `quantity(text)` returns; nil if the text is not a quantity.
+    public init?(quantity text: String) {
+        guard let quantity = Quantity(text) else { return nil }
+        self = .opaque(Amount(quantity: quantity))
+    }
+}
+
 extension Library {
     mutating func addQuantities() {
         addParser("quantity", test: "isQuantity") { (text: String) throws -> Amount in

@@ -51,6 +51,14 @@ private struct SemanticVersion: OpaqueValue, Comparable {
     }
 }
 
+extension CELValue {
+    /// What `semver(text)` returns; nil if the text is not a semantic version.
+    public init?(version text: String) {
+        guard let version = try? SemanticVersion(text, normalizes: false) else { return nil }
+        self = .opaque(version)
+    }
+}
+
 extension Library {
     mutating func addVersions() {
         addParser("semver", test: "isSemver") { try SemanticVersion($0, normalizes: false) }

@@ -6,6 +6,8 @@ public struct CELMap: Sendable {
 
     /// The name in `Name{...}`; nil for maps.
     public private(set) var typeName: String?
+    /// Whether reading a missing key gives an empty map instead of an error.
+    public var defaultsToEmptyMap: Bool = false
     private var order: [CELValue] = []
     private var values: [CELValue: CELValue] = [:]
     private(set) var document: JSONObject?

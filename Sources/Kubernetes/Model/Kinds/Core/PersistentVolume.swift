@@ -70,14 +70,18 @@ private func validate(_ spec: Field) {
 
 /// Such a volume binds, but the agent cannot mount or recycle it.
 private func warn(_ spec: Field) {
-    var unimplemented: [Field] = spec.members(
-        Field.volumeTypes.filter { $0 != "hostPath" && $0 != "local" })
-    if spec["mountOptions"].count > 0 { unimplemented.append(spec["mountOptions"]) }
-    for field in unimplemented { field.warn("is not implemented by Martlet") }
-    for (key, value) in [("volumeMode", "Block"), ("persistentVolumeReclaimPolicy", "Recycle")]
-    where spec[key].text == value {
-        spec[key].warn("\(value) is not implemented by Martlet")
+    let mounted: [String] = ["hostPath", "local", "csi", "nfs"]
+    for field in spec.members(Field.volumeTypes.filter { !mounted.contains($0) }) {
+        field.warn("is not implemented by Martlet")
     }
+    if spec["mountOptions"].count > 0, spec.members(["csi", "nfs"]).isEmpty {
+        spec["mountOptions"].warn("is implemented only for csi and nfs volumes")
+    }
+    if spec["volumeMode"].text == "Block", spec.members(["csi", "local"]).isEmpty {
+        spec["volumeMode"].warn("Block is implemented only for csi and local volumes")
+    }
+    let policy: Field = spec["persistentVolumeReclaimPolicy"]
+    if policy.text == "Recycle" { policy.warn("Recycle is not implemented by Martlet") }
 }
 
 private func validateUpdate(_ volume: Field, _ update: KindRules.Update) {

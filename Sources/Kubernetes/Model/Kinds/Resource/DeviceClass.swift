@@ -18,7 +18,11 @@ extension ResourceKind {
                     ? NameRules.qualifiedName($0) : ["must be an extended resource name"]
             }
         }
-        rules.warnStoredOnly("dynamic resource allocation")
+        rules.warnings = { deviceClass, _ in
+            Field.warnings(in: deviceClass) {
+                $0["spec"]["extendedResourceName"].present?.warn("is not implemented by Martlet")
+            }
+        }
         rules.table = .nameAndAge
     }
 }
@@ -68,18 +72,8 @@ extension ValidatedField {
 }
 
 private func selectorProblems(_ expression: String, _ patterns: PatternPool) -> [String] {
-    let byDomain: CELType = .map(.string, .map(.string, .dyn))
-    let fields: [String: CELType] = [
-        "driver": .string, "allowMultipleAllocations": .bool, "attributes": byDomain,
-        "capacity": byDomain,
-    ]
-    var environment = CELEnvironment(variables: [
-        "device": .object(CELObjectType("kubernetes.DRADevice", fields: fields))
-    ])
-    environment.allowsBindings = true
-    environment.patterns = patterns
     do {
-        let type: CELType = try environment.compile(expression).resultType
+        let type: CELType = try DeviceSelectors.compile(expression, patterns).resultType
         return type == .bool || type == .dyn ? [] : ["must evaluate to bool, not \(type)"]
     } catch {
         return ["compilation failed: \(error)"]

@@ -13,7 +13,6 @@ extension ResourceKind {
         rules.validate = { $0["spec"].checkDeviceClaim() }
         rules.validateUpdate = { $0.immutable(["spec"], $1.old) }
         rules.validateStatus = validateStatus
-        rules.warnStoredOnly("dynamic resource allocation")
         rules.table = TablePrinter([
             Column<JSON>.name, .text("State", "Progress of the allocation.", state), .age,
         ])

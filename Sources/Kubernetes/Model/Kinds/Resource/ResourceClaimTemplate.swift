@@ -15,7 +15,6 @@ extension ResourceKind {
             template["spec"]["spec"].checkDeviceClaim()
         }
         rules.validateUpdate = { $0.immutable(["spec"], $1.old) }
-        rules.warnStoredOnly("dynamic resource allocation")
         rules.table = .nameAndAge
     }
 }

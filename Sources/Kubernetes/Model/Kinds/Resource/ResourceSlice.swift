@@ -1,3 +1,5 @@
+import Basics
+import CEL
 import Documents
 public import Objects
 import Views
@@ -14,7 +16,8 @@ extension ResourceKind {
             slice["spec"].immutable(["driver", "nodeName"], update.old["spec"])
             slice["spec"]["pool"].immutable(["name"], update.old.path("spec", "pool"))
         }
-        rules.warnStoredOnly("dynamic resource allocation")
+        rules.prepareCreate = { slice, now in dateTaints(&slice, now) }
+        rules.prepareUpdate = { slice, update in dateTaints(&slice, update.now) }
         rules.selectableFields = ["spec.nodeName", "spec.driver"]
         rules.table = TablePrinter([
             Column<JSON>.name, .value("Node", "The node with the devices.", at: "spec", "nodeName"),
@@ -35,6 +38,15 @@ extension ValidatedField {
     }
 }
 
+/// A toleration's seconds count from this time.
+private func dateTaints(_ slice: inout JSON, _ now: WallTime) {
+    slice.updatePresent("spec") { spec in
+        spec.updateEach("devices") { device in
+            device.updateEach("taints") { $0.fill(["timeAdded": .string(now.rfc3339)]) }
+        }
+    }
+}
+
 private func validate(_ spec: Field) {
     spec["driver"].checkDriverName()
     spec["pool"]["name"].checkPoolName()
@@ -42,6 +54,13 @@ private func validate(_ spec: Field) {
     spec["pool"]["resourceSliceCount"].orZero.atLeast(1)
     validateNodes(spec)
     spec["devices"].atMost(items: 128)
+    spec["sharedCounters"].atMost(items: 8)
+    var sets = SeenValues()
+    for set in spec["sharedCounters"].items {
+        set["name"].check(NameRules.dnsLabel)
+        set["name"].unique(in: &sets)
+        set["counters"].atMost(items: 32)
+    }
     var names = SeenValues()
     for device in spec["devices"].items {
         device["name"].check(NameRules.dnsLabel)
@@ -75,6 +94,16 @@ private func validateDevice(_ device: Field) {
         attribute.require()
         if attribute.count > 1 { attribute.invalid("must have exactly one value") }
         for text in attribute.members(["string", "version"]) { text.atMost(bytes: 64) }
+        if let version: Field = attribute["version"].present, CELValue(version: version.text) == nil
+        {
+            version.invalid("must be a semantic version")
+        }
+    }
+    device["consumesCounters"].atMost(items: 2)
+    for use in device["consumesCounters"].items { use["counters"].atMost(items: 32) }
+    device["taints"].atMost(items: 16)
+    for list in device.members(["bindingConditions", "bindingFailureConditions"]) {
+        list.atMost(items: 4)
     }
     for taint in device["taints"].items {
         taint["key"].check(NameRules.qualifiedName)

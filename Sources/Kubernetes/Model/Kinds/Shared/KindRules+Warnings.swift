@@ -2,14 +2,6 @@ import Documents
 import Objects
 
 extension KindRules {
-    /// Warns on create that nothing in Martlet acts on objects of this kind.
-    mutating func warnStoredOnly(_ feature: String) {
-        let text: String = "the object is stored, but Martlet does not implement \(feature)"
-        warnings = { [others = warnings] new, old in
-            others(new, old) + (old == nil ? [text] : [])
-        }
-    }
-
     /// Warns about the pod spec at a path when it is new or has changed.
     mutating func warnAboutPodSpec(at path: String...) {
         warnings = { new, old in

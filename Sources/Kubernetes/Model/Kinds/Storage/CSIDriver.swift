@@ -32,7 +32,6 @@ extension ResourceKind {
             spec["attachedRequired"].holding(spec["attachRequired"].json).immutable(
                 update.old.path("spec", "attachRequired"))
         }
-        rules.warnStoredOnly("CSI")
         rules.table = TablePrinter(columns)
     }
 }

@@ -21,7 +21,6 @@ extension ResourceKind {
                     old.removing(["allocatable"]))
             }
         }
-        rules.warnStoredOnly("CSI")
         rules.table = TablePrinter([
             Column<JSON>.name,
             .integer("Drivers", "Drivers on the node.") {

@@ -13,6 +13,5 @@ extension ResourceKind {
             capacity["capacity"].checkQuantity()
         }
         rules.validateUpdate = { $0.immutable(["nodeTopology", "storageClassName"], $1.old) }
-        rules.warnStoredOnly("CSI")
     }
 }

@@ -29,7 +29,6 @@ extension ResourceKind {
                 error.notNegative("errorCode")
             }
         }
-        rules.warnStoredOnly("CSI")
         rules.table = TablePrinter(columns)
     }
 }

@@ -14,7 +14,6 @@ extension ResourceKind {
             attributes["parameters"].checkDriverParameters()
         }
         rules.validateUpdate = { $0.forbidChanges(["driverName", "parameters"], $1.old) }
-        rules.warnStoredOnly("CSI")
         rules.table = TablePrinter([
             Column<JSON>.name, .value("DriverName", "The CSI driver.", at: "driverName"), .age,
         ])

@@ -6,7 +6,7 @@ import PodRules
 extension ValidatedField {
     private static let mountedVolumeTypes: Set<String> = [
         "emptyDir", "hostPath", "secret", "configMap", "downwardAPI", "projected",
-        "persistentVolumeClaim", "ephemeral", "image",
+        "persistentVolumeClaim", "ephemeral", "image", "csi", "nfs",
     ]
     private static let replacedNodeLabels: [String: String] = [
         "beta.kubernetes.io/arch": "kubernetes.io/arch",
@@ -37,7 +37,7 @@ extension ValidatedField {
         if self["terminationGracePeriodSeconds"].number < 0 {
             self["terminationGracePeriodSeconds"].warn("is negative and counts as 1")
         }
-        var unimplemented: [Field] = members(["resourceClaims", "schedulingGroup"])
+        var unimplemented: [Field] = members(["schedulingGroup"])
         for volume in self["volumes"].items where !PodAdditions.isTokenVolume(volume.json) {
             unimplemented += volume.members(
                 volume.keys.filter { $0 != "name" && !Self.mountedVolumeTypes.contains($0) })
