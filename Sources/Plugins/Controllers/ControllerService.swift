@@ -124,6 +124,7 @@ public struct ControllerService: Sendable {
             EndpointsController(), EndpointsMirror(), ResourceQuotaController(),
             DefinitionController(), NodeAnnouncer(),
         ]
+        all += [PodClaimController(), DeviceClaimController(), DeviceTaintEviction()]
         return all + workloads
     }
 

@@ -5,7 +5,7 @@ public enum StorageControllers {
     public static func reconcilers(localStorage: Bool) -> [any Reconciler] {
         let always: [any Reconciler] = [
             ClaimBinder(provisionsLocally: localStorage), VolumeLifecycle(), ClaimProtection(),
-            AttributesClassProtection(), EphemeralVolumes(),
+            AttributesClassProtection(), EphemeralVolumes(), VolumeAttacher(), AttachedVolumes(),
         ]
         return localStorage ? always + [LocalProvisioner()] : always
     }
