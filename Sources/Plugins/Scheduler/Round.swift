@@ -41,6 +41,8 @@ struct Round {
     var failures: [PodNeeds: String] = [:]
     /// The claims, volumes and victims that the plan has used.
     var taken: Set<ObjectReference> = []
+    /// The allocation results that the plan writes.
+    var allocated: [JSON] = []
     /// Pods for the next round.
     var deferred: [ObjectReference] = []
     private var budgets: [String: [Budget]] = [:]
@@ -197,6 +199,7 @@ enum WaitReason: String {
     case unschedulable = "Unschedulable"
     case gated = "SchedulingGated"
     case volumes = "WaitingForVolumes"
+    case devices = "WaitingForDevices"
     case error = "SchedulerError"
 }
 

@@ -14,12 +14,15 @@ extension Scheduler {
         /// The node that an earlier attempt nominated, or the empty string.
         let nominated: String
         let volumes: PodVolumes
+        let devices: PodDevices?
         let chain: ExtenderChain
         let answer: ExtenderAnswer?
         var search: NodeSearch
 
         /// Whether other pods with the same needs fail in the same way.
-        var isTypical: Bool { nominated.isEmpty && volumes.claims.isEmpty && chain.isEmpty }
+        var isTypical: Bool {
+            nominated.isEmpty && volumes.claims.isEmpty && devices == nil && chain.isEmpty
+        }
     }
 
     mutating func schedule(_ pod: Object, _ needs: PodNeeds, _ round: inout Round) {
@@ -37,7 +40,12 @@ extension Scheduler {
         let sharesClaim: Bool = needs.footprint.claims.contains {
             round.taken.contains(.init(.persistentVolumeClaim, namespace: pod.namespace, name: $0))
         }
-        if sharesClaim { return round.deferred.append(reference) }
+        let deviceClaims: [DeviceClaims.Use] =
+            profile.filters.contains(.dynamicResources) ? DeviceClaims.uses(of: pod) : []
+        let sharesDevices: Bool = deviceClaims.compactMap(\.claim).contains {
+            round.taken.contains(.init(.resourceClaim, namespace: pod.namespace, name: $0))
+        }
+        if sharesClaim || sharesDevices { return round.deferred.append(reference) }
         let chain: ExtenderChain = extenders.chain(for: needs)
         let answer: ExtenderAnswer? = extenders.answers.removeValue(forKey: reference)
         if answer == nil, extenders.holdsBack(reference, chain) { return }
@@ -51,18 +59,22 @@ extension Scheduler {
             return explain(pod, .error, error, &round)
         }
         let volumes: PodVolumes
+        var devices: PodDevices?
         do {
             volumes = try PodVolumes(pod, profile, round.view, taken: round.taken)
+            if !deviceClaims.isEmpty { devices = try PodDevices(pod, round) }
         } catch {
             let diagnosis = Diagnosis(error, nodeCount: cluster.nodeCount)
             return explain(pod, .unschedulable, diagnosis.message, &round)
         }
         var attempt = Attempt(
             pod: pod, reference: reference, nominated: typed.status.nominatedNodeName,
-            volumes: volumes, chain: chain, answer: answer,
+            volumes: volumes, devices: devices, chain: chain, answer: answer,
             search: takeSearch(needs, profile))
         if !volumes.claims.isEmpty { attempt.search.extraFilters = [{ volumes.refusal($0, $1) }] }
+        if let devices { attempt.search.extraFilters.append { devices.refusal($0, $1) } }
         decide(&attempt, &round)
+        round.effort += devices?.effort ?? 0
         attempt.search.extraFilters = []
         if searches.count >= Self.templatesMax { searches = [:] }
         searches[needs] = attempt.search
@@ -99,13 +111,22 @@ extension Scheduler {
             if let preferred { hold(preferred, attempt, &round) }
             return extenders.ask(attempt.chain, .rank(offered), about: attempt.pod, &round.plan)
         }
-        if let node = attempt.search.best(of: nodes, bonus: attempt.answer?.scores ?? [:], &cluster)
+        var bonus: [String: Int] = attempt.answer?.scores ?? [:]
+        if let devices = attempt.devices,
+            let weight: Int = attempt.search.profile.weights[.dynamicResources]
         {
+            bonus.merge(devices.scores(of: nodes, cluster).mapValues { $0 * weight }) { $0 + $1 }
+        }
+        if let node = attempt.search.best(of: nodes, bonus: bonus, &cluster) {
             return place(attempt, on: node, &round)
         }
         round.effort += 2 * cluster.nodeCount
         let diagnosis = Diagnosis(&attempt.search, &cluster)
         if verdict != nil { attempt.search.extraFilters.removeLast() }
+        if attempt.devices?.removeObstacle(&round) == true {
+            written.append((attempt.reference, nil))
+            return explain(attempt.pod, .unschedulable, diagnosis.message, &round)
+        }
         guard let message: String = preempt(&attempt, diagnosis, &round) else { return }
         if attempt.isTypical { round.failures[attempt.search.needs] = message }
         // An extender can change its mind without any change in the cluster.
@@ -126,6 +147,15 @@ extension Scheduler {
             hold(node, attempt, &round)
             let message: String = "Waiting for persistentvolumeclaim \"\(claim)\" to be bound"
             explain(attempt.pod, .volumes, message, node: name, &round)
+        } else if case let writes = round.plan.writes.count,
+            case .waiting(let claim, let limit)? = attempt.devices?.reserve(
+                on: node, cluster, &round)
+        {
+            if round.plan.writes.count > writes { written.append((attempt.reference, nil)) }
+            hold(node, attempt, &round)
+            let message: String = "Waiting for the devices of resourceclaim \"\(claim)\""
+            explain(attempt.pod, .devices, message, node: name, &round)
+            if let limit { pending.delay(attempt.reference, until: limit) }
         } else if attempt.chain.binds {
             hold(node, attempt, &round)
             extenders.binding[attempt.reference] = name
@@ -189,7 +219,9 @@ extension Scheduler {
         _ round: inout Round
     ) {
         let reference = ObjectReference(pod)
-        if reason == .unschedulable || reason == .volumes { pending.park(reference) }
+        if reason != .gated, reason != .error {
+            pending.park(reference, usesDevices: pod.spec["resourceClaims"] != nil)
+        }
         if round.explain(pod, reason, message, node: node) { written.append((reference, message)) }
     }
 }

@@ -16,7 +16,8 @@ public struct Scheduler: Reconciler {
     public static let name: String = "default-scheduler"
     public static let kinds: [ResourceKind] = [
         .namespace, .node, .pod, .persistentVolume, .persistentVolumeClaim, .storageClass,
-        .podDisruptionBudget,
+        .podDisruptionBudget, .csiNode, .csiDriver, .csiStorageCapacity, .volumeAttachment,
+        .deviceClass, .resourceSlice, .resourceClaim,
     ]
     /// All pending pods are reconciled under one key.
     static let key: ObjectReference = ObjectReference(.pod, namespace: "", name: "pending")
@@ -56,7 +57,13 @@ public struct Scheduler: Reconciler {
     }
 
     public var indexes: [ResourceKind: [ObjectIndex]] {
-        [.persistentVolume: [VolumeRules.volumeIndex]]
+        [
+            .persistentVolume: [VolumeRules.volumeIndex],
+            .volumeAttachment: [VolumeRules.attachmentsByNode],
+            .csiStorageCapacity: [StorageCapacity.byClass],
+            .resourceSlice: [DeviceIndexes.slicesByNode, DeviceIndexes.slicesByPool],
+            .resourceClaim: [DeviceIndexes.claimsByPool],
+        ]
     }
 
     // MARK: Following the view
@@ -75,7 +82,10 @@ public struct Scheduler: Reconciler {
             observePlaced(change)
             observePending(change)
             metrics?.pending.set(pending.entries.count)
-        case .persistentVolume, .persistentVolumeClaim, .storageClass: pending.fire(.storage)
+        case .persistentVolume, .persistentVolumeClaim, .storageClass, .csiNode, .csiDriver,
+            .csiStorageCapacity, .volumeAttachment:
+            pending.fire(.storage)
+        case .deviceClass, .resourceSlice, .resourceClaim: pending.fire(.devices)
         default: return
         }
         if pending.hasWork || !ignoredTerms.isEmpty { dirty.mark(Self.key) }
@@ -150,7 +160,8 @@ public struct Scheduler: Reconciler {
         }
         guard isOurs, let object: Object = change.new else { return }
         if pending.entries[reference] != nil, change.old?.spec == object.spec,
-            change.old?.labels == object.labels
+            change.old?.labels == object.labels,
+            change.old?.status["resourceClaimStatuses"] == object.status["resourceClaimStatuses"]
         {
             return
         }

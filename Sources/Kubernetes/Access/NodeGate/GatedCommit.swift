@@ -19,7 +19,8 @@ struct GatedCommit {
     func run() async throws(StoreError) -> CommitResponse {
         let kinds: [ResourceKind] = try checkShape()
         for (mutation, kind) in zip(request.mutations, kinds) where kind == .persistentVolumeClaim {
-            guard case .ifReferenced(let claim) = client.visibility(of: .key(Self.key(of: mutation)))
+            guard
+                case .ifReferenced(let claim) = client.visibility(of: .key(Self.key(of: mutation)))
             else { throw .permissionDenied }
             try await client.require(claim, pipeline.cache)
         }

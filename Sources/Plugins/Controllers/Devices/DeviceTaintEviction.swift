@@ -12,7 +12,10 @@ struct DeviceTaintEviction: Reconciler {
     let component: String = "device-taint-eviction-controller"
 
     var indexes: [ResourceKind: [ObjectIndex]] {
-        [.resourceSlice: [DeviceIndexes.slicesByPool], .resourceClaim: [DeviceIndexes.claimsByPool]]
+        [
+            .resourceSlice: [DeviceIndexes.slicesByPool],
+            .resourceClaim: [DeviceIndexes.claimsByPool],
+        ]
     }
 
     var observedKinds: [ResourceKind]? { [.resourceClaim, .resourceSlice] }
@@ -49,7 +52,8 @@ struct DeviceTaintEviction: Reconciler {
             conditions.removeAll { $0["type"] == "DisruptionTarget" }
             conditions.append([
                 "type": "DisruptionTarget", "status": "True", "message": .string(message),
-                "reason": "DeletionByDeviceTaintManager", "lastTransitionTime": .string(now.rfc3339),
+                "reason": "DeletionByDeviceTaintManager",
+                "lastTransitionTime": .string(now.rfc3339),
             ])
             doomed.status["conditions"] = .array(conditions)
             plan.delete(doomed, now: now)
@@ -66,11 +70,14 @@ struct DeviceTaintEviction: Reconciler {
         var times: [WallTime] = []
         for taint in device?["taints"]?.elements ?? [] where taint["effect"] == "NoExecute" {
             let limits: [Int64?] = (result["tolerations"]?.elements ?? [])
-                .filter { Toleration.tolerates($0, taint) }.map { $0["tolerationSeconds"]?.intValue }
+                .filter { Toleration.tolerates($0, taint) }.map {
+                    $0["tolerationSeconds"]?.intValue
+                }
             guard !limits.contains(nil) else { continue }
             let added: WallTime? = taint["timeAdded"]?.stringValue.flatMap(WallTime.init(rfc3339:))
             let seconds: Int64? = limits.compactMap { $0 }.min()
-            times.append(seconds.map { (added ?? now).adding(seconds: min(max($0, 0), 1 << 32)) } ?? now)
+            times.append(
+                seconds.map { (added ?? now).adding(seconds: min(max($0, 0), 1 << 32)) } ?? now)
         }
         return times
     }

@@ -104,7 +104,8 @@ struct PodClaimController: Reconciler {
             return fail("resource claim template \"\(name)\" not found")
         }
         var claim = Object(
-            kind: .resourceClaim, json: ["apiVersion": "resource.k8s.io/v1", "kind": "ResourceClaim"]
+            kind: .resourceClaim,
+            json: ["apiVersion": "resource.k8s.io/v1", "kind": "ResourceClaim"]
         )
         for key in ["labels", "annotations"] {
             claim.metadata[key] = template.spec.path("metadata", key)

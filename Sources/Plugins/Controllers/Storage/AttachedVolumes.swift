@@ -40,7 +40,9 @@ struct AttachedVolumes: Reconciler {
             .volumeAttachment, index: VolumeRules.attachmentsByNode, key: node.name)
         where attachment.status["attached"] == true && !attachment.isBeingDeleted {
             let name: String = VolumeAttacher.volumeName(of: attachment)
-            guard let volume = context.view.object(.persistentVolume, "", name).flatMap(CSIVolume.init)
+            guard
+                let volume = context.view.object(.persistentVolume, "", name).flatMap(
+                    CSIVolume.init)
             else { continue }
             listed.append(["name": .string(volume.uniqueName), "devicePath": ""])
         }

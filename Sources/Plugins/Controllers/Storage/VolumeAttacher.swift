@@ -93,7 +93,8 @@ struct VolumeAttacher: Reconciler {
         var attached: [String] = present.map(\.podNode)
         for (pod, volume) in users where !attached.contains(pod.podNode) {
             let modes: [String] = CoreV1.PersistentVolume(volume).spec.accessModes
-            if let other: String = attached.first, !modes.contains(where: { $0.hasSuffix("Many") }) {
+            if let other: String = attached.first, !modes.contains(where: { $0.hasSuffix("Many") })
+            {
                 let message: String =
                     "Multi-Attach error for volume \"\(volume.name)\": it is attached to the node "
                     + "\(other) and cannot be attached to another"

@@ -6,9 +6,7 @@ extension Profile {
         "preEnqueue", "queueSort", "preFilter", "preScore", "reserve", "permit", "preBind", "bind",
         "postBind",
     ]
-    private static let unimplemented: [PluginName] = [
-        .nodeVolumeLimits, .dynamicResources, .nodeDeclaredFeatures,
-    ]
+    private static let unimplemented: [PluginName] = [.nodeDeclaredFeatures]
     private static let essential: [PluginName] = [.schedulingGates, .prioritySort, .defaultBinder]
 
     mutating func read(_ entry: Setting, _ warnings: inout [String]) throws {
@@ -76,14 +74,15 @@ extension Profile {
 
     private func extends(_ name: PluginName, _ point: String) -> Bool {
         let otherFilters: [PluginName] = [
-            .nodeName, .volumeBinding, .volumeZone, .volumeRestrictions,
+            .nodeName, .volumeBinding, .volumeZone, .volumeRestrictions, .nodeVolumeLimits,
+            .dynamicResources,
         ]
         switch point {
         case "filter":
             return plugins[name] is any FilterPlugin || plugins[name] is any DomainPlugin
                 || otherFilters.contains(name)
-        case "score": return plugins[name] is any ScorePlugin
-        case "postFilter": return name == .defaultPreemption
+        case "score": return plugins[name] is any ScorePlugin || name == .dynamicResources
+        case "postFilter": return name == .defaultPreemption || name == .dynamicResources
         default: return true
         }
     }

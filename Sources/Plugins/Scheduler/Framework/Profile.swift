@@ -24,7 +24,7 @@ enum PluginName: String, Sendable, CaseIterable {
     var defaultWeight: Int {
         switch self {
         case .taintToleration: 3
-        case .nodeAffinity, .podTopologySpread, .interPodAffinity: 2
+        case .nodeAffinity, .podTopologySpread, .interPodAffinity, .dynamicResources: 2
         default: 1
         }
     }

@@ -6,13 +6,14 @@ import Reconciling
 import ViewRules
 import Views
 
-/// The VolumeBinding, VolumeZone and VolumeRestrictions plugins for the claims of one pod.
+/// The volume plugins for the claims of one pod.
 struct PodVolumes: Sendable {
     /// A claim that waits for its first consumer.
     private struct OpenClaim: Sendable {
         let claim: Object
         let storage: StorageV1.StorageClass
         let free: [(volume: Object, affinity: NodeAffinity)]
+        let capacity: StorageCapacity
     }
 
     private(set) var claims: [Object] = []
@@ -22,6 +23,7 @@ struct PodVolumes: Sendable {
     private var zones: [(key: String, values: [String])] = []
     private var exclusive: [String] = []
     private var open: [OpenClaim] = []
+    private var counts: NodeVolumeLimits?
 
     /// Throws if no node can take the pod. The volumes in `taken` are promised to other pods.
     init(
@@ -54,6 +56,9 @@ struct PodVolumes: Sendable {
                 try addUnbound(claim, profile, view, taken: taken)
             }
         }
+        if !claims.isEmpty, profile.filters.contains(.nodeVolumeLimits) {
+            counts = NodeVolumeLimits(claims, view)
+        }
         open.sort { VolumeRules.request(of: $0.claim) < VolumeRules.request(of: $1.claim) }
     }
 
@@ -74,7 +79,8 @@ struct PodVolumes: Sendable {
         open.append(
             OpenClaim(
                 claim: claim, storage: StorageV1.StorageClass(storage),
-                free: free.map { ($0, Self.affinity(of: $0)) }))
+                free: free.map { ($0, Self.affinity(of: $0)) },
+                capacity: StorageCapacity(for: claim, of: storage, view)))
     }
 
     private static func affinity(of volume: Object) -> NodeAffinity {
@@ -104,8 +110,11 @@ struct PodVolumes: Sendable {
             return .final("node(s) had no available volume zone")
         }
         if choices(on: cluster.nodes[index]) == nil {
+            let isFull: Bool = open.contains { !$0.capacity.suffices(on: cluster.nodes[index]) }
+            if isFull { return .final("node(s) did not have enough free storage") }
             return .final("node(s) didn't find available persistent volumes to bind")
         }
+        if let refusal: Refusal = counts?.refusal(index, cluster) { return refusal }
         guard exclusive.contains(where: { cluster.claimUsers[$0] != nil }) else { return nil }
         return .forNow("node(s) unavailable because another pod uses a ReadWriteOncePod claim")
     }
@@ -140,6 +149,7 @@ struct PodVolumes: Sendable {
         let provisioner: String = entry.storage.provisioner
         if provisioner == VolumeRules.noProvisioner { return false }
         if provisioner == VolumeRules.localProvisioner, !node.hasLocalStorage { return false }
+        guard entry.capacity.suffices(on: node) else { return false }
         let allowed: [CoreV1.TopologySelectorTerm] = entry.storage.allowedTopologies
         if allowed.isEmpty { return true }
         return allowed.contains { term in

@@ -47,6 +47,8 @@ struct NodeLoad: Sendable {
     private(set) var pods: Int = 0
     private(set) var ports: [Footprint.HostPort: Int] = [:]
     private(set) var priorities: [Int64: Int] = [:]
+    /// Pods by the `namespace/name` of their claims.
+    private(set) var claims: [String: Int] = [:]
 
     /// `sign` is 1 to add the pod and -1 to remove it.
     mutating func count(_ pod: Footprint, _ sign: Int) {
@@ -60,6 +62,7 @@ struct NodeLoad: Sendable {
         pods += sign
         for port in pod.hostPorts { ports.adjust(port, by: sign) }
         priorities.adjust(pod.priority, by: sign)
+        for claim in pod.claims { claims.adjust("\(pod.namespace)/\(claim)", by: sign) }
     }
 }
 

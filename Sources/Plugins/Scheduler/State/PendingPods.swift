@@ -9,7 +9,7 @@ struct PendingPods: Sendable {
     private static let promptRetriesMax: Int = 100
 
     /// A kind of change that may make a pod schedulable.
-    enum Trigger: Sendable { case room, neighbours, storage }
+    enum Trigger: Sendable { case room, neighbours, storage, devices }
 
     struct Entry: Sendable {
         let uid: String
@@ -92,10 +92,11 @@ struct PendingPods: Sendable {
     }
 
     /// Sets the pod aside until something changes that matters to it.
-    mutating func park(_ pod: ObjectReference) {
+    mutating func park(_ pod: ObjectReference, usesDevices: Bool) {
         guard let needs: PodNeeds = entries[pod]?.needs else { return }
         parked[.room, default: []].insert(pod)
         if !needs.footprint.claims.isEmpty { parked[.storage, default: []].insert(pod) }
+        if usesDevices { parked[.devices, default: []].insert(pod) }
         let seeksCompany: Bool = needs.footprint.terms.contains { $0.effect == .requires }
         if seeksCompany || !needs.rules.spread.isEmpty {
             parked[.neighbours, default: []].insert(pod)

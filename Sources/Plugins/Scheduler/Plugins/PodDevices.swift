@@ -1,0 +1,211 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+import PodRules
+import Reconciling
+
+/// The DynamicResources plugin for the ResourceClaims of one pod, during one attempt.
+///
+/// The claims are allocated and reserved in one commit, and the pod is bound in a later one, so a
+/// rejected write never leaves a pod on a node without its devices.
+final class PodDevices: Sendable {
+    /// How long devices may take to meet their binding conditions.
+    static let bindingSeconds: Int64 = 600
+    /// Budgets for the search, in units of CEL's cost.
+    private static let nodeCostMax: UInt64 = 1_000_000
+    private static let attemptCostMax: UInt64 = 5_000_000
+
+    enum Progress {
+        case ready
+        /// With the time at which the wait is given up, if there is one.
+        case waiting(claim: String, until: WallTime?)
+    }
+
+    private struct Findings {
+        var byNode: [Int: Result<[DeviceAllocator.Choice], Refusal>] = [:]
+        /// Allocated claims that kept the pod from a node which would otherwise take it.
+        var obstacles: Set<String> = []
+        var cost: UInt64 = 0
+    }
+
+    let claims: [Object]
+    private let pod: Object
+    private let view: ClusterView
+    private let promised: [JSON]
+    private let requests: [DeviceRequest]
+    private let reach: [(claim: String, nodes: NodeAffinity)]
+    private let findings: Locked<Findings> = Locked(Findings())
+
+    /// Throws if no node can take the pod.
+    init(_ pod: Object, _ round: Round) throws(Refusal) {
+        var claims: [Object] = []
+        var requests: [DeviceRequest] = []
+        for use in DeviceClaims.uses(of: pod) {
+            let claim: Object = try Self.claim(for: use, of: pod, round.view)
+            if claims.contains(where: { $0.name == claim.name }) { continue }
+            claims.append(claim)
+            let listed: [JSON] = claim.spec.path("devices", "requests")?.elements ?? []
+            guard max(claims.count, requests.count + listed.count) <= DeviceAllocator.devicesMax
+            else { throw .final("the pod has over \(DeviceAllocator.devicesMax) device requests") }
+            for request in listed where claim.status["allocation"] == nil {
+                requests.append(try DeviceRequest(request, of: claim, round.view))
+            }
+        }
+        (self.pod, self.claims, self.requests) = (pod, claims, requests)
+        (view, promised) = (round.view, round.allocated)
+        reach = claims.map {
+            ($0.name, NodeAffinity(selector: $0.status.path("allocation", "nodeSelector")))
+        }
+    }
+
+    private static func claim(for use: DeviceClaims.Use, of pod: Object, _ view: ClusterView)
+        throws(Refusal) -> Object
+    {
+        guard let name: String = use.claim else {
+            throw .final("the resourceclaim for \"\(use.name)\" is not created yet")
+        }
+        let subject: String = "resourceclaim \"\(name)\""
+        guard let claim: Object = view.object(.resourceClaim, pod.namespace, name) else {
+            throw .final(subject + " not found")
+        }
+        if claim.isBeingDeleted { throw .final(subject + " is being deleted") }
+        if use.template != nil, claim.controllerOwner?.uid != pod.uid {
+            throw .final(subject + " was not created for this pod")
+        }
+        if DeviceClaims.consumers(of: claim).count >= DeviceClaims.consumersMax,
+            !DeviceClaims.isReserved(claim, for: pod)
+        {
+            throw .final(subject + " is in use by too many pods")
+        }
+        return claim
+    }
+
+    /// The work so far, in the units of `Round.effort`.
+    var effort: Int { Int(clamping: findings.withLock { $0.cost } / 10) }
+
+    // MARK: Filtering and scoring
+
+    func refusal(_ index: Int, _ cluster: ClusterState) -> Refusal? {
+        if let far = reach.first(where: { !cluster.nodes[index].matches($0.nodes) }) {
+            findings.withLock { _ = $0.obstacles.insert(far.claim) }
+            return .final("resourceclaim not available on the node")
+        }
+        guard case .failure(let refusal) = search(index, cluster) else { return nil }
+        return refusal
+    }
+
+    private func search(_ index: Int, _ cluster: ClusterState)
+        -> Result<[DeviceAllocator.Choice], Refusal>
+    {
+        if requests.isEmpty { return .success([]) }
+        let (known, spent) = findings.withLock { ($0.byNode[index], $0.cost) }
+        if let known { return known }
+        var allocator = DeviceAllocator(
+            requests, DeviceStock(on: cluster.nodes[index], view, promised: promised),
+            budget: min(Self.nodeCostMax, Self.attemptCostMax.saturatingSubtract(spent)))
+        var result: Result<[DeviceAllocator.Choice], Refusal> = .failure(
+            .final("cannot allocate all claims"))
+        do {
+            if let choices = try allocator.allocate() { result = .success(choices) }
+        } catch {
+            result = .failure(error)
+        }
+        findings.withLock { [result, cost = allocator.cost] in
+            $0.byNode[index] = result
+            $0.cost = $0.cost.saturatingAdd(cost)
+        }
+        return result
+    }
+
+    /// By node name: more for nodes that meet requests with their earlier alternatives.
+    func scores(of nodes: [Int], _ cluster: ClusterState) -> [String: Int] {
+        guard requests.contains(where: { $0.options.count > 1 }) else { return [:] }
+        let ranks: [Int] = nodes.map { node in
+            var byOption: [[String]: Int] = [:]
+            for choice in (try? search(node, cluster).get()) ?? [] {
+                byOption[[choice.claim, choice.option.name]] = choice.rank
+            }
+            return byOption.values.reduce(0, +)
+        }
+        let worst: Int = ranks.max() ?? 0
+        let names: [String] = nodes.map { cluster.nodes[$0].name }
+        return Dictionary(uniqueKeysWithValues: zip(names, ranks.map { worst - $0 }.normalized))
+    }
+
+    // MARK: Writing
+
+    /// Plans what the claims still lack for the pod to be bound to the node.
+    func reserve(on index: Int, _ cluster: ClusterState, _ round: inout Round) -> Progress {
+        let choices: [DeviceAllocator.Choice] = (try? search(index, cluster).get()) ?? []
+        var progress: Progress = .ready
+        for claim in claims {
+            var changed: Object = DeviceClaims.reserving(claim, for: pod)
+            if claim.status["allocation"] == nil {
+                let allocation = DeviceAllocation(
+                    claim: claim, choices: choices.filter { $0.claim == claim.name })
+                changed.status["allocation"] = allocation.json(
+                    node: cluster.nodes[index].name, now: round.now, random: &round.random)
+                if !claim.finalizers.contains(DeviceClaims.finalizer) {
+                    changed.finalizers.append(DeviceClaims.finalizer)
+                }
+                round.allocated += DeviceClaims.results(of: changed)
+            } else if Self.lacksBindingCondition(claim) {
+                let since: JSON? = claim.status.path("allocation", "allocationTimestamp")
+                let limit: WallTime? = since?.stringValue.flatMap(WallTime.init(rfc3339:))?
+                    .adding(seconds: Self.bindingSeconds)
+                let isOver: Bool =
+                    Self.hasFailedToBind(claim) || limit.map { $0 <= round.now } == true
+                if isOver, mayDeallocate(claim) { changed = DeviceClaims.deallocating(claim) }
+                progress = .waiting(claim: claim.name, until: isOver ? nil : limit)
+            }
+            if changed == claim {
+                round.plan.require(claim)
+                continue
+            }
+            round.plan.update(claim, to: changed.json)
+            round.taken.insert(ObjectReference(claim))
+            progress = .waiting(claim: claim.name, until: nil)
+        }
+        return progress
+    }
+
+    /// Frees a claim that keeps the pod from other nodes. Returns whether there was one.
+    func removeObstacle(_ round: inout Round) -> Bool {
+        let obstacles: Set<String> = findings.withLock { $0.obstacles }
+        guard let claim = claims.first(where: { obstacles.contains($0.name) && mayDeallocate($0) })
+        else { return false }
+        round.plan.update(claim, to: DeviceClaims.deallocating(claim).json)
+        round.taken.insert(ObjectReference(claim))
+        return true
+    }
+
+    private func mayDeallocate(_ claim: Object) -> Bool {
+        DeviceClaims.consumers(of: claim).allSatisfy { $0["uid"] == .string(pod.uid) }
+    }
+
+    /// The conditions that a driver has set to true for an allocated device.
+    private static func conditions(of result: JSON, in claim: Object) -> [JSON] {
+        let status: JSON? = claim.status["devices"]?.elements.first {
+            DeviceClaims.device(of: $0) == DeviceClaims.device(of: result)
+                && $0["shareID"] == result["shareID"]
+        }
+        let all: [JSON] = status?["conditions"]?.elements ?? []
+        return all.filter { $0["status"] == "True" }.compactMap { $0["type"] }
+    }
+
+    private static func lacksBindingCondition(_ claim: Object) -> Bool {
+        hasFailedToBind(claim)
+            || DeviceClaims.results(of: claim).contains { result in
+                let needed: [JSON] = result["bindingConditions"]?.elements ?? []
+                return !needed.allSatisfy(conditions(of: result, in: claim).contains)
+            }
+    }
+
+    private static func hasFailedToBind(_ claim: Object) -> Bool {
+        DeviceClaims.results(of: claim).contains { result in
+            let fatal: [JSON] = result["bindingFailureConditions"]?.elements ?? []
+            return fatal.contains(where: conditions(of: result, in: claim).contains)
+        }
+    }
+}
