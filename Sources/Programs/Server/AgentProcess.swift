@@ -52,7 +52,10 @@ package struct AgentProcess {
             network.nodeNetwork(ofNode: node, joined), group)
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
-        if joined != nil { configuration.kubeletRoot = "/var/lib/kubelet" }
+        if joined != nil {
+            configuration.kubeletRoot = "/var/lib/kubelet"
+            configuration.logRoot = "/var/log"
+        }
         configuration.clusterDNS = network.nameserver(kubernetes)
         configuration.servedPorts = network.servedPorts(layout, joined, kubernetes)
         configuration.awaitsPolicies =
@@ -60,6 +63,9 @@ package struct AgentProcess {
         configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, channel: channel)
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
+        configuration.port = try kubeletPort(
+            configuration.settings, runtime.host,
+            podRange: joined == nil ? network.clusterRange : nil)
         if let seconds = kubernetes.volumeTrashSeconds {
             configuration.volumeTrashSeconds = seconds
         }
@@ -73,7 +79,7 @@ package struct AgentProcess {
                     await keepTunnel(to: endpoint, tls, agent, group)
                 }
             }
-            tasks.addTask { await reportWhenReady(store) }
+            tasks.addTask { await reportWhenReady(store, runtime) }
             if runtime is CRIRuntime { tasks.addTask { await rotateContainerdLog(runtime.host) } }
             await stop.wait()
             if reason() == .signal, joined == nil { await agent.stopPods() }
@@ -91,7 +97,8 @@ package struct AgentProcess {
         guard settings.kind == .process else {
             let backend: CRIRuntime.Backend =
                 settings.kind == .cri
-                ? .socket(path: settings.socketPath) : .containerd(mirrors: settings.mirrors)
+                ? .socket(path: settings.socketPath, cniFolder: settings.cniFolder)
+                : .containerd(mirrors: settings.mirrors)
             return try await CRIRuntime(
                 backend, directory: directory.nodePath(node), nodeName: node,
                 clusterID: hexadecimal(layout.clusterID),
@@ -106,6 +113,37 @@ package struct AgentProcess {
         configuration.podRange = podRange
         configuration.node = network
         return try await ProcessRuntime(configuration, group: group)
+    }
+
+    /// A node of `martlet up`, which has a `podRange`, takes a free port on its own address and
+    /// serves only this host and that range.
+    private func kubeletPort(_ settings: NodeSettings, _ host: RuntimeHost, podRange: IPNetwork?)
+        throws(CommandError) -> KubeletPort?
+    {
+        guard settings.port != 0 else { return nil }
+        var own: TLSCertificate?
+        if let certificate = settings.certificateFile, let key = settings.keyFile {
+            own = try CertificateFiles.shown(certificate: certificate, key: key)
+        }
+        let certificate = KubeletCertificate(directory, names: [node, host.address], own: own)
+        return KubeletPort(
+            address: settings.address ?? (podRange == nil ? "0.0.0.0" : host.address),
+            number: settings.port ?? (podRange == nil ? NetworkSettings.kubeletPort : 0),
+            callers: settings.address == nil ? podRange.map { [$0] } : nil
+        ) { try certificate.options() }
+    }
+
+    /// What the node waits for, and what its operator can do about it.
+    private func advice(_ problem: String, _ host: RuntimeHost) -> String {
+        let settings: RuntimeSettings? = try? RuntimeSettings.read(directory)
+        guard problem.hasPrefix("NetworkReady"), settings?.kind == .cri else {
+            return "for its runtime: \(problem)"
+        }
+        if let folder = settings?.cniFolder {
+            return "for its runtime to read the CNI configuration in \(folder)"
+        }
+        return "for its runtime: \(problem); give it a CNI configuration with the range"
+            + " \(host.podRange), or start again with --write-cni-config /etc/cni/net.d"
     }
 
     private func rotateContainerdLog(_ host: RuntimeHost) async {
@@ -155,10 +193,15 @@ package struct AgentProcess {
         }
     }
 
-    private func reportWhenReady(_ store: RemoteStore) async {
+    private func reportWhenReady(_ store: RemoteStore, _ runtime: any ContainerRuntime) async {
+        var told: String?
         let key = ResourceKind.node.key(namespace: "", name: node)
         while !Task.isCancelled {
-            if let found = try? await store.range(RangeRequest(.key(key))).keyValues.first,
+            let problem: String? = runtime.problem
+            if let problem, problem != told { link?.send(.waiting(advice(problem, runtime.host))) }
+            told = problem
+            if problem == nil,
+                let found = try? await store.range(RangeRequest(.key(key))).keyValues.first,
                 let object = try? Object.decode(found), isReady(object)
             {
                 link?.send(.ready)

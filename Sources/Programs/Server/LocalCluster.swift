@@ -68,10 +68,13 @@ package struct LocalCluster {
         _ = try kubernetes.access.openSignIn(.process)
         var network: NetworkSettings?
         if !shape.isStoreOnly {
-            network = try RangeSelection().settings(
+            network = try RangeSelection(ignoring: try rangesOfRuntime()).settings(
                 for: directory, kubernetes.network, nodeCount: shape.nodeCount)
         }
         let settings: RuntimeSettings = try RuntimeSettings.resolve(runtime, in: directory)
+        guard settings.cniFolder == nil || shape.nodeCount <= 1 else {
+            throw CommandError("--write-cni-config needs --nodes 1: a runtime has one pod network")
+        }
         var notices: [String] = []
         if runtime.kind == nil, !directory.hasLayout, shape.nodeCount > 0 {
             notices.append("pods run the host's programs; images need --runtime containerd")
@@ -113,6 +116,15 @@ package struct LocalCluster {
         var installer = AuthorityInstaller(directory)
         supervisor.needsRestart = { installer.update(isSettled: $0) }
         try supervisor.run()
+    }
+
+    /// The pod ranges that somebody else's runtime was given in the last run.
+    private func rangesOfRuntime() throws(CommandError) -> [IPNetwork] {
+        guard directory.hasLayout, try RuntimeSettings.read(directory).kind == .cri else {
+            return []
+        }
+        let network: NetworkSettings = try NetworkSettings.read(directory)
+        return try directory.readLayout().nodes.compactMap { network.podRange(ofNode: $0) }
     }
 
     private func children(

@@ -22,6 +22,8 @@ public struct RuntimeFeatures: Sendable, Hashable {
     public let handlers: [Handler]
     /// Whether `supplementalGroupsPolicy: Strict` is enforced.
     public let hasStrictGroups: Bool
+    /// Whether image volumes go through CRI. Otherwise the agent mounts them with containerd's `ctr`.
+    public var mountsImages: Bool = false
 
     public init(handlers: [Handler] = [], hasStrictGroups: Bool = false) {
         self.handlers = handlers.sorted { $0.name < $1.name }

@@ -113,6 +113,12 @@ public struct CRIMapping: Sendable {
         result.containerPath = mount.containerPath
         result.readonly = mount.isReadOnly
         result.recursiveReadOnly = mount.isRecursivelyReadOnly
+        if let image = mount.image {
+            result.hostPath = ""
+            result.image.image = image
+            result.imageSubPath = mount.imageSubPath
+            return result
+        }
         result.uidMappings = idMappings(sandbox)
         result.gidMappings = result.uidMappings
         if mount.propagation == "HostToContainer" {

@@ -14,9 +14,10 @@ extension CRIRuntime {
                 name: $0.name, hasUserNamespaces: $0.features.userNamespaces,
                 hasRecursiveReadOnly: $0.features.recursiveReadOnlyMounts)
         }
-        let found = RuntimeFeatures(
+        var found = RuntimeFeatures(
             handlers: handlers, hasStrictGroups: response.features.supplementalGroupsPolicy)
-        if found != features { state.update { $0.features = found } }
+        found.mountsImages = version.hasPrefix("cri-o:")
+        if found != features { state.update { [found] in $0.features = found } }
         return response.status
     }
 

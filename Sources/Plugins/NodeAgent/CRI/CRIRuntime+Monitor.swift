@@ -1,9 +1,18 @@
 import AgentCore
-import Basics
+public import Basics
 import CRIClient
 import Glibc
 import Host
 import PodRuntime
+
+extension CRIRuntime: MetricSource {
+    public func write(to text: inout MetricsText) {
+        client.metrics.write(to: &text)
+        text.histogram(
+            "kubelet_pleg_relist_duration_seconds", "Listing the runtime's containers.", relistTimes
+        )
+    }
+}
 
 extension CRIRuntime {
     /// A shorter outage, such as a restart of the runtime, leaves the node Ready.
@@ -16,7 +25,8 @@ extension CRIRuntime {
             group.addTask { await self.countExits(exits) }
             group.addTask { await self.checkHealth() }
             group.addTask {
-                while !Task.isCancelled {
+                // Docker rotates its own files, and cannot reopen them.
+                while !Task.isCancelled, !self.version.hasPrefix("docker:") {
                     // A container that floods its log is checked more often.
                     let pause: Int = await self.rotateLogs() ? 100 : 1_000
                     try? await Task.sleep(for: .milliseconds(pause))
@@ -50,6 +60,8 @@ extension CRIRuntime {
         let running: [RuntimeContainer] = before.containers.values.filter { $0.state == .running }
         let ready: [Sandbox] = before.sandboxes.values.filter { $0.pod.isReady }
         guard !running.isEmpty || !ready.isEmpty else { return }
+        let start = MonotonicTime.now()
+        defer { relistTimes.observe(from: start, to: .now()) }
         var alive: Set<String> = []
         for container in try await client.containers(labels: mapping.selector())
         where container.state == .containerRunning {
@@ -78,19 +90,24 @@ extension CRIRuntime {
     private func checkHealth() async {
         var lastAnswer = MonotonicTime.now()
         while !Task.isCancelled {
+            var outage: String?
             do throws(CRIError) {
-                let failed: CRIRuntimeCondition? = try await readStatus().conditions.first {
-                    !$0.status && ["RuntimeReady", "NetworkReady"].contains($0.type)
+                let status: CRIRuntimeStatus = try await readStatus()
+                // This is how cri-dockerd says that dockerd is down.
+                outage = status.problem("RuntimeReady")
+                if outage == nil {
+                    state.update { $0.problem = status.problem("NetworkReady") }
+                    lastAnswer = .now()
                 }
-                let problem: String? = failed.map { "\($0.type) is false: \($0.message)" }
-                state.update { $0.problem = problem }
-                lastAnswer = .now()
             } catch {
-                let outage: UInt64 = MonotonicTime.now().milliseconds(since: lastAnswer)
-                let problem: String = error.description
-                if outage > Self.outageMillisecondsMax { state.update { $0.problem = problem } }
+                outage = error.description
             }
-            try? await Task.sleep(for: .seconds(5))
+            if let outage,
+                MonotonicTime.now().milliseconds(since: lastAnswer) > Self.outageMillisecondsMax
+            {
+                state.update { $0.problem = outage }
+            }
+            try? await Task.sleep(for: .seconds(problem == nil ? 5 : 1))
         }
     }
 
@@ -113,7 +130,8 @@ extension CRIRuntime {
     /// Returns whether the runtime has to open a new file, also after an earlier request failed.
     private static func rotate(_ path: String) -> Bool {
         var status = stat()
-        guard unsafe stat(path, &status) == 0 else { return true }
+        // A link leads to a file of the runtime's own, and its size is never over the limit.
+        guard unsafe lstat(path, &status) == 0 else { return true }
         guard status.st_size > logBytesMax else { return false }
         for index in (1...LogFile.rotatedMax).reversed() {
             try? Files.rename(index == 1 ? path : "\(path).\(index - 1)", to: "\(path).\(index)")

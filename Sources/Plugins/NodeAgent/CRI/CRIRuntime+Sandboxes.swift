@@ -11,10 +11,24 @@ extension CRIRuntime {
         _ configuration: SandboxConfiguration
     ) async throws(RuntimeError) -> PodSandbox {
         let sandbox: PodSandbox = try await startSandbox(withUserNamespace(configuration))
+        if !configuration.usesHostNetwork { warnIfOutsideRange(sandbox) }
         try await host.blocking("CreatePodSandboxError") { [mapping] in
             try mapping.cgroups.limit(CoreV1.Pod(configuration.pod))
         }
         return sandbox
+    }
+
+    /// Such a pod runs, but the cluster's rules do not know it as one of theirs.
+    private func warnIfOutsideRange(_ sandbox: PodSandbox) {
+        guard expectsOwnRange, let address = IPAddress(sandbox.ip), !address.isIPv6,
+            !host.podRange.contains(address)
+        else { return }
+        let message: String =
+            "the runtime's CNI configuration gives pods addresses outside the node's range "
+            + "\(host.podRange), so they cannot reach DNS or the API; use that range, or start "
+            + "with --write-cni-config"
+        log.warning("\(sandbox.namespace)/\(sandbox.name) has \(address): \(message)")
+        state.value.handler(.warning(reason: "PodAddressOutsideRange", message: message))
     }
 
     private func startSandbox(

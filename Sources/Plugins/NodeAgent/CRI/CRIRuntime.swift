@@ -17,8 +17,8 @@ public final class CRIRuntime: ContainerRuntime {
     public enum Backend: Sendable {
         /// A containerd that this runtime starts and supervises.
         case containerd(mirrors: [RegistryMirror])
-        /// Somebody else's runtime, with its own network configuration.
-        case socket(path: String)
+        /// Somebody else's runtime. Its CNI configuration is written to `cniFolder`, if given.
+        case socket(path: String, cniFolder: String? = nil)
     }
 
     struct Sandbox: Sendable {
@@ -45,11 +45,15 @@ public final class CRIRuntime: ContainerRuntime {
     public let host: RuntimeHost
     public let images: ImageStore?
     let client: CRIClient
+    let relistTimes = Histogram(Histogram.doubling(from: 0.005, count: 12))
     let execs: ExecReaper = ExecReaper()
     let mapping: CRIMapping
     let state: Watched<State>
     let log: Logger
     private let network: PodNetwork
+    private let networkFile: NetworkFile?
+    /// False where the user's CNI plugins may choose any addresses.
+    let expectsOwnRange: Bool
     let daemon: Containerd?
 
     /// Connects to the runtime and adopts what an earlier agent left in it.
@@ -72,10 +76,12 @@ public final class CRIRuntime: ContainerRuntime {
                 state.value.handler(.warning(reason: "ContainerRuntimeRestarted", message: text))
             }
             self.daemon = daemon
+            networkFile = nil
             client = CRIClient(socketPath: files.socket, group: group)
             address = node.address?.v4 ?? network.gateway
-        case .socket(let path):
+        case .socket(let path, let cniFolder):
             daemon = nil
+            networkFile = cniFolder.map { NetworkFile(folder: $0, network: network) }
             client = CRIClient(socketPath: path, group: group)
             address = node.address?.v4 ?? martlet_net_host_address()
         }
@@ -86,7 +92,10 @@ public final class CRIRuntime: ContainerRuntime {
             group: group, directory: Files.resolved(directory) ?? directory, hiddenPaths: [],
             pool: NIOThreadPool(numberOfThreads: 4), ipv6: network.ipv6)
         let facts = HostFacts.read(directory: directory)
-        let cgroups = PodCgroups(name: "martlet-\(clusterID)-\(nodeName)", isPrivate: daemon != nil)
+        expectsOwnRange = node.cni == nil
+        let cgroups = PodCgroups(
+            name: "martlet-\(clusterID)-\(nodeName)", isPrivate: daemon != nil,
+            usesSystemd: daemon == nil ? try await client.usesSystemd() : nil)
         cgroups.create(processors: facts.processors)
         mapping = CRIMapping(
             owner: "\(clusterID)-\(nodeName)", nodeDirectory: host.directory,
@@ -115,7 +124,15 @@ public final class CRIRuntime: ContainerRuntime {
 
     private func prepare() async throws {
         try await adopt()
-        _ = try await readStatus()
+        if let networkFile {
+            if network.hasMoved { await stopPods(graceMilliseconds: 1_000) }
+            try networkFile.write()
+            try network.makeBridge()
+        }
+        let status: CRIRuntimeStatus = try await readStatus()
+        state.update {
+            $0.problem = status.problem("RuntimeReady") ?? status.problem("NetworkReady")
+        }
         let imageDirectory: String? = try? await client.imageDirectory()
         state.update { $0.imageDirectory = imageDirectory }
         guard let daemon, let images else {
@@ -159,6 +176,7 @@ public final class CRIRuntime: ContainerRuntime {
         state.update { $0.isStopping = true }
         await state.wait { $0.sandboxesStarting == 0 }
         await stopPods(graceMilliseconds: graceMilliseconds)
+        networkFile?.remove()
         state.update { $0.hasStoppedEverything = true }
     }
 
@@ -180,7 +198,7 @@ public final class CRIRuntime: ContainerRuntime {
                 }
             }
         }
-        if daemon != nil { network.removeBridge() }
+        if daemon != nil || networkFile != nil { network.removeBridge() }
     }
 
     public func shutdown() async {

@@ -9,6 +9,27 @@ extension CRIClient {
         try await call("Status", CRIIdentifier(), seconds: 10)
     }
 
+    /// Whether the cgroup driver is systemd; nil if the runtime does not tell.
+    public func usesSystemd() async throws(CRIError) -> Bool? {
+        do {
+            let response: CRIRuntimeConfigResponse = try await call(
+                "RuntimeConfig", CRIIdentifier(), seconds: 10)
+            return response.hasLinux ? response.linux.cgroupDriver == .systemd : nil
+        } catch {
+            guard error.cause == .unimplemented else { throw error }
+            return nil
+        }
+    }
+
+    /// For calls whose aim is reached if their object is already gone.
+    private func dispose(_ method: String, _ id: String) async throws(CRIError) {
+        do {
+            let _: CRIIdentifier = try await call(method, CRIIdentifier(id))
+        } catch {
+            guard error.cause == .notFound else { throw error }
+        }
+    }
+
     public func setPodRange(_ cidr: String) async throws(CRIError) {
         var request = CRIUpdateRuntimeConfigRequest()
         request.runtimeConfig.networkConfig.podCidr = cidr
@@ -43,11 +64,11 @@ extension CRIClient {
     }
 
     public func stopSandbox(_ id: String) async throws(CRIError) {
-        let _: CRIIdentifier = try await call("StopPodSandbox", CRIIdentifier(id))
+        try await dispose("StopPodSandbox", id)
     }
 
     public func removeSandbox(_ id: String) async throws(CRIError) {
-        let _: CRIIdentifier = try await call("RemovePodSandbox", CRIIdentifier(id))
+        try await dispose("RemovePodSandbox", id)
     }
 
     // MARK: Containers
@@ -72,7 +93,7 @@ extension CRIClient {
     }
 
     public func removeContainer(_ id: String) async throws(CRIError) {
-        let _: CRIIdentifier = try await call("RemoveContainer", CRIIdentifier(id))
+        try await dispose("RemoveContainer", id)
     }
 
     public func reopenLog(_ id: String) async throws(CRIError) {

@@ -9,6 +9,8 @@ public struct CRIError: Error, Sendable, CustomStringConvertible {
         case unavailable
         case notFound
         case timedOut
+        /// The runtime does not have this call.
+        case unimplemented
         case other
     }
 
@@ -19,6 +21,7 @@ public struct CRIError: Error, Sendable, CustomStringConvertible {
 /// A connection to a container runtime's Unix socket. Cancelling a task cancels its call.
 public struct CRIClient: Sendable {
     public let socketPath: String
+    public let metrics: CallMetrics = CallMetrics()
     private let channel: GRPCChannel
     private var retriesWhileUnavailable: Bool = false
 
@@ -49,11 +52,15 @@ public struct CRIClient: Sendable {
         _ method: String, _ request: any Message, service: String = "Runtime", seconds: Int64 = 120
     ) async throws(CRIError) -> Response {
         while true {
+            let start = MonotonicTime.now()
             do throws(CRIError) {
-                return try await exchange(
+                let response: Response = try await exchange(
                     "/runtime.v1.\(service)Service/\(method)", request, seconds: seconds
                 ) {}
+                metrics.record(method, since: start, hasFailed: false)
+                return response
             } catch {
+                metrics.record(method, since: start, hasFailed: true)
                 guard retriesWhileUnavailable, error.cause == .unavailable, !Task.isCancelled
                 else { throw error }
                 try? await Task.sleep(for: .milliseconds(250))
@@ -93,13 +100,22 @@ public struct CRIClient: Sendable {
     }
 
     private func failure(_ status: GRPCStatus) -> CRIError {
-        if status.code == .unavailable || status.message == "server is not initialized yet" {
+        // cri-dockerd passes on the words of Docker's client, without a code.
+        func says(_ phrases: String...) -> Bool {
+            status.code == .unknown && phrases.contains { status.message.contains($0) }
+        }
+        if says("No such container: ") {
+            return CRIError(cause: .notFound, description: status.message)
+        }
+        if status.code == .unavailable || status.message == "server is not initialized yet"
+            || says("Cannot connect to the Docker daemon", "error during connect: ")
+        {
             return CRIError(
                 cause: .unavailable,
                 description: "the container runtime is unavailable: \(status.message)")
         }
         let causes: [GRPCStatus.Code: CRIError.Cause] = [
-            .notFound: .notFound, .deadlineExceeded: .timedOut,
+            .notFound: .notFound, .deadlineExceeded: .timedOut, .unimplemented: .unimplemented,
         ]
         return CRIError(cause: causes[status.code] ?? .other, description: status.message)
     }

@@ -110,6 +110,9 @@ public struct Mount: Sendable, Hashable {
     /// The `mountPropagation` of the volume mount.
     public var propagation: String?
     public var isRecursivelyReadOnly: Bool = false
+    /// The id of an image that the runtime mounts instead of a host path, and the part of it.
+    public var image: String?
+    public var imageSubPath: String = ""
 
     package var components: [Substring] { containerPath.pathParts }
 

@@ -77,12 +77,14 @@ extension PodDirectory {
     package func remove(_ container: RuntimeContainer) {
         Files.remove(folder(container.name, container.attempt))
         let log: String = logPath(container: container.name, attempt: container.attempt)
+        withdrawLogLinks(prefix: "\(container.name)/\(container.attempt).log")
         Files.remove(log)
         for index in 1...LogFile.rotatedMax { Files.remove("\(log).\(index)") }
     }
 
     /// Discards the volumes in memory. Unmounting fails for all others.
     package func unmountVolumes() {
+        withdrawVolumes()
         for name in Files.list(volumes) {
             let path: String = volumes + "/" + name
             if unsafe martlet_unmount(path) == 0 { unsafe rmdir(path) }
@@ -91,6 +93,7 @@ extension PodDirectory {
 
     package func remove() {
         unmountVolumes()
+        withdrawLogs()
         Files.remove(path)
     }
 }

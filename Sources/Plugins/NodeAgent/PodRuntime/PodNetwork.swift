@@ -146,7 +146,7 @@ package struct PodNetwork: Sendable {
 
     private func contains(_ address: UInt32) -> Bool { address & ~hostMask == base }
 
-    private static func links(_ prefix: String) -> [String] {
+    static func links(_ prefix: String) -> [String] {
         var buffer = [CChar](repeating: 0, count: 65_536)
         guard unsafe martlet_net_list(prefix, &buffer, buffer.count) == 0 else { return [] }
         let bytes: Bytes = buffer.prefix { $0 != 0 }.map { UInt8(truncatingIfNeeded: $0) }

@@ -90,7 +90,9 @@ extension ProcessRuntime {
         if isIsolated {
             records.add("isolated", "1")
             records.add("hostname", String(container.hostname.prefix(63)))
-            for path in configuration.hiddenPaths { records.add("hide", path) }
+            // Other pods' logs and volumes, which a hostPath volume can still show.
+            let shared: [String] = ["/var/log/pods", "/var/lib/kubelet"]
+            for path in configuration.hiddenPaths + shared { records.add("hide", path) }
             if container.isRootReadOnly { records.add("read-only-root", "1") }
             // The shim follows no symbolic link in a source.
             let path: String = sandbox.directory.path

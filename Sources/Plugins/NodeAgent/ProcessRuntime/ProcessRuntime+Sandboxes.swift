@@ -11,7 +11,7 @@ extension ProcessRuntime {
         for id in Files.list(pods) {
             let directory = directory(id)
             guard let (saved, usesHostNetwork) = directory.load() else {
-                Files.remove(directory.path)
+                directory.remove()
                 continue
             }
             state.withLock {

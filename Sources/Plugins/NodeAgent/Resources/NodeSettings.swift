@@ -28,6 +28,11 @@ public struct NodeSettings: Sendable {
     public var podsMax: Int64 = 110
     public var reserved: ResourceAmounts = [:]
     public var manifestDirectory: String?
+    /// Of the HTTPS port. Nil is the default for this kind of node, and the port 0 is none.
+    public var port: Int?
+    public var address: String?
+    public var certificateFile: String?
+    public var keyFile: String?
 
     public init() {}
 
@@ -43,6 +48,9 @@ public struct NodeSettings: Sendable {
         }
         for signal in softThresholds.keys where softMilliseconds[signal] == nil {
             throw Problem(description: "eviction-soft-grace-period lacks \(signal.rawValue)")
+        }
+        guard (certificateFile == nil) == (keyFile == nil) else {
+            throw Problem(description: "tls-cert-file and tls-private-key-file need each other")
         }
         guard imageCollectionStart.percent ?? 0 <= imageCollectionEnd.percent ?? 0 else {
             throw Problem(description: "image-gc-low-threshold is above image-gc-high-threshold")
@@ -67,9 +75,13 @@ public struct NodeSettings: Sendable {
             housekeepingMilliseconds = max(100, try Self.milliseconds(value))
         case "max-pods": podsMax = try Self.number(value, 100_000)
         case "allowed-unsafe-sysctls": unsafeSysctls = value.split(separator: ",").map(String.init)
-        case "pod-manifest-path":
-            guard value.hasPrefix("/") else { throw Self.expected("an absolute path", value) }
-            manifestDirectory = value
+        case "pod-manifest-path": manifestDirectory = try Self.absolute(value)
+        case "tls-cert-file": certificateFile = try Self.absolute(value)
+        case "tls-private-key-file": keyFile = try Self.absolute(value)
+        case "port": port = Int(try Self.number(value, 65_535))
+        case "address":
+            guard IPAddress(value) != nil else { throw Self.expected("an IP address", value) }
+            address = value
         case "system-reserved", "kube-reserved":
             for entry in value.split(separator: ",") {
                 let (resource, text) = try Self.pair(entry, "=")
@@ -86,6 +98,11 @@ public struct NodeSettings: Sendable {
 
     private static func expected(_ form: String, _ text: String) -> Problem {
         Problem(description: "\"\(text)\" is not \(form)")
+    }
+
+    private static func absolute(_ path: String) throws -> String {
+        guard path.hasPrefix("/") else { throw expected("an absolute path", path) }
+        return path
     }
 
     private static func pair(_ text: Substring, _ mark: Character) throws -> (String, String) {

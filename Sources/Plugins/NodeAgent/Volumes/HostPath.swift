@@ -9,17 +9,20 @@ struct HostPath {
     /// Without symbolic links. Its last components may not exist yet.
     let resolved: String
 
-    /// Throws if the path leads into one of the hidden directories, or contains one.
-    init(_ path: String, hiding hidden: [String]) throws(RuntimeError) {
+    /// Throws if the path leads into one of the hidden directories, or contains one, unless an
+    /// alias has led it into a folder of the node.
+    init(_ path: String, hiding hidden: [String], aliases: [HostPathAlias]) throws(RuntimeError) {
         guard path.startsAtRoot, !path.pathParts.contains("..") else {
             throw RuntimeError("FailedMount", "hostPath \(path) must be absolute, without '..'")
         }
         var real = "/"
-        for name in path.pathParts where name != "." {
+        let alias: HostPathAlias? = aliases.first { $0.translate(path) != nil }
+        for name in (alias?.translate(path) ?? path).pathParts where name != "." {
             let next: String = (real == "/" ? "/" : real + "/") + name
             real = Files.resolved(next) ?? next
         }
-        for folder in hidden
+        let own: String? = alias.flatMap { Files.resolved($0.folder) }
+        for folder in own.map({ VolumeDirectory.isBelow(real, $0) }) == true ? [] : hidden
         where VolumeDirectory.isBelow(real, folder) || VolumeDirectory.isBelow(folder, real) {
             throw RuntimeError(
                 "FailedMount", "hostPath \(path) would show the cluster's data directory")

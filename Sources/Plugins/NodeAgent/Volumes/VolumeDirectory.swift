@@ -16,8 +16,13 @@ package struct VolumeDirectory: Sendable {
     let isolation: RuntimeHost.Isolation
     /// What no hostPath may reach.
     package let hiddenPaths: [String]
+    let aliases: [HostPathAlias]
 
-    package init(root: String, isolation: RuntimeHost.Isolation, hiddenPaths: [String]) {
+    package init(
+        root: String, isolation: RuntimeHost.Isolation, hiddenPaths: [String],
+        aliases: [HostPathAlias] = []
+    ) {
+        self.aliases = aliases
         self.root = root
         self.isolation = isolation
         self.hiddenPaths = hiddenPaths
@@ -36,7 +41,7 @@ package struct VolumeDirectory: Sendable {
         let own: String = root + "/" + name
         do throws(RuntimeError) {
             if let host = volume.path("hostPath", "path")?.stringValue {
-                return try HostPath(host, hiding: hiddenPaths).resolved
+                return try HostPath(host, hiding: hiddenPaths, aliases: aliases).resolved
             }
             guard let target = Files.linkTarget(own) else { return Files.resolved(own) ?? own }
             // A claim's link was made with a resolved path.
@@ -137,7 +142,7 @@ package struct VolumeDirectory: Sendable {
 
     @discardableResult
     private func check(_ path: String, type: String) throws -> String {
-        let place = try HostPath(path, hiding: hiddenPaths)
+        let place = try HostPath(path, hiding: hiddenPaths, aliases: aliases)
         try place.prepare(type: type, createsByDefault: isolation == .containers)
         return place.resolved
     }

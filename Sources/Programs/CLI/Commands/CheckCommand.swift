@@ -3,13 +3,30 @@ import Server
 import Supervisor
 
 /// `martlet check`
-struct CheckCommand: ParsableCommand {
+struct CheckCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "check", abstract: "Report what this host lacks to be a server or an agent.",
         discussion: "Exits with 1 if something required is missing.")
 
-    func run() throws {
-        let checks: [HostCheck] = HostCheck.all()
+    @Option(
+        help: ArgumentHelp(
+            "Check this runtime, such as Docker or CRI-O, instead of containerd: unix:///PATH.",
+            valueName: "url"))
+    var containerRuntimeEndpoint: String?
+
+    private var socket: String? {
+        containerRuntimeEndpoint.map { String($0.trimmingPrefix("unix://")) }
+    }
+
+    func validate() throws {
+        if let socket, !socket.hasPrefix("/") {
+            throw ValidationError("--container-runtime-endpoint is unix:///PATH, not \(socket)")
+        }
+    }
+
+    func run() async throws {
+        var checks: [HostCheck] = HostCheck.all(needsContainerd: socket == nil)
+        if let socket { checks += await HostCheck.runtime(at: socket) }
         for check in checks {
             let verdict: String = check.isRequired ? "MISSING" : "note   "
             say(check.problem.map { "\(verdict) \(check.name): \($0)" } ?? "ok      \(check.name)")

@@ -48,6 +48,7 @@ struct JoinFlags: ParsableArguments {
             "--node-taint": nodeTaint.first, "--cni-conf-dir": cniConfDir,
             "--cni-bin-dir": cniBinDir, "--runtime": runtime.runtime,
             "--container-runtime-endpoint": runtime.containerRuntimeEndpoint,
+            "--write-cni-config": runtime.writeCniConfig,
             "--registry-mirror": runtime.registryMirror.first,
         ]
         return flags.first { $0.value != nil }?.key
@@ -154,6 +155,9 @@ struct ServerJoinFlags: ParsableArguments {
         }
         if restore.restore != nil, !clusterInit {
             throw ValidationError("--restore needs --cluster-init")
+        }
+        if podNetwork == .cni, host.runtime.writeCniConfig != nil {
+            throw ValidationError("--write-cni-config does not go with --pod-network cni")
         }
         if let storePort, storePort == 0 || storePort == .max {
             throw ValidationError("--store-port is 1 to 65534, not \(storePort)")

@@ -17,6 +17,12 @@ struct RuntimeFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
+            "With --runtime cri: keep the pods' CNI configuration in the runtime's directory for "
+                + "it, usually /etc/cni/net.d.", valueName: "dir"))
+    var writeCniConfig: String?
+
+    @Option(
+        help: ArgumentHelp(
             "Pull the images of HOST from URL instead. Repeatable; tried in order.",
             valueName: "host=url"))
     var registryMirror: [String] = []
@@ -39,6 +45,7 @@ struct RuntimeFlags: ParsableArguments {
         var request = RuntimeSettings.Request()
         request.kind = runtime.flatMap { RuntimeSettings.Kind(rawValue: $0) }
         request.socketPath = containerRuntimeEndpoint.map { String($0.trimmingPrefix("unix://")) }
+        request.cniFolder = writeCniConfig.map { DataDirectory($0).path }
         request.mirrors = registryMirror.compactMap { RegistryMirror($0) }
         return request
     }

@@ -15,6 +15,7 @@ package struct RuntimeSettings: Sendable, Hashable {
     package struct Request: Sendable {
         package var kind: Kind?
         package var socketPath: String?
+        package var cniFolder: String?
         package var mirrors: [RegistryMirror] = []
 
         package init() {}
@@ -24,6 +25,8 @@ package struct RuntimeSettings: Sendable, Hashable {
 
     package var kind: Kind = .process
     package var socketPath: String = ""
+    /// Where the agent keeps a CNI configuration for the runtime at that socket.
+    package var cniFolder: String?
     package var mirrors: [RegistryMirror] = []
 
     /// The settings for a run of `martlet up`, checked against this host.
@@ -33,6 +36,7 @@ package struct RuntimeSettings: Sendable, Hashable {
         let stored: RuntimeSettings = try read(directory)
         var settings: RuntimeSettings = request.kind.map { RuntimeSettings(kind: $0) } ?? stored
         if let path = request.socketPath { settings.socketPath = path }
+        if let folder = request.cniFolder { settings.cniFolder = folder }
         if !request.mirrors.isEmpty { settings.mirrors = request.mirrors }
         try settings.check()
         if settings.kind != stored.kind, hasRunningPods(directory) {
@@ -46,6 +50,9 @@ package struct RuntimeSettings: Sendable, Hashable {
     private func check() throws(CommandError) {
         guard mirrors.isEmpty || kind == .containerd else {
             throw CommandError("--registry-mirror needs --runtime containerd")
+        }
+        guard cniFolder == nil || kind == .cri else {
+            throw CommandError("--write-cni-config needs --runtime cri")
         }
         guard socketPath.isEmpty == (kind != .cri) else {
             throw CommandError("--runtime cri and --container-runtime-endpoint need each other")
@@ -89,16 +96,18 @@ package struct RuntimeSettings: Sendable, Hashable {
             mirrors.count == listed.count
         else { throw CommandError("\(path): bad runtime or mirrors") }
         return RuntimeSettings(
-            kind: kind, socketPath: json["socket"]?.stringValue ?? "", mirrors: mirrors)
+            kind: kind, socketPath: json["socket"]?.stringValue ?? "",
+            cniFolder: json["cniFolder"]?.stringValue, mirrors: mirrors)
     }
 
     package func write(to directory: DataDirectory) throws(CommandError) {
         guard try Self.read(directory) != self else { return }
-        let json: JSON = [
+        var json: JSON = [
             "format": .integer(Self.formatVersion), "runtime": .string(kind.rawValue),
             "socket": .string(socketPath),
             "mirrors": .array(mirrors.map { .string($0.description) }),
         ]
+        json["cniFolder"] = cniFolder.map(JSON.string)
         try Files.save(directory.path + "/runtime.json", json.bytes() + [0x0a], mode: 0o600)
     }
 }

@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 package import ClusterDNS
 import Controllers
 import Glibc
@@ -9,10 +9,15 @@ package import Supervisor
 
 /// Chooses ranges that neither the host nor another cluster on it uses.
 package struct RangeSelection {
-    private let routes: [HostInterface.Route] = HostInterface.routes()
+    private let routes: [HostInterface.Route]
     private let nameservers: [DNSUpstream] = DNSUpstream.ofHost()
 
-    package init() {}
+    /// `ownRanges` are routed by bridges that a runtime's CNI plugins made for this cluster.
+    package init(ignoring ownRanges: [IPNetwork] = []) {
+        routes = HostInterface.routes().filter {
+            $0.belongsToCluster || !ownRanges.contains($0.destination)
+        }
+    }
 
     /// The settings for this run. The ranges stay reserved until the process ends.
     package func settings(

@@ -1,5 +1,6 @@
 import Basics
 package import HostState
+import Resources
 import Supervisor
 
 extension KubernetesOptions {
@@ -14,6 +15,9 @@ extension KubernetesOptions {
 }
 
 extension NetworkSettings {
+    /// The port of a joined host's agent. Nodes of `martlet up` leave it to a real kubelet.
+    package static let kubeletPort: Int = 10_250
+
     /// The ports of Martlet's processes on this host, whether or not they are running.
     package func servedPorts(
         _ layout: ClusterLayout, _ joined: HostSettings?, _ options: KubernetesOptions
@@ -40,6 +44,9 @@ extension NetworkSettings {
         add([options.schedulerMetricsPort, options.proxyMetricsPort], at: loopback)
         if options.isEnabled(.proxy) {
             add([options.network.healthPort], at: joined == nil ? loopback : nil)
+        }
+        if joined != nil, let node = try? NodeSettings(arguments: options.kubeletArguments) {
+            add([node.port ?? Self.kubeletPort], at: node.address.flatMap { IPAddress($0) })
         }
         let relay: Int? =
             joined == nil ? layout.replicas.first?.apiPort : Int(HostSettings.relayPort)

@@ -10,7 +10,7 @@ package struct HostCheck {
     package let problem: String?
     package var isRequired: Bool = true
 
-    package static func all() -> [HostCheck] {
+    package static func all(needsContainerd: Bool = true) -> [HostCheck] {
         let isRoot: Bool = NetworkSettings.isPrivileged
         var checks: [HostCheck] = [
             HostCheck(name: "root", problem: isRoot ? nil : "run as root, which checks more")
@@ -24,7 +24,10 @@ package struct HostCheck {
         }
         checks += ["cpu", "memory", "pids"].map(cgroup)
         guard isRoot else { return checks }
-        checks.append(HostCheck(name: "containerd", problem: Containerd.obstacle()))
+        if needsContainerd {
+            checks.append(HostCheck(name: "containerd", problem: Containerd.obstacle()))
+            checks += installedRuntimes()
+        }
         checks += [
             kernel("bridge and veth", "ip link add br0 type bridge && ip link add type veth"),
             kernel("VXLAN", "ip link add vx0 type vxlan id 1 dstport 8472"),
@@ -40,7 +43,7 @@ package struct HostCheck {
         checks.append(
             HostCheck(name: "forwarding", problem: drops ? advice : nil, isRequired: false))
         return checks
-            + [80, 443, 2379, 2380, 6443].map {
+            + [80, 443, 2379, 2380, 6443, 10_250].map {
                 HostCheck(
                     name: "port \($0)", problem: whyPortIsTaken($0, of: "0.0.0.0"),
                     isRequired: false)

@@ -35,6 +35,10 @@ package struct HostReset {
         if NetworkSettings.hasHostAddress, !layout.isStoreOnly { try await removeNetwork() }
         say("removed containers, mounts, links and rules")
         guard deletingData else { return say("kept \(directory.path); --delete-data deletes it") }
+        // A joined host keeps its pods' logs outside the directory.
+        for pods in layout.nodes.map({ directory.nodePath($0) + "/pods" }) {
+            for uid in Files.list(pods) { PodDirectory(path: pods + "/" + uid).remove() }
+        }
         // This does not follow links or descend into mounts.
         for name in Files.list(directory.path) {
             Files.remove("\(directory.path)/\(name)")

@@ -22,14 +22,16 @@ extension NetworkProcess {
     private func topology(_ settings: NetworkSettings) -> HostTopology {
         var topology: HostTopology = settings.topology(layout)
         topology.servedPorts = settings.servedPorts(layout, joined, kubernetes)
+        topology.hasForeignPodInterfaces =
+            joined?.podNetwork == .cni
+            || (try? RuntimeSettings.read(directory)).map { $0.kind == .cri && $0.cniFolder == nil }
+                == true
         guard let joined, let range = joined.identity.podCIDR else { return topology }
         let address: IPAddress = joined.identity.address
         topology.nodes = [.init(name: joined.identity.name, address: address, podRange: range)]
         topology.externalAddress = nil
         topology.sourceAddress = address
         topology.apiRelay = AddressPort(settings.hostAddress, HostSettings.relayPort)
-        topology.hasForeignPodInterfaces =
-            joined.podNetwork == .cni || (try? RuntimeSettings.read(directory))?.kind == .cri
         return topology
     }
 

@@ -256,6 +256,40 @@ public nonisolated enum CRIContainerState: SwiftProtobuf.Enum, Swift.CaseIterabl
 
 }
 
+public nonisolated enum CRICgroupDriver: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+  case systemd // = 0
+  case cgroupfs // = 1
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .systemd
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .systemd
+    case 1: self = .cgroupfs
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .systemd: return 0
+    case .cgroupfs: return 1
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [CRICgroupDriver] = [
+    .systemd,
+    .cgroupfs,
+  ]
+
+}
+
 /// Stands for every message that is empty, or of which only a string in field 1 is used.
 public nonisolated struct CRIIdentifier: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -448,9 +482,22 @@ public nonisolated struct CRIMount: Sendable {
 
   public var recursiveReadOnly: Bool = false
 
+  public var image: CRIImageSpec {
+    get {_image ?? CRIImageSpec()}
+    set {_image = newValue}
+  }
+  /// Returns true if `image` has been explicitly set.
+  public var hasImage: Bool {self._image != nil}
+  /// Clears the value of `image`. Subsequent reads from it will return its default value.
+  public mutating func clearImage() {self._image = nil}
+
+  public var imageSubPath: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _image: CRIImageSpec? = nil
 }
 
 public nonisolated struct CRIIDMapping: Sendable {
@@ -1734,6 +1781,39 @@ public nonisolated struct CRIUpdateRuntimeConfigRequest: Sendable {
   fileprivate var _runtimeConfig: CRIRuntimeConfig? = nil
 }
 
+public nonisolated struct CRILinuxRuntimeConfiguration: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var cgroupDriver: CRICgroupDriver = .systemd
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct CRIRuntimeConfigResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var linux: CRILinuxRuntimeConfiguration {
+    get {_linux ?? CRILinuxRuntimeConfiguration()}
+    set {_linux = newValue}
+  }
+  /// Returns true if `linux` has been explicitly set.
+  public var hasLinux: Bool {self._linux != nil}
+  /// Clears the value of `linux`. Subsequent reads from it will return its default value.
+  public mutating func clearLinux() {self._linux = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _linux: CRILinuxRuntimeConfiguration? = nil
+}
+
 public nonisolated struct CRIExecRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1802,6 +1882,10 @@ nonisolated extension CRIPodSandboxState: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension CRIContainerState: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CONTAINER_CREATED\0\u{1}CONTAINER_RUNNING\0\u{1}CONTAINER_EXITED\0\u{1}CONTAINER_UNKNOWN\0")
+}
+
+nonisolated extension CRICgroupDriver: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0SYSTEMD\0\u{1}CGROUPFS\0")
 }
 
 nonisolated extension CRIIdentifier: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
@@ -2179,7 +2263,7 @@ nonisolated extension CRIPortMapping: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension CRIMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Mount"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}container_path\0\u{3}host_path\0\u{1}readonly\0\u{2}\u{2}propagation\0\u{3}uid_mappings\0\u{3}gid_mappings\0\u{3}recursive_read_only\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}container_path\0\u{3}host_path\0\u{1}readonly\0\u{2}\u{2}propagation\0\u{3}uid_mappings\0\u{3}gid_mappings\0\u{3}recursive_read_only\0\u{1}image\0\u{3}image_sub_path\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2194,12 +2278,18 @@ nonisolated extension CRIMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.uidMappings) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.gidMappings) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.recursiveReadOnly) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._image) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.imageSubPath) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.containerPath.isEmpty {
       try visitor.visitSingularStringField(value: self.containerPath, fieldNumber: 1)
     }
@@ -2221,6 +2311,12 @@ nonisolated extension CRIMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if self.recursiveReadOnly != false {
       try visitor.visitSingularBoolField(value: self.recursiveReadOnly, fieldNumber: 8)
     }
+    try { if let v = self._image {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
+    if !self.imageSubPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.imageSubPath, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2232,6 +2328,8 @@ nonisolated extension CRIMount: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs.uidMappings != rhs.uidMappings {return false}
     if lhs.gidMappings != rhs.gidMappings {return false}
     if lhs.recursiveReadOnly != rhs.recursiveReadOnly {return false}
+    if lhs._image != rhs._image {return false}
+    if lhs.imageSubPath != rhs.imageSubPath {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4542,6 +4640,70 @@ nonisolated extension CRIUpdateRuntimeConfigRequest: SwiftProtobuf.Message, Swif
 
   public static func ==(lhs: CRIUpdateRuntimeConfigRequest, rhs: CRIUpdateRuntimeConfigRequest) -> Bool {
     if lhs._runtimeConfig != rhs._runtimeConfig {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRILinuxRuntimeConfiguration: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LinuxRuntimeConfiguration"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cgroup_driver\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.cgroupDriver) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.cgroupDriver != .systemd {
+      try visitor.visitSingularEnumField(value: self.cgroupDriver, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRILinuxRuntimeConfiguration, rhs: CRILinuxRuntimeConfiguration) -> Bool {
+    if lhs.cgroupDriver != rhs.cgroupDriver {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRIRuntimeConfigResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RuntimeConfigResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}linux\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._linux) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._linux {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRIRuntimeConfigResponse, rhs: CRIRuntimeConfigResponse) -> Bool {
+    if lhs._linux != rhs._linux {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

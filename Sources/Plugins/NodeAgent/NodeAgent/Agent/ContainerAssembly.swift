@@ -19,6 +19,8 @@ struct ContainerAssembly {
     /// Where subPaths are mounted until the container has started.
     let pins: String
     let features: RuntimeFeatures
+    /// The ids of the images that the runtime mounts, by the volume's name.
+    var runtimeImages: [String: String] = [:]
 
     private static let tokenPath: String = "/var/run/secrets/kubernetes.io/serviceaccount"
 
@@ -104,7 +106,7 @@ struct ContainerAssembly {
             if let expression = mount["subPathExpr"]?.stringValue {
                 part = try expandedSubPath(expression, environment)
             }
-            if !part.isEmpty {
+            if !part.isEmpty, runtimeImages[name] == nil {
                 do throws(RuntimeError) {
                     source = try subPath(part, in: source, pin: "\(pins)/\(mounts.count)")
                 } catch {
@@ -133,6 +135,13 @@ struct ContainerAssembly {
             var result = Mount(hostPath: source, containerPath: target, isReadOnly: isReadOnly)
             result.propagation = CoreV1.VolumeMount(mount).mountPropagation
             result.isRecursivelyReadOnly = features.isRecursivelyReadOnly(CoreV1.VolumeMount(mount))
+            if let id = runtimeImages[name] {
+                guard !part.startsAtRoot, !part.pathParts.contains("..") else {
+                    throw RuntimeError(
+                        "CreateContainerConfigError", "subPath must be relative, without '..'")
+                }
+                (result.image, result.imageSubPath) = (id, part)
+            }
             mounts.append(result)
             if VolumeFiles.isAPIData(volume) { generated.append(result) }
         }

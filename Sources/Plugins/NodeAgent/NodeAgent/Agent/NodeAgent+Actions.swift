@@ -55,6 +55,9 @@ extension NodeAgent {
                     ProbeRunner.expanded(probe.check, container),
                     timeoutSeconds: probe.timeoutSeconds, container: container,
                     id: id, podIP: podIP)
+                let result: String = outcome.succeeded ? "successful" : "failed"
+                self.metrics.probed(
+                    name, of: object, kind, result: outcome.isError ? "unknown" : result)
                 self.report(uid) { lifecycle, now, _ in
                     if outcome.isError {
                         return lifecycle.probeErrored(
@@ -91,7 +94,7 @@ extension NodeAgent {
     func volumeDirectory(_ uid: String) -> VolumeDirectory {
         VolumeDirectory(
             root: runtime.volumeDirectory(sandbox: uid), isolation: runtime.host.isolation,
-            hiddenPaths: runtime.host.hiddenPaths)
+            hiddenPaths: runtime.host.hiddenPaths, aliases: hostPathAliases)
     }
 
     /// Reads what the pod's volumes need, or with `container` what its environment needs.
@@ -133,6 +136,8 @@ extension NodeAgent {
     private func prepareVolumes(_ entry: PodEntry) async {
         let (object, podIP) = (entry.sized, entry.lifecycle.podIP)
         let isRefresh: Bool = entry.lifecycle.isRefreshingVolumes
+        let begin = MonotonicTime.now()
+        if !isRefresh { await publishLogs(of: object) }
         var failure: String?
         do throws(RuntimeError) {
             let facts = podFacts(object, entry.lifecycle)
@@ -154,6 +159,11 @@ extension NodeAgent {
             }
         } catch {
             failure = error.message
+        }
+        if !isRefresh {
+            if failure == nil { await publishVolumes(of: object) }
+            (failure == nil ? metrics.volumeSetup : metrics.failedVolumeSetup)
+                .observe(from: begin, to: .now())
         }
         report(object.uid) { [failure] lifecycle, now, _ in
             lifecycle.volumesPrepared(failure: failure, now: now)
@@ -200,10 +210,13 @@ extension NodeAgent {
     }
 
     private func runSandbox(_ object: Object) async {
+        let begin = MonotonicTime.now()
+        defer { metrics.sandboxStart.observe(from: begin, to: .now()) }
         do throws(RuntimeError) {
             try checkHostPorts(of: object)
             var sandbox: SandboxConfiguration = try await guarded(object) {
                 Files.remove(self.runtime.host.pod(object.uid).resolver)
+                self.makeLogFolder(of: object)
                 return self.sandbox(object)
             }
             if runtime.images != nil, let name = CoreV1.Pod(object).spec.runtimeClassName,
@@ -238,7 +251,10 @@ extension NodeAgent {
         spec.json["resources"] = entry.lifecycle.actuated.containers[name]
         let started: RuntimeContainer
         do {
+            let begin = MonotonicTime.now()
+            defer { metrics.containerStart.observe(from: begin, to: .now()) }
             started = try await launch(spec, attempt: attempt, entry)
+            metrics.started(name, of: entry.object)
         } catch {
             return report(uid) { lifecycle, now, wall in
                 lifecycle.containerFailed(name, error, now: now, wall: wall)
@@ -279,10 +295,14 @@ extension NodeAgent {
         let configuration: ContainerConfiguration = try await guarded(object) {
             VolumeTree.unpinAll(in: pins)
             try self.writeNameFiles(object, podIP: lifecycle.podIP, ipv6: lifecycle.podIPv6)
-            let assembly = ContainerAssembly(
+            self.makeLogFolder(of: object)
+            var assembly = ContainerAssembly(
                 facts: self.podFacts(object, lifecycle), sources: sources,
                 volumes: self.volumeDirectory(object.uid), sandbox: self.sandbox(object),
                 image: image, pins: pins, features: self.runtime.features)
+            if self.runtime.features.mountsImages {
+                assembly.runtimeImages = self.runtime.host.pod(object.uid).mountedImages
+            }
             return try assembly.configuration(container.json, attempt: attempt)
         }
         // The current attempt and the one before keep their logs.
@@ -291,6 +311,9 @@ extension NodeAgent {
             await runtime.removeContainer(old.id)
         }
         let id = try await runtime.createContainer(sandbox: object.uid, configuration)
+        try await runtime.host.blocking {
+            self.linkLog(of: object, container.name, attempt: attempt, id: id)
+        }
         return try await runtime.startContainer(id)
     }
 

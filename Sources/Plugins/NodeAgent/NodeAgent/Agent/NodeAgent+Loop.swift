@@ -188,6 +188,7 @@ extension NodeAgent {
             )
         }
         state.pods[uid] = entry
+        metrics.admitted(uid, isNew: isNew)
         if rejection == nil, !entry.isStatic { lastKnown.track(uid) }
         sandboxOfPod.withLock { $0["\(object.namespace)/\(object.name)"] = uid }
         apply(uid, &state, &group) { lifecycle, now, _ in lifecycle.advance(now: now) }
@@ -263,6 +264,7 @@ extension NodeAgent {
         guard let entry = state.pods.removeValue(forKey: uid) else { return }
         entry.timer?.task.cancel()
         tokens.forget(pod: uid)
+        metrics.forget(uid)
         releasedPods.update { _ = $0.remove(uid) }
         if entry.isStatic { mirrors.show(nil, at: entry.object.key) }
         knownPods.withLock { $0[uid] = nil }

@@ -20,6 +20,10 @@ public final class NodeAgent: Sendable {
         /// The folder that holds `pods`, `plugins`, `plugins_registry`, `device-plugins` and
         /// `pod-resources`. A hostPath at or under /var/lib/kubelet resolves into it.
         public var kubeletRoot: String
+        /// The folder that holds `pods` and `containers`. Nil puts it in the node's directory.
+        public var logRoot: String?
+        /// Nil serves no HTTPS port.
+        public var port: KubeletPort?
         /// What hostPath volumes must not show.
         public var hiddenPaths: [String]
         /// More labels for the Node object.
@@ -66,6 +70,9 @@ public final class NodeAgent: Sendable {
     let addresses: PodAddresses
     let nodeState: Watched<NodeReporter.State> = Watched(NodeReporter.State())
     let sampler: UsageSampler
+    let metrics = AgentMetrics()
+    /// The uids of the pods that mount the kubelet's `pods` folder.
+    let volumeReaders: Locked<Set<String>> = Locked([])
     let lastKnown: LastKnown
     /// The loop's pods by uid, for monitoring and housekeeping.
     let knownPods: Locked<[String: Object]> = Locked([:])
@@ -113,6 +120,8 @@ public final class NodeAgent: Sendable {
             isServerAway: lastKnown.isServerAway)
         await withTaskCancellationHandler {
             await withDiscardingTaskGroup { group in
+                makeKubeletFolders()
+                group.addTask { await self.keepPort() }
                 group.addTask { await reporter.run() }
                 var manifests = ManifestDirectory(
                     path: manifestPath, nodeName: configuration.nodeName)

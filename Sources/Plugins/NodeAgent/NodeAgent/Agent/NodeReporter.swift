@@ -17,6 +17,8 @@ struct NodeReporter: Sendable {
         var object: Object?
         /// The pressure conditions that are true.
         var pressures: Set<String> = []
+        /// 0 while it is not served; nil until the first attempt.
+        var kubeletPort: Int?
     }
 
     static let leaseSeconds: Int64 = 40
@@ -37,6 +39,7 @@ struct NodeReporter: Sendable {
 
     func run() async {
         var lastStatus: MonotonicTime?
+        await state.wait(milliseconds: 2_000) { $0.kubeletPort != nil }
         while !Task.isCancelled {
             let now = MonotonicTime.now()
             var isStale = true
@@ -44,11 +47,16 @@ struct NodeReporter: Sendable {
                 isStale = now.milliseconds(since: lastStatus) >= Self.statusMilliseconds
             }
             let pressures: Set<String> = state.value.pressures
+            let port: Int? = state.value.kubeletPort
+            let hasProblem: Bool = runtime.problem != nil
             let isReported = await report(isStale: isStale)
             if isReported, isStale { lastStatus = now }
             let isRenewed = await renew()
-            let pause = isReported && isRenewed ? Self.renewMilliseconds : 500
-            await state.wait(milliseconds: pause) { $0.pressures != pressures }
+            let calm: UInt64 = hasProblem ? 2_000 : Self.renewMilliseconds
+            let pause: UInt64 = isReported && isRenewed ? calm : 500
+            await state.wait(milliseconds: pause) {
+                $0.pressures != pressures || $0.kubeletPort != port
+            }
         }
     }
 
@@ -107,8 +115,12 @@ struct NodeReporter: Sendable {
         func conditions(_ status: CoreV1.NodeStatus) -> Set<[String]> {
             Set(status.conditions.map { [$0.type, $0.status] })
         }
+        func port(_ status: JSON) -> Int64 {
+            status.path("daemonEndpoints", "kubeletEndpoint", "Port")?.intValue ?? 0
+        }
         return conditions(stored) == conditions(wanted)
             && amounts(stored.allocatable) == amounts(wanted.allocatable)
+            && port(stored.json) == port(wanted.json)
             && stored.runtimeHandlers.map(\.json) == wanted.runtimeHandlers.map(\.json)
     }
 
@@ -175,6 +187,8 @@ struct NodeReporter: Sendable {
         }
         let hostName: JSON = ["type": "Hostname", "address": .string(nodeName)]
         status["addresses"] = .array(addresses + [hostName])
+        let port: JSON = .integer(Int64(state.value.kubeletPort ?? 0))
+        status["daemonEndpoints"] = ["kubeletEndpoint": ["Port": port]]
         status["nodeInfo"] = [
             "machineID": .string(facts.machineID), "systemUUID": .string(facts.systemUUID),
             "bootID": .string(facts.bootID), "kernelVersion": .string(facts.kernel),

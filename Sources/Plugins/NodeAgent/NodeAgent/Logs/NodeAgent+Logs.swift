@@ -10,10 +10,12 @@ import PodRuntime
 extension NodeAgent {
     /// Answers `GET /containerLogs/NAMESPACE/POD/CONTAINER` from the API server over the tunnel.
     public var logHandler: any HTTPHandler {
-        AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
-            if await self.serveMonitoring(request.head, writer) { return }
-            await self.serveLog(request.head, writer)
-        }
+        AsyncHTTPHandler(bodyBytesMax: 0) { await self.serve($0.head, $1) }
+    }
+
+    /// Serves the read-only paths to a caller that has been authorized.
+    func serve(_ head: HTTPRequestHead, _ writer: HTTPResponseWriter) async {
+        if await !serveMonitoring(head, writer) { await serveLog(head, writer) }
     }
 
     private func serveLog(_ head: HTTPRequestHead, _ writer: HTTPResponseWriter) async {
@@ -92,8 +94,7 @@ extension NodeAgent {
         let follower = options.isFollowing && !options.isPrevious ? LogFollower() : nil
         defer { follower?.stop() }
         if let follower {
-            let directory = String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
-            _ = await follower.watch(directory, group: runtime.host.group)
+            _ = await follower.watch(Files.folder(of: file.path), group: runtime.host.group)
             writer.onCancel { follower.mailbox.post(.cancelled) }
         }
         var formatter = LogFormatter(options)

@@ -60,13 +60,27 @@ extension NodeAgent {
 
     private func monitoringText(_ path: String) async throws -> String? {
         switch path {
+        case "healthz/ping": return "ok"
         case "healthz":
             if let problem = runtime.problem { throw RuntimeError("RuntimeNotReady", problem) }
             return "ok"
         case "metrics/resource": return try await sampler.sample(currentPods).resourceMetrics
         case "metrics/cadvisor":
             return try await sampler.withDisks(sampler.sample(currentPods)).cadvisorMetrics
-        case "metrics": return try await sampler.withDisks(sampler.sample(currentPods)).agentMetrics
+        case "metrics/probes": return metrics.probeText
+        case "metrics/slis":
+            var text = MetricsText()
+            text.sample(
+                "kubernetes_healthcheck", .gauge, "1 if the check passes.",
+                labels: "name=\"runtime\",type=\"healthz\"",
+                value: runtime.problem == nil ? "1" : "0")
+            return text.text
+        case "metrics":
+            let usage: NodeUsage = try await sampler.withDisks(sampler.sample(currentPods))
+            let sources: [(any MetricSource)?] = [
+                metrics, ProcessMetrics(), runtime as? any MetricSource,
+            ]
+            return usage.agentMetrics + MetricsText(of: sources.compactMap { $0 }).text
         default: return nil
         }
     }

@@ -6,7 +6,7 @@ import PodRuntime
 import Views
 
 extension NodeAgent {
-    /// Pulls and mounts a pod's `image` volumes. CRI can do that only from containerd 2.1 on.
+    /// Pulls a pod's `image` volumes, and mounts them unless the runtime does.
     func mountImages(of pod: Object, isObsolete: Watched<Bool>) async throws(RuntimeError) {
         guard let images = runtime.images else { return }
         let directory: PodDirectory = runtime.host.pod(pod.uid)
@@ -14,7 +14,11 @@ extension NodeAgent {
             let target: String = directory.volumes + "/" + volume.name
             let record: String = directory.imageRecords + "/" + volume.name
             // After a reboot the record is there, but the directory is empty.
-            if Files.readText(record)?.isEmpty == false, !Files.list(target).isEmpty { continue }
+            let isByRuntime: Bool = runtime.features.mountsImages
+            if Files.readText(record)?.isEmpty == false, isByRuntime || !Files.list(target).isEmpty
+            {
+                continue
+            }
             var source = CoreV1.Container()
             source.image = volume.image.reference
             source.imagePullPolicy = volume.image.pullPolicy
@@ -22,12 +26,12 @@ extension NodeAgent {
                 continue
             }
             do {
-                if Files.exists(record) { try? await images.unmount(target) }
+                if Files.exists(record), !isByRuntime { try? await images.unmount(target) }
                 try directory.make()
                 try Files.makeDirectories(target)
                 try Files.makeDirectories(directory.imageRecords)
                 try Files.write([], to: record)
-                try await images.mount(image.id, at: target)
+                if !isByRuntime { try await images.mount(image.id, at: target) }
                 try Files.write(Bytes(image.id.utf8), to: record)
             } catch {
                 throw RuntimeError("FailedMount", "image volume \"\(volume.name)\": \(error)")

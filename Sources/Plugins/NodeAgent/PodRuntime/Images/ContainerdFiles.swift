@@ -40,7 +40,8 @@ package struct ContainerdFiles: Sendable {
         try Files.makeDirectories(run + "/cni")
         // Root in a user namespace has to reach its container's root file system below these.
         for folder in ["/run/martlet", run] { Files.setMode(folder, 0o711) }
-        try Files.replace(run + "/cni/10-martlet.conflist", with: cni(network).bytes())
+        let cni: JSON = network.cniConfiguration(addressFolder: run + "/addresses")
+        try Files.replace(run + "/cni/10-martlet.conflist", with: cni.bytes())
         let folders = network.node.cni ?? (configuration: run + "/cni", plugins: plugins)
         let text: String = toml(plugins: folders.plugins, networks: folders.configuration)
         try Files.replace(config, with: Bytes(text.utf8))
@@ -55,26 +56,6 @@ package struct ContainerdFiles: Sendable {
         }
         Files.remove(socketLink)
         try Files.symbolicLink(socketLink, to: socket)
-    }
-
-    private func cni(_ network: PodNetwork) -> JSON {
-        var ipam: JSON = [
-            "type": "host-local", "subnet": .string(network.range.description),
-            "dataDir": .string(run + "/addresses"),
-        ]
-        if let second = network.ipv6Range {
-            ipam["subnet"] = nil
-            ipam["ranges"] = .array([network.range, second].map { [["subnet": .string("\($0)")]] })
-        }
-        var bridge: JSON = [
-            "type": "bridge", "bridge": .string(network.bridge), "isDefaultGateway": true,
-            "hairpinMode": true, "ipMasq": false, "ipam": ipam,
-        ]
-        bridge["mtu"] = network.node.mtu.map(JSON.integer)
-        let ports: JSON = ["type": "portmap", "capabilities": ["portMappings": true]]
-        return [
-            "cniVersion": "0.4.0", "name": .string(network.bridge), "plugins": [bridge, ports],
-        ]
     }
 
     /// A JSON string is also a TOML string.

@@ -1,7 +1,8 @@
 public import AgentCore
 public import Basics
+import Documents
 
-/// One record of a CRI log: `TIME stdout|stderr F|P TEXT`.
+/// One record of a CRI log: `TIME stdout|stderr F|P TEXT`, or a line of Docker's JSON.
 public struct CRILogRecord: Sendable, Hashable {
     /// RFC 3339 with nanoseconds, as the shim wrote it.
     public var time: String
@@ -12,6 +13,15 @@ public struct CRILogRecord: Sendable, Hashable {
 
     /// Nil for a line that is no record; such lines are skipped.
     public init?(_ line: ArraySlice<UInt8>) {
+        if line.first == UInt8(ascii: "{") {
+            guard let json = try? JSON.parse(Bytes(line)), let log = json["log"]?.stringValue
+            else { return nil }
+            time = json["time"]?.stringValue ?? ""
+            stream = json["stream"] == "stderr" ? "stderr" : "stdout"
+            isPartial = log.utf8.last != UInt8(ascii: "\n")
+            text = Bytes(log.utf8.dropLast(isPartial ? 0 : 1))
+            return
+        }
         let space = UInt8(ascii: " ")
         guard let timeEnd = line.firstIndex(of: space),
             let streamEnd = line[(timeEnd + 1)...].firstIndex(of: space),

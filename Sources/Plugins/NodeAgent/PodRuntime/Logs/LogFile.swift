@@ -14,11 +14,13 @@ package final class LogFile: Sendable {
         var older: [String] = []
     }
 
-    private let path: String
+    /// The current file, beside which the rotated ones are.
+    package let path: String
     private let state = Locked(State())
 
+    /// With Docker, `path` is a link to a file that Docker rotates.
     package init(_ path: String) {
-        self.path = path
+        self.path = Files.linkTarget(path).flatMap { $0.hasPrefix("/") ? $0 : nil } ?? path
     }
 
     deinit {
@@ -64,6 +66,7 @@ package final class LogFile: Sendable {
                 let count = unsafe Glibc.read(state.descriptor, &bytes, bytes.count)
                 if count > 0 { return Bytes(bytes[..<count]) }
                 if count < 0, errno == EINTR { continue }
+                if Self.rewindIfTruncated(state.descriptor) { continue }
                 // At the end of a file that was rotated away, the next one goes on.
                 // A container that ends during a rotation leaves no current file.
                 guard !state.older.isEmpty || ![0, state.inode].contains(Self.inode(path))
@@ -72,6 +75,14 @@ package final class LogFile: Sendable {
                 state.descriptor = -1
             }
         }
+    }
+
+    /// Docker empties a full log if it is to keep only one file.
+    private static func rewindIfTruncated(_ descriptor: Int32) -> Bool {
+        var status = stat()
+        return unsafe fstat(descriptor, &status) == 0
+            && status.st_size < lseek(descriptor, 0, SEEK_CUR)
+            && lseek(descriptor, 0, SEEK_SET) == 0
     }
 
     private static func openNext(_ state: inout State, _ path: String) {

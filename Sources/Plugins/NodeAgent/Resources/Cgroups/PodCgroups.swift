@@ -19,13 +19,16 @@ public struct PodCgroups: Sendable {
     private let node: Cgroup?
     private let weighing: Locked<Void> = Locked(())
 
-    public init(name: String, isPrivate: Bool, root: String = Cgroup.mountPoint) {
+    /// `usesSystemd` is the runtime's answer. Without one, it is assumed wherever systemd runs.
+    public init(
+        name: String, isPrivate: Bool, usesSystemd: Bool? = nil, root: String = Cgroup.mountPoint
+    ) {
         // With cgroups v1, a relative path keeps containers within the runtime's own limits. With
         // v2, a cgroup that has processes cannot have children.
         var base = Cgroup(membership: Files.readText("/proc/self/cgroup") ?? "", root: root)
         if base.isV2 { base.directories = ["": root] }
         node = isPrivate ? base.child("/" + name) : nil
-        if !isPrivate, Files.isDirectory("/run/systemd/system") {
+        if !isPrivate, usesSystemd ?? Files.isDirectory("/run/systemd/system") {
             // A runtime with the systemd driver accepts only a slice.
             prefix = "/martlet.slice"
         } else {

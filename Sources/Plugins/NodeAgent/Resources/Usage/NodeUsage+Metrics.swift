@@ -175,6 +175,10 @@ extension NodeUsage {
                 series.add("kubelet_volume_stats_used_bytes", "Space used.", volume.used.bytes)
                 series.add("kubelet_volume_stats_available_bytes", "Space left.", space.available)
                 series.add("kubelet_volume_stats_capacity_bytes", "Total space.", space.capacity)
+                let inodes: Supply = volume.fileSystem.inodes
+                series.add("kubelet_volume_stats_inodes", "Total inodes.", inodes.capacity)
+                series.add("kubelet_volume_stats_inodes_free", "Inodes left.", inodes.available)
+                series.add("kubelet_volume_stats_inodes_used", "Inodes used.", volume.used.inodes)
             }
         }
         return series.metrics.text

@@ -1,0 +1,66 @@
+package import AgentCore
+import Basics
+import Documents
+import Host
+
+extension PodNetwork {
+    /// The CNI configuration that attaches pods to the node's bridge.
+    func cniConfiguration(addressFolder: String) -> JSON {
+        var ipam: JSON = [
+            "type": "host-local", "subnet": .string(range.description),
+            "dataDir": .string(addressFolder),
+        ]
+        if let second = ipv6Range {
+            ipam["subnet"] = nil
+            ipam["ranges"] = .array([range, second].map { [["subnet": .string("\($0)")]] })
+        }
+        var bridge: JSON = [
+            "type": "bridge", "bridge": .string(self.bridge), "isDefaultGateway": true,
+            "hairpinMode": true, "ipMasq": false, "ipam": ipam,
+        ]
+        bridge["mtu"] = node.mtu.map(JSON.integer)
+        let ports: JSON = ["type": "portmap", "capabilities": ["portMappings": true]]
+        return [
+            "cniVersion": "0.4.0", "name": .string(self.bridge), "plugins": [bridge, ports],
+        ]
+    }
+}
+
+/// The CNI configuration that Martlet keeps, on request, for somebody else's runtime. Blocking.
+package struct NetworkFile: Sendable {
+    private let path: String
+    private let network: PodNetwork
+
+    /// A runtime uses the first file of its folder.
+    package init(folder: String, network: PodNetwork) {
+        path = folder + "/00-martlet.conflist"
+        self.network = network
+    }
+
+    private var bridge: String? {
+        (try? JSON.parse(try Files.read(path)))?["name"]?.stringValue
+    }
+
+    /// Throws rather than take the runtime away from another cluster that is still running.
+    package func write() throws(RuntimeError) {
+        if let other = bridge, other != network.bridge, PodNetwork.links(other).contains(other) {
+            throw RuntimeError(
+                "NetworkNotReady",
+                "\(path) belongs to another cluster, whose bridge \(other) exists; stop that "
+                    + "cluster, or run `martlet reset` for it")
+        }
+        let json: JSON = network.cniConfiguration(addressFolder: "/run/martlet/addresses")
+        let bytes: Bytes = json.bytes() + [0x0a]
+        guard (try? Files.read(path)) != bytes else { return }
+        do {
+            try Files.makeDirectories(Files.folder(of: path), mode: 0o755)
+            try Files.replace(path, with: bytes, mode: 0o644)
+        } catch {
+            throw RuntimeError("NetworkNotReady", "--write-cni-config: \(error)")
+        }
+    }
+
+    package func remove() {
+        if bridge == network.bridge { Files.remove(path) }
+    }
+}

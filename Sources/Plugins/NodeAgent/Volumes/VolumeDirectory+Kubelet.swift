@@ -1,0 +1,53 @@
+import AgentCore
+import Basics
+import Documents
+package import Host
+package import Objects
+import PodRuntime
+
+/// A path of the host that stands for one of a node's own folders in hostPath volumes.
+package struct HostPathAlias: Sendable {
+    package let path: String
+    package let folder: String
+    /// Whether paths below `path` lead below `folder`.
+    let coversContents: Bool
+
+    package init(_ path: String, for folder: String, coversContents: Bool = true) {
+        self.path = path
+        self.folder = folder
+        self.coversContents = coversContents
+    }
+
+    /// Nil for a path that this alias does not cover.
+    func translate(_ given: String) -> String? {
+        let (parts, own) = (given.pathParts.filter { $0 != "." }, path.pathParts)
+        guard parts.starts(with: own), coversContents || parts.count == own.count else {
+            return nil
+        }
+        return ([folder[...]] + parts.dropFirst(own.count)).joined(separator: "/")
+    }
+}
+
+extension VolumeDirectory {
+    /// Bind-mounts a pod's volumes as `KIND/NAME` under `folder`, as a kubelet has them. Of claims
+    /// it takes only those in `storage`, so that deleting the node's files reaches no other data.
+    package func bind(_ pod: Object, under folder: String, storage: String) throws(FileError) {
+        for volume in pod.spec["volumes"]?.elements ?? [] {
+            guard var name = volume["name"]?.stringValue,
+                let kind = PodDirectory.volumeFolders.first(where: { volume[$0.key] != nil })?.value
+            else { continue }
+            var source: String = root + "/" + name
+            if volume["persistentVolumeClaim"] != nil || volume["ephemeral"] != nil {
+                guard let target = Files.linkTarget(source), Files.folder(of: target) == storage
+                else { continue }
+                // The directory is named after its PersistentVolume.
+                (source, name) = (target, String(target.pathParts.last ?? ""))
+            }
+            let target: String = "\(folder)/\(kind)/\(name)"
+            guard let entry = VolumeTree.Entry(resolved: source),
+                Files.identity(target) != Files.identity(source)
+            else { continue }
+            try VolumeTree.pin(entry, at: target)
+        }
+    }
+}
