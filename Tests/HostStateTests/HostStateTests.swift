@@ -35,6 +35,7 @@ struct HostStateTests {
         let listening =
             HostPort.listening(in: Bytes(tcp.utf8), isUDP: false)
             + HostPort.listening(in: Bytes(udp.utf8), isUDP: true)
+        #expect(listening.contains(HostPort(81, at: IPAddress("::1"))))
         let loopback = IPAddress("127.0.0.1")
         let served = [HostPort(6443), HostPort(8443, at: loopback), HostPort(30_443, at: loopback)]
         #expect(

@@ -1,25 +1,27 @@
-import Basics
+package import Basics
 import Documents
 import Kinds
-import ObjectCache
-import Objects
-import Reconciling
+package import ObjectCache
+package import Objects
+package import Reconciling
 
 /// Keeps an IPAddress object for each cluster IP. The allocator relies on the Services themselves.
-struct IPAddressController: Reconciler {
+package struct IPAddressController: Reconciler {
     private static let byAddress: ObjectIndex = ObjectIndex {
         $0.object?.clusterIPs.map(\.description) ?? []
     }
 
-    let component: String = "ipallocator-repair-controller"
+    package let component: String = "ipallocator-repair-controller"
 
-    var indexes: [ResourceKind: [ObjectIndex]] { [.service: [Self.byAddress]] }
+    package init() {}
 
-    var observedKinds: [ResourceKind]? { [.service, .ipAddress] }
+    package var indexes: [ResourceKind: [ObjectIndex]] { [.service: [Self.byAddress]] }
 
-    func attribution(for kind: ResourceKind) -> Attribution { .apiServer }
+    package var observedKinds: [ResourceKind]? { [.service, .ipAddress] }
 
-    func observe(
+    package func attribution(for kind: ResourceKind) -> Attribution { .apiServer }
+
+    package func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         if change.kind == .ipAddress { return dirty.mark(change.reference) }
@@ -29,7 +31,7 @@ struct IPAddressController: Reconciler {
         }
     }
 
-    func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+    package func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         var plan = Plan()
         let label: (key: String, value: String) = ResourceKind.clusterIPLabel
         let service: Object? = context.view.all(.service, index: Self.byAddress, key: key.name)

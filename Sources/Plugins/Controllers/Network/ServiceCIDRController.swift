@@ -1,19 +1,21 @@
-import Basics
+package import Basics
 import Documents
 import Kinds
-import Objects
-import Reconciling
+package import Objects
+package import Reconciling
 import Views
 
 /// Reports ServiceCIDRs as ready, and keeps a deleted one while a Service depends on it.
-struct ServiceCIDRController: Reconciler {
+package struct ServiceCIDRController: Reconciler {
     private static let finalizer: String = "networking.k8s.io/service-cidr-finalizer"
 
-    let component: String = "service-cidrs-controller"
+    package let component: String = "service-cidrs-controller"
 
-    var observedKinds: [ResourceKind]? { [.serviceCIDR, .service] }
+    package init() {}
 
-    func observe(
+    package var observedKinds: [ResourceKind]? { [.serviceCIDR, .service] }
+
+    package func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
         if change.kind == .serviceCIDR {
@@ -24,7 +26,7 @@ struct ServiceCIDRController: Reconciler {
         for object in view.all(.serviceCIDR) where object.isBeingDeleted { dirty.mark(object) }
     }
 
-    func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
+    package func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
         var plan = Plan()
         guard let object = context.view[key] else { return plan }
         let user: Object? = object.isBeingDeleted ? dependent(of: object, context.view) : nil

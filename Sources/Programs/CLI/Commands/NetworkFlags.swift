@@ -51,7 +51,8 @@ struct NetworkFlags: ParsableArguments {
         }
         if let serviceCidr, serviceCidr.contains(","), parsed.ipv6ServiceRange == nil {
             throw ValidationError(
-                "--service-cidr \(serviceCidr) does not end in an IPv6 unicast range from /64 to /124"
+                "--service-cidr \(serviceCidr) does not end in an IPv6 unicast range"
+                    + " from /64 to /124"
             )
         }
         if let clusterCidr, parsed.clusterRange == nil {
@@ -61,7 +62,8 @@ struct NetworkFlags: ParsableArguments {
         }
         if let clusterCidr, clusterCidr.contains(","), parsed.ipv6ClusterRange == nil {
             throw ValidationError(
-                "--cluster-cidr \(clusterCidr) does not end in an IPv6 unicast range from /32 to /63"
+                "--cluster-cidr \(clusterCidr) does not end in an IPv6 unicast range"
+                    + " from /32 to /63"
             )
         }
         if let port = proxyHealthPort, !(0...65_535).contains(port) {

@@ -12,8 +12,8 @@ extension HostSetup {
         }
         guard host.podMTU >= NetworkSettings.ipv6MTUMin else {
             throw CommandError(
-                "the link of \(host.identity.address) leaves pods an MTU of \(host.podMTU), and IPv6"
-                    + " needs \(NetworkSettings.ipv6MTUMin)")
+                "the link of \(host.identity.address) leaves pods an MTU of \(host.podMTU),"
+                    + " and IPv6 needs \(NetworkSettings.ipv6MTUMin)")
         }
         host.ipv6Address = try ipv6Address()
         guard let address = host.ipv6Address else {
