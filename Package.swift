@@ -142,9 +142,12 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "CRIClient": ["HTTP", protobuf],
         "PodRuntime": ["AgentCore", "CNode", "CRIClient", "Streams"],
         "Volumes": ["PodRuntime", "Reconciling"],
+        "DriverClient": ["PodRuntime"],
+        "CSI": ["DriverClient", "Volumes"],
+        "Devices": ["DriverClient"],
         "CRI": ["PodRuntime"],
         "ProcessRuntime": ["Volumes"],
-        "NodeAgent": ["UserFiles", "Volumes"],
+        "NodeAgent": ["CSI", "Devices", "UserFiles"],
     ],
     "Sandbox": [
         "Sandbox": [
@@ -291,7 +294,8 @@ let cTargets: [Target] = [
 func settings(_ name: String) -> [SwiftSetting] {
     if fuzzed.contains(name) { return house + [.unsafeFlags(["-O", "-sanitize=fuzzer,address"])] }
     let cold: Set<String> = [
-        "CLI", "Hosts", "Supervisor", "Dashboard", "CRIClient", "SignIn",
+        "CLI", "Hosts", "Supervisor", "Dashboard", "CRIClient", "DriverClient", "CSI", "Devices",
+        "SignIn",
     ]
     let loadTests: Set<String> = [
         "RaftTests", "LMDBTests", "WriteAheadLogTests", "KeyspaceTests", "ReplicaCoreTests",
@@ -304,7 +308,8 @@ func settings(_ name: String) -> [SwiftSetting] {
 func library(_ name: String, _ path: String, _ dependencies: [Target.Dependency]) -> Target {
     .target(
         name: name, dependencies: dependencies, path: path,
-        exclude: name == "CRIClient" ? ["cri.proto"] : [], swiftSettings: settings(name))
+        exclude: ["CRIClient": ["cri.proto"], "DriverClient": ["drivers.proto"]][name] ?? [],
+        swiftSettings: settings(name))
 }
 
 func program(

@@ -201,14 +201,14 @@ class NodeCare(PodTools, unittest.TestCase):
             "NodePorts": pod("port", container(IDLE, ports=ports)),
             "NodeAffinity": pod("picky", container(IDLE), nodeSelector={"disk": "fast"}),
             "UnsupportedField": pod("remote", container(IDLE), volumes=[
-                {"name": "v", "nfs": {"server": "localhost", "path": "/"}}])}
+                {"name": "v", "iscsi": {"targetPortal": "localhost", "iqn": "iqn.2026-01.test:a", "lun": 0}}])}
         self.create(pod("holder", container(IDLE, resources=dongle, ports=ports)),
                     *refused.values())
         for reason, one in refused.items():
             self.assertEqual(self.finished(one["metadata"]["name"])["reason"], reason)
             shown = self.cluster.kubectl("get", "pod", one["metadata"]["name"], "--no-headers")
             self.assertEqual(shown.out.split()[2], reason)
-        self.event("remote", r"spec.volumes\[0\].nfs")
+        self.event("remote", r"spec.volumes\[0\].iscsi")
         self.assertIn("has no log: the pod has ended",
                       self.cluster.kubectl("logs", "remote", check=False).err)
         self.create(pod("late", container(image="absent:1"), activeDeadlineSeconds=1))

@@ -17,7 +17,7 @@ FOLDERS = {
     "Kubernetes/PluginKit": "ObjectCache HostState Reconciling ViewRules",
     "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Dashboard",
     "Plugins/NodeAgent": "Resources AgentCore CRIClient PodRuntime Volumes CRI ProcessRuntime "
-                         "NodeAgent",
+                         "DriverClient CSI Devices NodeAgent",
     "Sandbox": "Sandbox Planning",
     "Libraries": "MartletStore MartletPlugin MartletTesting",
     "Programs": "Supervisor Hosts Server CLI martlet",
@@ -44,8 +44,8 @@ LAYERS = [
     "Resources CRIClient",
     "AgentCore",
     "PodRuntime",
-    "Volumes",
-    "CRI ProcessRuntime",
+    "Volumes DriverClient",
+    "CSI Devices CRI ProcessRuntime",
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",
     "MartletStore MartletPlugin Supervisor Sandbox",

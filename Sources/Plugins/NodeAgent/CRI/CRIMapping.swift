@@ -102,6 +102,18 @@ public struct CRIMapping: Sendable {
             config.envs.append(variable)
         }
         config.mounts = directory(sandbox).mounts(of: container).map { Self.mount($0, in: sandbox) }
+        config.devices = container.devices.map { node in
+            var device = CRIDevice()
+            (device.hostPath, device.containerPath) = (node.hostPath, node.containerPath)
+            device.permissions = node.permissions
+            return device
+        }
+        config.cdiDevices = container.cdiDevices.map { name in
+            var device = CRIIdentifier()
+            device.id = name
+            return device
+        }
+        config.annotations.merge(container.deviceAnnotations) { own, _ in own }
         config.linux.resources = resources(spec, in: pod)
         config.linux.securityContext = containerSecurity(container, in: sandbox)
         return config

@@ -123,6 +123,21 @@ public struct Mount: Sendable, Hashable {
     }
 }
 
+/// A device file that a container gets.
+public struct DeviceNode: Sendable, Hashable {
+    public let hostPath: String
+    public let containerPath: String
+    /// Of the letters `r`, `w` and `m`.
+    public let permissions: String
+
+    /// Empty permissions stand for all.
+    public init(hostPath: String, containerPath: String, permissions: String) {
+        self.hostPath = hostPath
+        self.containerPath = containerPath
+        self.permissions = permissions.isEmpty ? "rwm" : permissions
+    }
+}
+
 public struct ContainerConfiguration: Sendable, Hashable {
     public var name: String
     public var attempt: Int
@@ -140,6 +155,10 @@ public struct ContainerConfiguration: Sendable, Hashable {
     private var environmentValues: [String] = []
     public var workingDirectory = ""
     public var mounts: [Mount] = []
+    public var devices: [DeviceNode] = []
+    /// For a runtime that reads CDI files.
+    public var cdiDevices: [String] = []
+    public var deviceAnnotations: [String: String] = [:]
     public var user: UInt32?
     public var group: UInt32?
     public var supplementalGroups: [UInt32] = []

@@ -107,6 +107,27 @@ package struct ObjectAccess: Sendable {
         }
     }
 
+    /// Changes an object as it now stands, and starts over if somebody else writes first.
+    package func edit(
+        _ kind: ResourceKind, namespace: String = "", name: String, ifMissing blank: Object? = nil,
+        _ change: (inout Object) -> Void
+    ) async throws {
+        var stored: Object? = try await get(kind.key(namespace: namespace, name: name))
+        for _ in 0..<10 {
+            guard var object: Object = stored ?? blank else {
+                throw RuntimeError("NotFound", "\(kind.kind) \"\(name)\" not found")
+            }
+            change(&object)
+            if object == stored { return }
+            switch await put(object) {
+            case .written: return
+            case .conflict(let newer): stored = newer
+            case .failed(let error): throw error
+            }
+        }
+        throw RuntimeError("Conflict", "\(kind.kind) \"\(name)\" keeps changing")
+    }
+
     package func delete(_ object: Object) async -> WriteResult {
         let key = object.key
         let request = CommitRequest(

@@ -4,6 +4,7 @@ import Documents
 import Host
 import Kinds
 package import Objects
+import PodRules
 package import PodRuntime
 import Views
 
@@ -13,6 +14,8 @@ package struct ClaimedVolume: Sendable {
         case provisioned
         case local
         case hostPath(type: String)
+        /// Another program has mounted it, and its ownership is settled.
+        case mounted
     }
 
     package var path: String
@@ -38,10 +41,19 @@ package struct LocalStorage: Sendable {
 
     var folder: StorageFolder { StorageFolder(path: directory) }
 
-    /// By the volume's name in the pod.
-    package func claims(of pod: Object) async throws(RuntimeError) -> [String: ClaimedVolume] {
+    /// Mounts a CSI or NFS volume, and returns its path.
+    package typealias Mounter = (VolumeUse) async throws(RuntimeError) -> String
+
+    /// The pod's claims and its inline CSI and NFS volumes, by their names in the pod.
+    package func claims(of pod: Object, mount: Mounter) async throws(RuntimeError)
+        -> [String: ClaimedVolume]
+    {
         var result: [String: ClaimedVolume] = [:]
         for volume in CoreV1.Pod(pod).spec.volumes {
+            if volume.csi.exists || volume.nfs.exists {
+                let path: String = try await mount(VolumeUse(volume, of: pod))
+                result[volume.name] = ClaimedVolume(path: path, origin: .mounted)
+            }
             let isEphemeral: Bool = volume.ephemeral.exists
             guard isEphemeral || volume.persistentVolumeClaim.exists else { continue }
             let name: String =
@@ -51,7 +63,7 @@ package struct LocalStorage: Sendable {
             guard !isEphemeral || claim.controllerOwner?.uid == pod.uid else {
                 throw failure(claim, "was not created for this pod")
             }
-            result[volume.name] = try await locate(claim, for: pod)
+            result[volume.name] = try await locate(claim, as: volume, for: pod, mount)
         }
         return result
     }
@@ -60,16 +72,31 @@ package struct LocalStorage: Sendable {
         RuntimeError("FailedMount", "\(object.kind.kind) \"\(object.name)\" \(problem)")
     }
 
-    private func locate(_ claim: Object, for pod: Object) async throws(RuntimeError)
-        -> ClaimedVolume
-    {
+    private func locate(
+        _ claim: Object, as use: CoreV1.Volume, for pod: Object, _ mount: Mounter
+    ) async throws(RuntimeError) -> ClaimedVolume {
         let name: String = CoreV1.PersistentVolumeClaim(claim).spec.volumeName
         guard !name.isEmpty else { throw failure(claim, "is not bound") }
         let volume: Object = try await access.require(.persistentVolume, namespace: "", name: name)
         let spec: CoreV1.PersistentVolumeSpec = CoreV1.PersistentVolume(volume).spec
         guard spec.claimRef.uid == claim.uid else { throw failure(claim, "is not bound") }
-        guard spec.volumeMode != "Block", spec.mountOptions.isEmpty else {
-            throw failure(volume, "has volumeMode Block or mountOptions, which are not supported")
+        let isBlock: Bool = spec.volumeMode == "Block"
+        for container in CoreV1.Pod(pod).spec.containersOfAllTypes {
+            let wrong: [String] =
+                isBlock ? container.volumeMounts.map(\.name) : container.volumeDevices.map(\.name)
+            guard wrong.contains(use.name) else { continue }
+            let list: String = isBlock ? "volumeDevices" : "volumeMounts"
+            throw failure(volume, "has a volumeMode that needs \(list)")
+        }
+        if spec.csi.exists || (spec.nfs.exists && !isBlock) {
+            let path = try await mount(VolumeUse(use, of: pod, claim: claim, bound: volume))
+            return ClaimedVolume(path: path, origin: .mounted)
+        }
+        guard !isBlock || spec.local.exists, spec.mountOptions.isEmpty else {
+            throw failure(volume, "has volumeMode Block or mountOptions, which its source lacks")
+        }
+        if isBlock {
+            return ClaimedVolume(path: spec.local.path, origin: .hostPath(type: "BlockDevice"))
         }
         if let node = Self.provisionedNode(volume), node != nodeName {
             throw failure(volume, "is on the node \(node)")
@@ -78,7 +105,7 @@ package struct LocalStorage: Sendable {
             return try await host.blocking("FailedMount") { try open(volume, for: pod) }
         }
         guard spec.hostPath.exists else {
-            throw failure(volume, "is neither hostPath nor local; no other source is supported")
+            throw failure(volume, "needs one of the sources csi, nfs, local and hostPath")
         }
         return ClaimedVolume(
             path: spec.hostPath.path, origin: .hostPath(type: spec.hostPath.type ?? ""))

@@ -54,6 +54,13 @@ package struct VolumeDirectory: Sendable {
         }
     }
 
+    /// Whether a volume that lies elsewhere is mounted read-only there.
+    package func isMountedReadOnly(_ name: String) -> Bool {
+        guard let target: String = Files.linkTarget(root + "/" + name) else { return false }
+        var status = statvfs()
+        return unsafe statvfs(target, &status) == 0 && status.f_flag & UInt(ST_RDONLY) != 0
+    }
+
     /// Makes or updates the pod's volumes. Without `claims`, only those made of API data.
     package func prepare(
         _ pod: Object, facts: PodFacts, sources: ConfigSources, claims: [String: ClaimedVolume]?
@@ -101,6 +108,7 @@ package struct VolumeDirectory: Sendable {
         let target: String
         switch volume.origin {
         case .provisioned: target = Files.resolved(volume.path) ?? volume.path
+        case .mounted: (target, group) = (volume.path, nil)
         case .local: target = try check(volume.path, type: "Directory")
         case .hostPath(let type):
             let isNew: Bool = type.isEmpty && !Files.exists(volume.path)

@@ -81,6 +81,16 @@ package enum VolumeTree {
         }
     }
 
+    /// The same under a pod's `fsGroupChangePolicy`.
+    package static func share(_ path: String, with group: UInt32, policy: String?) {
+        if policy == "OnRootMismatch", let root = Entry(path), root.status.st_gid == group,
+            root.status.st_mode & 0o2770 == 0o2770
+        {
+            return
+        }
+        share(path, with: group, isReadOnly: false)
+    }
+
     /// Nil unless the path leads to a regular file inside the volume.
     package static func read(_ part: String, in volume: String, bytesMax: Int) -> String? {
         guard let entry = try? open(part, in: Files.resolved(volume) ?? volume, creates: false),

@@ -2,6 +2,7 @@ import Basics
 import Host
 package import Hosts
 import NIOPosix
+import NodeAgent
 import PodRuntime
 import ServiceProxy
 package import Supervisor
@@ -70,6 +71,9 @@ package struct HostReset {
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
             network.nodeNetwork(ofNode: node, joined), MultiThreadedEventLoopGroup.singleton)
         await runtime.stopEverything(graceMilliseconds: 2_000)
+        let own: String = directory.nodePath(node)
+        NodeAgent.dropMounts(
+            directory: own, kubeletRoot: joined == nil ? own + "/kubelet" : "/var/lib/kubelet")
         await runtime.shutdown()
     }
 

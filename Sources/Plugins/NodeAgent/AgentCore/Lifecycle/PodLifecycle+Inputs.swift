@@ -60,7 +60,10 @@ extension PodLifecycle {
         return fail(RuntimeError("Evicted", message), now: now)
     }
 
-    public mutating func volumesPrepared(failure: String?, now: MonotonicTime) -> [PodAction] {
+    /// The step includes the pod's devices. `reason` is that of the failure's event.
+    public mutating func volumesPrepared(
+        failure: String?, reason: String = "FailedMount", now: MonotonicTime
+    ) -> [PodAction] {
         if volumes == .done {
             isRefreshingVolumes = false
         } else if let failure {
@@ -72,7 +75,7 @@ extension PodLifecycle {
             // A change of the pod may have made it due already.
             volumesDue = volumesDue ?? now.advanced(milliseconds: Self.volumeRefreshMilliseconds)
         }
-        let events = failure.map { [PodAction.event(PodEvent("FailedMount", $0, isWarning: true))] }
+        let events = failure.map { [PodAction.event(PodEvent(reason, $0, isWarning: true))] }
         return (events ?? []) + advance(now: now)
     }
 

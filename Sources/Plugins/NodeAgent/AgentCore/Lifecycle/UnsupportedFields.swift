@@ -7,15 +7,13 @@ public enum UnsupportedFields {
     // A rule is a path. Lists on the way are searched, `*` ends a prefix, and `=` names
     // the value that matters; without one, any value that is not empty or false does.
     private static let everywhere: [String] = [
-        "resourceClaims", "schedulingGroup", "os.name=windows",
-        "resources.claims", "resources.limits.hugepages-*", "containers.resources.claims",
-        "containers.resources.limits.hugepages-*", "containers.volumeDevices",
-        "containers.lifecycle.stopSignal",
+        "schedulingGroup", "os.name=windows", "resources.claims", "resources.limits.hugepages-*",
+        "containers.resources.limits.hugepages-*", "containers.lifecycle.stopSignal",
         "volumes.projected.sources.clusterTrustBundle", "volumes.projected.sources.podCertificate",
     ]
     private static let volumeMembers: Set<String> = [
         "name", "emptyDir", "hostPath", "secret", "configMap", "downwardAPI", "projected",
-        "persistentVolumeClaim", "ephemeral", "image",
+        "persistentVolumeClaim", "ephemeral", "image", "csi", "nfs",
     ]
     private static let withoutContainers: [String] = [
         "resources.limits.cpu", "resources.limits.memory",

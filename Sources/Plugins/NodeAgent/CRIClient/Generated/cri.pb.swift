@@ -1174,6 +1174,22 @@ public nonisolated struct CRIContainerMetadata: Sendable {
   public init() {}
 }
 
+public nonisolated struct CRIDevice: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var containerPath: String = String()
+
+  public var hostPath: String = String()
+
+  public var permissions: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 public nonisolated struct CRIContainerConfig: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1260,6 +1276,16 @@ public nonisolated struct CRIContainerConfig: @unchecked Sendable {
   public var hasLinux: Bool {_storage._linux != nil}
   /// Clears the value of `linux`. Subsequent reads from it will return its default value.
   public mutating func clearLinux() {_uniqueStorage()._linux = nil}
+
+  public var devices: [CRIDevice] {
+    get {_storage._devices}
+    set {_uniqueStorage()._devices = newValue}
+  }
+
+  public var cdiDevices: [CRIIdentifier] {
+    get {_storage._cdiDevices}
+    set {_uniqueStorage()._cdiDevices = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -3542,9 +3568,49 @@ nonisolated extension CRIContainerMetadata: SwiftProtobuf.Message, SwiftProtobuf
   }
 }
 
+nonisolated extension CRIDevice: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Device"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}container_path\0\u{3}host_path\0\u{1}permissions\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.containerPath) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.hostPath) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.permissions) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.containerPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.containerPath, fieldNumber: 1)
+    }
+    if !self.hostPath.isEmpty {
+      try visitor.visitSingularStringField(value: self.hostPath, fieldNumber: 2)
+    }
+    if !self.permissions.isEmpty {
+      try visitor.visitSingularStringField(value: self.permissions, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRIDevice, rhs: CRIDevice) -> Bool {
+    if lhs.containerPath != rhs.containerPath {return false}
+    if lhs.hostPath != rhs.hostPath {return false}
+    if lhs.permissions != rhs.permissions {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension CRIContainerConfig: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ContainerConfig"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}metadata\0\u{1}image\0\u{1}command\0\u{1}args\0\u{3}working_dir\0\u{1}envs\0\u{1}mounts\0\u{2}\u{2}labels\0\u{1}annotations\0\u{3}log_path\0\u{1}stdin\0\u{3}stdin_once\0\u{1}tty\0\u{1}linux\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}metadata\0\u{1}image\0\u{1}command\0\u{1}args\0\u{3}working_dir\0\u{1}envs\0\u{1}mounts\0\u{1}devices\0\u{1}labels\0\u{1}annotations\0\u{3}log_path\0\u{1}stdin\0\u{3}stdin_once\0\u{1}tty\0\u{1}linux\0\u{4}\u{2}cdi_devices\0")
 
   fileprivate class _StorageClass {
     var _metadata: CRIContainerMetadata? = nil
@@ -3561,6 +3627,8 @@ nonisolated extension CRIContainerConfig: SwiftProtobuf.Message, SwiftProtobuf._
     var _stdinOnce: Bool = false
     var _tty: Bool = false
     var _linux: CRILinuxContainerConfig? = nil
+    var _devices: [CRIDevice] = []
+    var _cdiDevices: [CRIIdentifier] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3585,6 +3653,8 @@ nonisolated extension CRIContainerConfig: SwiftProtobuf.Message, SwiftProtobuf._
       _stdinOnce = source._stdinOnce
       _tty = source._tty
       _linux = source._linux
+      _devices = source._devices
+      _cdiDevices = source._cdiDevices
     }
   }
 
@@ -3610,6 +3680,7 @@ nonisolated extension CRIContainerConfig: SwiftProtobuf.Message, SwiftProtobuf._
         case 5: try { try decoder.decodeSingularStringField(value: &_storage._workingDir) }()
         case 6: try { try decoder.decodeRepeatedMessageField(value: &_storage._envs) }()
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._mounts) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._devices) }()
         case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._labels) }()
         case 10: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &_storage._annotations) }()
         case 11: try { try decoder.decodeSingularStringField(value: &_storage._logPath) }()
@@ -3617,6 +3688,7 @@ nonisolated extension CRIContainerConfig: SwiftProtobuf.Message, SwiftProtobuf._
         case 13: try { try decoder.decodeSingularBoolField(value: &_storage._stdinOnce) }()
         case 14: try { try decoder.decodeSingularBoolField(value: &_storage._tty) }()
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._linux) }()
+        case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._cdiDevices) }()
         default: break
         }
       }
@@ -3650,6 +3722,9 @@ nonisolated extension CRIContainerConfig: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._mounts.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._mounts, fieldNumber: 7)
       }
+      if !_storage._devices.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._devices, fieldNumber: 8)
+      }
       if !_storage._labels.isEmpty {
         try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: _storage._labels, fieldNumber: 9)
       }
@@ -3671,6 +3746,9 @@ nonisolated extension CRIContainerConfig: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._linux {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
       } }()
+      if !_storage._cdiDevices.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._cdiDevices, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3694,6 +3772,8 @@ nonisolated extension CRIContainerConfig: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._stdinOnce != rhs_storage._stdinOnce {return false}
         if _storage._tty != rhs_storage._tty {return false}
         if _storage._linux != rhs_storage._linux {return false}
+        if _storage._devices != rhs_storage._devices {return false}
+        if _storage._cdiDevices != rhs_storage._cdiDevices {return false}
         return true
       }
       if !storagesAreEqual {return false}

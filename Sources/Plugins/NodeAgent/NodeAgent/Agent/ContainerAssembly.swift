@@ -130,7 +130,7 @@ struct ContainerAssembly {
             }
             let isReadOnly =
                 mount["readOnly"]?.boolValue ?? false || VolumeFiles.isAPIData(volume)
-                || CoreV1.Volume(volume).persistentVolumeClaim.readOnly
+                || CoreV1.Volume(volume).isReadOnly || volumes.isMountedReadOnly(name)
                 || CoreV1.Volume(volume).image.exists
             var result = Mount(hostPath: source, containerPath: target, isReadOnly: isReadOnly)
             result.propagation = CoreV1.VolumeMount(mount).mountPropagation

@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import Devices
 import Documents
 import Host
 import Kinds
@@ -138,7 +139,7 @@ extension NodeAgent {
         let isRefresh: Bool = entry.lifecycle.isRefreshingVolumes
         let begin = MonotonicTime.now()
         if !isRefresh { await publishLogs(of: object) }
-        var failure: String?
+        var failure: RuntimeError?
         do throws(RuntimeError) {
             let facts = podFacts(object, entry.lifecycle)
             let directory = volumeDirectory(object.uid)
@@ -152,21 +153,35 @@ extension NodeAgent {
             }
             let storage = LocalStorage(
                 access: access(for: object), host: runtime.host, nodeName: configuration.nodeName)
-            let claims: [String: ClaimedVolume]? =
-                isRefresh ? nil : try await storage.claims(of: object)
-            try await guarded(object) { [sources] in
+            var claims: [String: ClaimedVolume]?
+            if !isRefresh {
+                claims = try await storage.claims(of: object) { use async throws(RuntimeError) in
+                    try await drivers.mount(
+                        use, access(for: object), isObsolete: entry.arePullsObsolete)
+                }
+            }
+            try await guarded(object) { [sources, claims] in
                 try directory.prepare(object, facts: facts, sources: sources, claims: claims)
             }
         } catch {
-            failure = error.message
+            failure = RuntimeError("FailedMount", error.message)
         }
         if !isRefresh {
             if failure == nil { await publishVolumes(of: object) }
             (failure == nil ? metrics.volumeSetup : metrics.failedVolumeSetup)
                 .observe(from: begin, to: .now())
         }
+        if failure == nil, !isRefresh {
+            do {
+                try await drivers.prepareDevices(
+                    of: object, access(for: object), isObsolete: entry.arePullsObsolete)
+            } catch {
+                failure = error
+            }
+        }
         report(object.uid) { [failure] lifecycle, now, _ in
-            lifecycle.volumesPrepared(failure: failure, now: now)
+            lifecycle.volumesPrepared(
+                failure: failure?.message, reason: failure?.reason ?? "", now: now)
         }
         // The server may be away when an adopted container restarts, or a later one starts.
         let spec: CoreV1.PodSpec = CoreV1.Pod(object).spec
@@ -289,6 +304,7 @@ extension NodeAgent {
             try await addresses.waitForRules(of: object, isObsolete: entry.arePullsObsolete)
         }
         let sources: ConfigSources = try await sources(object, for: container)
+        let edits: DeviceEdits = try await drivers.edits(for: container, of: object)
         // Outside the data directory, so that removing that never reaches into a volume.
         let pins: String = "/run/martlet/subpaths/\(object.uid)_\(container.name)"
         defer { VolumeTree.unpinAll(in: pins) }
@@ -303,7 +319,9 @@ extension NodeAgent {
             if self.runtime.features.mountsImages {
                 assembly.runtimeImages = self.runtime.host.pod(object.uid).mountedImages
             }
-            return try assembly.configuration(container.json, attempt: attempt)
+            var result = try assembly.configuration(container.json, attempt: attempt)
+            try assembly.add(edits, runtime: self.runtime.version, to: &result)
+            return result
         }
         // The current attempt and the one before keep their logs.
         for old in await runtime.listContainers(sandbox: object.uid)

@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import Devices
 import Documents
 import Host
 import NIOCore
@@ -249,6 +250,7 @@ extension NodeAgent {
     private func discard(_ uid: String) async {
         lastKnown.forget(uid)
         await runtime.stopPodSandbox(uid)
+        await drivers.release(uid)
         await runtime.removePodSandbox(uid)
     }
 
@@ -280,6 +282,7 @@ extension NodeAgent {
         var found: Set<String> = Set(await runtime.listPodSandboxes().map(\.id))
         found.formUnion(Files.list(runtime.host.directory + "/pods"))
         found.formUnion(lastKnown.pods.map(\.uid))
+        found.formUnion(drivers.pods)
         for uid in found.subtracting(uids) { group.addTask { await self.discard(uid) } }
     }
 
@@ -335,6 +338,7 @@ extension NodeAgent {
                 stored: entry.object.status, hostIP: facts.hostIP, hostIPv6: facts.hostIPv6,
                 wall: .now())
         }
+        if !entry.lifecycle.wasOver { drivers.plugins.showHealth(in: &object) }
         knownPods.withLock { [object] in $0[uid] = object }
         lastKnown.save(object)
         guard !entry.isWriting else { return }

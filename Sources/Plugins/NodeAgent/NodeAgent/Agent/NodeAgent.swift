@@ -1,5 +1,6 @@
 import AgentCore
 public import Basics
+import DriverClient
 import Host
 public import HostState
 public import Logging
@@ -63,6 +64,7 @@ public final class NodeAgent: Sendable {
     let tokens: ServiceAccountTokens
     let storage: LocalStorage
     let reclaimer: VolumeReclaimer
+    let drivers: NodeDrivers
     let crashGuard: CrashGuard
     /// The pods that have ended and hold nothing that an eviction could free.
     let releasedPods: Watched<Set<String>> = Watched([])
@@ -84,7 +86,6 @@ public final class NodeAgent: Sendable {
         self.runtime = runtime
         access = ObjectAccess(store: store, log: configuration.log)
         events = AgentEvents(store: store, nodeName: configuration.nodeName)
-        sampler = UsageSampler(runtime: runtime, nodeName: configuration.nodeName)
         probes = ProbeRunner(runtime: runtime, group: runtime.host.group)
         try? Files.makeDirectories(configuration.directory)
         lastKnown = LastKnown(directory: configuration.directory + "/last-known")
@@ -101,6 +102,18 @@ public final class NodeAgent: Sendable {
             }
             return try await api.post(path, body)
         }
+        let host = DriverHost(
+            nodeName: configuration.nodeName, kubeletRoot: configuration.kubeletRoot,
+            bootID: facts.bootID, access: access, runtime: runtime.host
+        ) { [events, knownPods] uid, reason, message in
+            guard let uid, let pod: Object = knownPods.withLock({ $0[uid] }) else {
+                return events.warnAboutNode(reason, message)
+            }
+            events.record(PodEvent(reason, message, isWarning: true), pod: pod)
+        }
+        drivers = NodeDrivers(host, tokens: tokens)
+        sampler = UsageSampler(
+            runtime: runtime, nodeName: configuration.nodeName, external: drivers.volumes)
         storage = LocalStorage(access: access, host: runtime.host, nodeName: configuration.nodeName)
         reclaimer = VolumeReclaimer(
             storage, retentionSeconds: configuration.volumeTrashSeconds, log: configuration.log)
@@ -139,6 +152,7 @@ public final class NodeAgent: Sendable {
                 group.addTask { await self.events.run() }
                 group.addTask { await self.runtime.monitor() }
                 group.addTask { await self.reclaimVolumes() }
+                group.addTask { await self.runDrivers() }
                 await loop(&group)
                 group.cancelAll()
                 events.stop()
@@ -164,6 +178,10 @@ public final class NodeAgent: Sendable {
     /// the next agent. Call while `run()` runs; answers when they have ended.
     public func stopPods() async {
         await withCheckedContinuation { mailbox.post(.stopPods($0)) }
+        try? await runtime.host.blocking { [configuration] in
+            Self.dropMounts(
+                directory: configuration.directory, kubeletRoot: configuration.kubeletRoot)
+        }
     }
 
     func report(_ uid: String, _ input: @escaping AgentMessage.Input) {

@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import Devices
 import Documents
 import Kinds
 import Objects
@@ -17,6 +18,7 @@ struct NodeReporter: Sendable {
         var object: Object?
         /// The pressure conditions that are true.
         var pressures: Set<String> = []
+        var devices: [String: DevicePlugins.Count] = [:]
         /// 0 while it is not served; nil until the first attempt.
         var kubeletPort: Int?
     }
@@ -46,8 +48,7 @@ struct NodeReporter: Sendable {
             if let lastStatus {
                 isStale = now.milliseconds(since: lastStatus) >= Self.statusMilliseconds
             }
-            let pressures: Set<String> = state.value.pressures
-            let port: Int? = state.value.kubeletPort
+            let seen: State = state.value
             let hasProblem: Bool = runtime.problem != nil
             let isReported = await report(isStale: isStale)
             if isReported, isStale { lastStatus = now }
@@ -55,7 +56,8 @@ struct NodeReporter: Sendable {
             let calm: UInt64 = hasProblem ? 2_000 : Self.renewMilliseconds
             let pause: UInt64 = isReported && isRenewed ? calm : 500
             await state.wait(milliseconds: pause) {
-                $0.pressures != pressures || $0.kubeletPort != port
+                $0.pressures != seen.pressures || $0.kubeletPort != seen.kubeletPort
+                    || $0.devices != seen.devices
             }
         }
     }
@@ -119,6 +121,7 @@ struct NodeReporter: Sendable {
             status.path("daemonEndpoints", "kubeletEndpoint", "Port")?.intValue ?? 0
         }
         return conditions(stored) == conditions(wanted)
+            && amounts(stored.capacity) == amounts(wanted.capacity)
             && amounts(stored.allocatable) == amounts(wanted.allocatable)
             && port(stored.json) == port(wanted.json)
             && stored.runtimeHandlers.map(\.json) == wanted.runtimeHandlers.map(\.json)
@@ -177,7 +180,14 @@ struct NodeReporter: Sendable {
         for member in CoreV1.NodeStatus(stored).capacity where member.key.contains("/") {
             resources[member.key] = member.value
         }
+        let devices = state.value.devices.sorted { $0.key < $1.key }
+        for (name, count) in devices {
+            resources[name] = count.capacity.map { .string(String($0)) } ?? resources[name]
+        }
         status["capacity"] = resources
+        for (name, count) in devices where resources[name] != nil {
+            resources[name] = .string(String(count.allocatable))
+        }
         for (name, amount) in facts.allocatable where facts.settings.reserved[name] != nil {
             resources[name] = .string(quantityText(amount, of: name))
         }

@@ -21,7 +21,7 @@ extension NodeAgent {
         }
     }
 
-    private var activePods: [Object] {
+    var activePods: [Object] {
         let released: Set<String> = releasedPods.value
         return currentPods.filter { !released.contains($0.uid) }
     }
@@ -98,6 +98,7 @@ extension NodeAgent {
         defer { releasedPods.update { _ = $0.insert(uid) } }
         let volumes: VolumeDirectory = volumeDirectory(uid)
         try? await runtime.host.blocking { volumes.unlinkClaims() }
+        await drivers.release(uid)
         guard isEvicted || runtime.host.isolation == .containers, !Task.isCancelled else { return }
         for container in await runtime.listContainers(sandbox: uid) where isEvicted {
             await runtime.removeContainer(container.id)

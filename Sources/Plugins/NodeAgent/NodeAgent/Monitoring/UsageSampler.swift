@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import CSI
 import Host
 import Objects
 import PodRuntime
@@ -11,11 +12,13 @@ import Volumes
 final class UsageSampler: Sendable {
     private let runtime: any ContainerRuntime
     private let nodeName: String
+    private let external: ExternalVolumes
     private let history: Locked<CPUHistory> = Locked(CPUHistory())
     /// Walking large volumes is slow, so it gets only one of the runtime's threads.
     private let isWalking: Watched<Bool> = Watched(false)
 
-    init(runtime: any ContainerRuntime, nodeName: String) {
+    init(runtime: any ContainerRuntime, nodeName: String, external: ExternalVolumes) {
+        self.external = external
         self.runtime = runtime
         self.nodeName = nodeName
     }
@@ -99,25 +102,29 @@ final class UsageSampler: Sendable {
                     usage.containers[position].logs = VolumeTree.diskUsage(
                         directory.path + "/logs/" + container.name)
                 }
-                usage.volumes = Self.volumes(of: usage.pod, in: directory)
+                usage.volumes = self.volumes(of: usage.pod, in: directory)
                 return usage
             }
         }
         return result
     }
 
-    private static func volumes(of pod: Object, in directory: PodDirectory) -> [VolumeUsage] {
+    private func volumes(of pod: Object, in directory: PodDirectory) -> [VolumeUsage] {
         var result: [VolumeUsage] = []
         for volume in CoreV1.Pod(pod).spec.volumes
         where !volume.hostPath.exists && !volume.image.exists {
             let path: String = directory.volumes + "/" + volume.name
             var usage = VolumeUsage(name: volume.name, used: VolumeTree.diskUsage(path))
-            usage.fileSystem = FileSystemUsage(at: path)
+            let target: String = Files.linkTarget(path) ?? ""
+            let isExternal: Bool = external.owns(target, of: pod.uid)
+            guard let measured = isExternal ? external.usage(at: target) : FileSystemUsage(at: path)
+            else { continue }
+            usage.fileSystem = measured
             usage.claim = volume.persistentVolumeClaim.ifPresent?.claimName
             if volume.ephemeral.exists { usage.claim = "\(pod.name)-\(volume.name)" }
             // A claim can be too large to walk, and only its file system limits it.
-            if usage.claim != nil { usage.used = usage.fileSystem.used }
-            usage.isEphemeral = usage.claim == nil && volume.emptyDir.medium.isEmpty
+            if usage.claim != nil || isExternal { usage.used = usage.fileSystem.used }
+            usage.isEphemeral = usage.claim == nil && !isExternal && volume.emptyDir.medium.isEmpty
             result.append(usage)
         }
         return result

@@ -28,22 +28,30 @@ public final class ServiceAccountTokens: Sendable {
         async throws(RuntimeError) -> [JSON: String]
     {
         var result: [JSON: String] = [:]
-        let uid: String = pod.uid
         for projection in CoreV1.Pod(pod).spec.volumes.flatMap(\.projected.sources) {
             guard let source = projection.serviceAccountToken.ifPresent else { continue }
-            let held: Token? = tokens.withLock { $0[uid]?[source.json] }
-            result[source.json] = held?.text
-            if let held, now < held.renewAt, clock < held.renewBy { continue }
-            do {
-                let fresh: Token = try await request(source, pod, now: now, clock: clock)
-                tokens.withLock { $0[uid, default: [:]][source.json] = fresh }
-                result[source.json] = fresh.text
-            } catch {
-                if let held, now < held.expiresAt { continue }
-                throw RuntimeError("FailedMount", "cannot get a ServiceAccount token: \(error)")
-            }
+            result[source.json] = try await token(source, for: pod, now: now, clock: clock).text
         }
         return result
+    }
+
+    func token(
+        _ source: CoreV1.ServiceAccountTokenProjection, for pod: Object, now: WallTime,
+        clock: MonotonicTime
+    )
+        async throws(RuntimeError) -> (text: String, expiry: WallTime)
+    {
+        let uid: String = pod.uid
+        let held: Token? = tokens.withLock { $0[uid]?[source.json] }
+        if let held, now < held.renewAt, clock < held.renewBy { return (held.text, held.expiresAt) }
+        do {
+            let fresh: Token = try await request(source, pod, now: now, clock: clock)
+            tokens.withLock { $0[uid, default: [:]][source.json] = fresh }
+            return (fresh.text, fresh.expiresAt)
+        } catch {
+            if let held, now < held.expiresAt { return (held.text, held.expiresAt) }
+            throw RuntimeError("FailedMount", "cannot get a ServiceAccount token: \(error)")
+        }
     }
 
     func forget(pod uid: String) { tokens.withLock { $0[uid] = nil } }

@@ -66,6 +66,8 @@ public struct FileSystemUsage: Sendable {
     public var bytes: Supply = Supply()
     public var inodes: Supply = Supply()
     public var used: DiskUsage = DiskUsage()
+
+    public init() {}
 }
 
 public struct InterfaceUsage: Sendable {

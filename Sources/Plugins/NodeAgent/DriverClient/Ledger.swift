@@ -1,0 +1,80 @@
+package import AgentCore
+import Basics
+package import Documents
+import Host
+package import PodRuntime
+
+/// A value that a `Ledger` keeps.
+package protocol LedgerEntry: Sendable {
+    init(_ json: JSON)
+    var json: JSON { get }
+}
+
+/// What each pod holds of a driver, in one file for each pod. An entry is on the disk before the
+/// driver is called, so that a later agent can undo the call. See docs/formats/pod-state.md.
+package final class Ledger<Entry: LedgerEntry>: Sendable {
+    private let directory: String
+    private let pods: Locked<[String: [String: Entry]]>
+    private let writing: Locked<Void> = Locked(())
+
+    /// Reads what an earlier agent left. Blocking.
+    package init(directory: String) {
+        var pods: [String: [String: Entry]] = [:]
+        for uid in Files.list(directory) where !uid.hasSuffix(".new") {
+            guard let json = try? JSON.parse(Files.read(directory + "/" + uid, bytesMax: .max)),
+                json["format"] == 1
+            else { continue }
+            for member in json["entries"]?.objectValue ?? JSONObject() {
+                pods[uid, default: [:]][member.key] = Entry(member.value)
+            }
+        }
+        self.directory = directory
+        self.pods = Locked(pods)
+    }
+
+    /// By pod uid and key.
+    package var all: [String: [String: Entry]] { pods.withLock { $0 } }
+
+    package subscript(pod: String) -> [String: Entry] { pods.withLock { $0[pod] } ?? [:] }
+
+    /// The entries of all pods but one.
+    package func others(than pod: String) -> [Entry] {
+        all.filter { $0.key != pod }.flatMap(\.value.values)
+    }
+
+    /// Sets an entry, or with nil removes it, and syncs the pod's file. A failure changes nothing.
+    package func set(_ entry: Entry?, key: String, pod: String, on host: RuntimeHost)
+        async throws(RuntimeError)
+    {
+        try await host.blocking { [self] in
+            try writing.withLock { _ throws(FileError) in
+                var entries: [String: Entry] = self[pod]
+                entries[key] = entry
+                try write(entries, to: directory + "/" + pod)
+                pods.withLock { [entries] in $0[pod] = entries.isEmpty ? nil : entries }
+            }
+        }
+    }
+
+    private func write(_ entries: [String: Entry], to path: String) throws(FileError) {
+        guard !entries.isEmpty else { return Files.remove(path) }
+        var json: JSON = ["format": 1]
+        for (key, entry) in entries.sorted(by: { $0.key < $1.key }) {
+            json.set(entry.json, at: "entries", key)
+        }
+        try Files.makeDirectories(directory)
+        try Files.replace(path, with: json.bytes(), syncs: true)
+    }
+}
+
+extension JSON {
+    /// A string member, or the empty string.
+    package func string(_ key: String) -> String { self[key]?.stringValue ?? "" }
+
+    /// A member that is a list of strings.
+    package func stringList(_ key: String) -> [String] {
+        self[key]?.elements.compactMap(\.stringValue) ?? []
+    }
+
+    package init(strings: [String]) { self = .array(strings.map(JSON.string)) }
+}

@@ -1,0 +1,43 @@
+import CSI
+import Devices
+import DriverClient
+import Host
+import Objects
+import PodRuntime
+
+extension NodeAgent {
+    /// Serves the node's drivers until the task is cancelled.
+    func runDrivers() async {
+        let registry = DriverRegistry(
+            drivers.host,
+            handlers: [
+                "CSIPlugin": drivers.volumes.drivers, "DevicePlugin": drivers.plugins,
+                "DRAPlugin": drivers.claims,
+            ])
+        let resources = PodResourcesServer(drivers.plugins, drivers.claims) { self.activePods }
+        await withDiscardingTaskGroup { group in
+            group.addTask { await registry.run() }
+            group.addTask { await resources.run() }
+            group.addTask { await self.drivers.plugins.run() }
+            group.addTask { await self.drivers.claims.run() }
+            group.addTask { await self.drivers.volumes.run { self.nodeState.value.object } }
+            await reportDevices()
+        }
+    }
+
+    /// Shows the device plugins' lists in the statuses of the Node and of their pods.
+    private func reportDevices() async {
+        let plugins: DevicePlugins = drivers.plugins
+        while !Task.isCancelled {
+            let seen: Int = plugins.changes.value
+            nodeState.update { $0.devices = plugins.counts.value }
+            for uid in plugins.pods { mailbox.post(.wake(uid: uid)) }
+            await plugins.changes.wait { $0 != seen }
+        }
+    }
+
+    /// Detaches the CSI and NFS mounts of a node whose pods have all stopped. Blocking.
+    public static func dropMounts(directory: String, kubeletRoot: String) {
+        ExternalVolumes.dropMounts(nodeDirectory: directory, kubeletRoot: kubeletRoot)
+    }
+}
