@@ -153,9 +153,11 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Sandbox": [
             "APIServer", "AgentCore", "Controllers", "Keyspace", "NodeGate", "Scheduler",
             "ServiceProxy",
-        ]
+        ],
+        "Planning": ["Sandbox"],
     ],
     "Libraries": [
+        "MartletTesting": ["MartletPlugin", "Sandbox"],
         "MartletStore": ["LocalStore"],
         "MartletPlugin": ["Reconciling", "RemoteStore"],
     ],
@@ -167,7 +169,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         ],
         "Server": [
             "Dashboard", "EtcdAPI", "Hosts", "Ingress", "MartletPlugin", "Migration", "NodeAgent",
-            "NodeGate", "ProcessRuntime", "Scheduler",
+            "NodeGate", "Planning", "ProcessRuntime", "Scheduler",
         ],
         "CLI": ["Server", arguments],
     ],
@@ -212,6 +214,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Reconciling": ["Reconciling"],
     "ReplicaCore": ["TestSupport"],
     "Replica": ["PKI", "TestSupport"],
+    "Sandbox": ["MartletTesting", "Planning"],
     "Scheduler": ["Scheduler"],
     "ServiceProxy": ["ServiceProxy"],
     "Simulator": ["Simulator"],
@@ -352,6 +355,7 @@ let package = Package(
     products: [
         .library(name: "MartletPlugin", targets: ["MartletPlugin"]),
         .library(name: "MartletStore", targets: ["MartletStore"]),
+        .library(name: "MartletTesting", targets: ["MartletTesting"]),
         .executable(name: "martlet", targets: ["martlet"]),
         .executable(name: "martlet-dump", targets: ["martlet-dump"]),
         .executable(name: "martlet-shim", targets: ["martlet-shim"]),

@@ -50,7 +50,7 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
     def test_bad_runtime_flags(self):
         directory = self.cluster.scratch + "/other"
         for flags, message in [
-                (["--runtime=docker"], "containerd, process or cri"),
+                (["--runtime=docker"], "containerd, process, cri or simulated"),
                 (["--runtime=cri"], "--container-runtime-endpoint"),
                 (["--runtime=cri", f"--container-runtime-endpoint={directory}/x"], "no socket"),
                 (["--registry-mirror=docker.io"], "HOST=URL"),

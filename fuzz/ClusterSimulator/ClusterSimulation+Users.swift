@@ -158,6 +158,11 @@ extension ClusterSimulation {
     func liftLimits() async {
         do {
             for node in view.all(.node) {
+                _ = try await sandbox.pipeline.update(.node, namespace: "", name: node.name, subresource: .status, user) {
+                    var json: JSON = $0.json
+                    json.set("200", at: "status", "allocatable", "cpu")
+                    return json
+                }
                 try await sandbox.edit(node, as: user) { $0.spec["unschedulable"] = nil }
             }
             for quota in view.all(.resourceQuota) {

@@ -122,7 +122,8 @@ extension Campaign.Result {
         func total(_ name: String) -> UInt64 { sum.counts[name] ?? 0 }
         for line in sum.table { Worker.say(line) }
         Worker.say(
-            "\(total("writes")) writes, \(total("starts")) container starts, \(total("packets")) packets; "
+            "\(total("writes")) writes, \(total("starts")) container starts, "
+ + "\(total("packets")) packets; "
                 + "\(total("seconds")) simulated s in \(total("cpu") / 1_000) ms of CPU, "
                 + "\(total("seconds") * 1_000_000 / max(1, total("cpu"))) simulated s per second")
         for failure in failures.reversed() {

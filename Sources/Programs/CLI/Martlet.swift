@@ -16,7 +16,8 @@ public struct Martlet: AsyncParsableCommand {
             PluginsCommand.self, NetworkCommand.self,
             ImageCommand.self, CheckCommand.self, ResetCommand.self,
             HistoryCommand.self, DiffCommand.self, UndoCommand.self, ApplyCommand.self,
-            ChangesCommand.self, DashboardCommand.self,
+            ChangesCommand.self, PlanCommand.self, PlanWorkerCommand.self, ForkCommand.self,
+ SimulatedNodesCommand.self, DashboardCommand.self,
         ])
 
     public init() {}

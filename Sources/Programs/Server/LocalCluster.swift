@@ -89,7 +89,7 @@ package struct LocalCluster {
         try network?.write(to: directory)
         try settings.write(to: directory)
         try backups.write(to: directory)
-        try checkPortsAreFree(layout)
+        try checkPortsAreFree(layout, hasNetwork: settings.kind != .simulated)
         try AuthorityInstaller.installPending(in: directory)
         if let note = flags?.note(after: directory) { notices.append(note) }
         try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
@@ -98,7 +98,7 @@ package struct LocalCluster {
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
         var supervisor = try Supervisor(
             program: try executablePath(), dataDirectory: directory.path,
-            children: try children(layout, directory),
+            children: try children(layout, isSimulated: settings.kind == .simulated),
             whenServing: { () throws(CommandError) in
                 var bootstrapped = layout
                 bootstrapped.isBootstrapped = true
@@ -128,7 +128,7 @@ package struct LocalCluster {
     }
 
     private func children(
-        _ layout: ClusterLayout, _ directory: DataDirectory
+        _ layout: ClusterLayout, isSimulated: Bool
     ) throws(CommandError) -> [ChildProcess] {
         var children: [ChildProcess] = []
         for replica in layout.replicas {
@@ -142,6 +142,16 @@ package struct LocalCluster {
                         String(replica.number),
                     ] + serverArguments + kubernetesArguments,
                     logPath: path + "/server.log", pidPath: directory.pidPath(replica.name)))
+        }
+        if isSimulated, !layout.isStoreOnly {
+            // No packet may go to a simulated pod's address, so there is no network process.
+            let name: String = SimulatedNodesProcess.name
+            try Files.ensureDirectory("\(directory.path)/\(name)", mode: 0o700)
+            return children + [
+                ChildProcess(
+                    name: name, role: .agent, arguments: [name, "--data-dir", directory.path],
+                    logPath: "\(directory.path)/\(name)/agent.log", pidPath: directory.pidPath(name))
+            ]
         }
         for node in layout.nodes {
             let path = directory.nodePath(node)
@@ -167,7 +177,7 @@ package struct LocalCluster {
 
     /// A port that is taken is named now, rather than found in a child's log later; that of a
     /// server that was killed is waited for.
-    private func checkPortsAreFree(_ layout: ClusterLayout) throws(CommandError) {
+    private func checkPortsAreFree(_ layout: ClusterLayout, hasNetwork: Bool) throws(CommandError) {
         let end = MonotonicTime.now().advanced(milliseconds: Limits.killedProcessMilliseconds)
         for replica in layout.replicas {
             var ports: [Int] = []
@@ -185,7 +195,7 @@ package struct LocalCluster {
                 }
             }
         }
-        guard !layout.isStoreOnly, kubernetes.isEnabled(.ingress) else { return }
+        guard hasNetwork, !layout.isStoreOnly, kubernetes.isEnabled(.ingress) else { return }
         for (flag, port) in kubernetes.network.ingressPortFlags {
             while let reason = whyPortIsTaken(port, of: ClusterLayout.Replica.loopback) {
                 guard MonotonicTime.now() < end else {

@@ -15,6 +15,8 @@ package final class PluginProcess {
     private let makePipeline: (ObjectCache) -> WritePipeline
     private var running: (host: PluginHost, cache: ObjectCache)?
     private var leading: (term: SteppedTerm, follower: Follower)?
+    /// A host that is released withdraws its custom kinds from the process, also its successor's.
+    private var crashed: [PluginHost] = []
     private var nextStep: MonotonicTime?
     private var pausedUntil: MonotonicTime = MonotonicTime(nanoseconds: 0)
 
@@ -53,6 +55,7 @@ package final class PluginProcess {
     /// Loses all its memory. Its lease is left to expire.
     package func crash() {
         endTerm()
+        if let running { crashed.append(running.host) }
         running = nil
     }
 

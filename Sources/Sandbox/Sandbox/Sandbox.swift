@@ -168,11 +168,11 @@ package final class Sandbox {
         async throws(APIError)
     {
         let new = Object(kind: kind, json: json)
-        guard object(kind, new.namespace, new.name) != nil else {
-            _ = try await pipeline.create(kind, json, namespace: new.namespace, options)
-            return
-        }
-        try await edit(new, as: options) { $0.json = MergePatch.apply(json, to: $0.json) }
+        let old: Object? = object(kind, new.namespace, new.name)
+        let merged: JSON = old.map { MergePatch.apply(json, to: $0.json) } ?? json
+        let checked = try RequestBody.conform(merged, expected: kind, fieldValidation: .strict).json
+        if old != nil { return try await edit(new, as: options) { $0.json = checked } }
+        _ = try await pipeline.create(kind, checked, namespace: new.namespace, options)
     }
 
     /// As the eviction subresource does. Throws 429 if a disruption budget forbids it.

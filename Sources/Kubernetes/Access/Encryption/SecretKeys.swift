@@ -38,7 +38,7 @@ public struct SecretKeys: Sendable {
     }
 
     /// Nil unless the value is sealed with one of these keys.
-    func open(_ value: Bytes, at key: Bytes) -> Bytes? {
+    package func open(_ value: Bytes, at key: Bytes) -> Bytes? {
         guard let stored = try? StoredValue(value), stored.isSealed else { return nil }
         let rest: ArraySlice<UInt8> = stored.body.dropFirst(Self.idBytes)
         guard let box = try? AES.GCM.SealedBox(combined: Bytes(rest.dropFirst(Self.saltBytes)))

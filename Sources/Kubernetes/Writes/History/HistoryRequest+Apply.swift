@@ -13,16 +13,20 @@ extension HistoryRequest {
 
     /// A forced server-side apply of all objects in one commit.
     func apply(_ manifests: [JSON]) async throws(APIError) -> JSON {
-        guard !manifests.isEmpty else { throw .badRequest("there are no objects to apply") }
-        guard manifests.count <= StagedCommit.objectsMax else {
-            throw .tooLarge("an atomic apply takes at most \(StagedCommit.objectsMax) objects")
-        }
         let (isDryRun, showsSecrets) = (try flag("dryRun"), try flag("showSecrets"))
-        guard store.commitsWhole || manifests.count == 1 else {
+        guard store.commitsWhole || manifests.count <= 1 else {
             throw APIError(
                 code: 400, reason: "NotAtomic",
                 message: "an atomic apply of several objects is not supported on an external "
                     + "etcd; use kubectl apply")
+        }
+        return try await applied(manifests, isDryRun: isDryRun).json(showsSecrets: showsSecrets)
+    }
+
+    func applied(_ manifests: [JSON], isDryRun: Bool) async throws(APIError) -> StagedCommit {
+        guard !manifests.isEmpty else { throw .badRequest("there are no objects to apply") }
+        guard manifests.count <= StagedCommit.objectsMax else {
+            throw .tooLarge("an atomic apply takes at most \(StagedCommit.objectsMax) objects")
         }
         let objects: [(kind: ResourceKind, name: ObjectName, json: JSON)] = try place(manifests)
         for _ in 0..<StagedCommit.attemptsMax {
@@ -56,7 +60,7 @@ extension HistoryRequest {
                     throw named
                 }
             }
-            if try await commit.commit() { return commit.json(showsSecrets: showsSecrets) }
+            if try await commit.commit() { return commit }
         }
         throw StagedCommit.contended
     }

@@ -18,6 +18,8 @@ public struct HistoryRequest: Sendable {
     let authorizer: any Authorizer
     let user: UserInfo
     let touched: TouchedObjects?
+    /// Without it, `plan` is not served.
+    public var planner: Planner?
     let query: @Sendable (String) -> String?
 
     /// Tells this call's commits from those of others.
@@ -41,9 +43,9 @@ public struct HistoryRequest: Sendable {
     public static func check(method: String, path: String, user: UserInfo) throws(APIError) {
         guard !user.groups.contains(UserInfo.unauthenticatedGroup) else { throw .unauthorized }
         let name = String(path.dropFirst(pathPrefix.count))
-        let isPost: Bool = ["undo", "rewind", "apply", "parse"].contains(name)
+        let isPost: Bool = ["undo", "rewind", "apply", "plan", "parse"].contains(name)
         guard method == (isPost ? "POST" : "GET") else { throw .methodNotAllowed() }
-        guard isPost || ["history", "changes", "diff", "deleted", "revision"].contains(name) else {
+        guard isPost || ["history", "changes", "diff", "deleted", "revision", "export"].contains(name) else {
             throw .unknownPath
         }
     }
@@ -70,6 +72,8 @@ public struct HistoryRequest: Sendable {
         case "rewind": return try await rewind()
         case "undo": return try await undo()
         case "apply": return try await apply(try Manifests.parse(body))
+        case "plan": return try await plan(try Manifests.parse(body))
+        case "export": return try await export(try await Past(store))
         case "parse": return ["items": .array(try Manifests.parse(body))]
         default: throw .unknownPath
         }

@@ -25,9 +25,10 @@ extension APIServer {
     ) async throws(APIError) -> APIResponse {
         // A namespace must not be restored without its custom resources.
         await refreshDiscovery()
-        let call = HistoryRequest(
+        var call = HistoryRequest(
             pipeline: service.pipeline, authorizer: access.authorizer, user: identity.info,
             touched: touched, query: { query[$0] })
+        call.planner = options.planner
         var response = APIResponse(
             body: try await call.respond(
                 method: request.head.method, path: info.path, body: request.body

@@ -5,7 +5,7 @@ import CustomResources
 import DynamicAdmission
 import Fairness
 public import HTTP
-import History
+public import History
 public import Identity
 import Kinds
 public import Logging
@@ -38,6 +38,8 @@ public final class APIServer: Sendable {
         /// Identity providers and webhooks.
         public var externalAccess: (any ExternalAccess)?
         public var auditLog: AuditLog?
+        /// Without it, `/martlet/v1/plan` is not served.
+        public var planner: Planner?
         /// Without it, aggregated APIs see every request as anonymous.
         public var frontProxy: FrontProxy?
         /// Without them, logs and streams reach only Martlet's agents.

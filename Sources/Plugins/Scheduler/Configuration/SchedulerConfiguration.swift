@@ -21,6 +21,13 @@ public struct SchedulerConfiguration: Sendable {
 
     public init() {}
 
+    /// For a rehearsal, in which an extender must not bind real pods.
+    package var withoutExtenders: SchedulerConfiguration {
+        var copy: SchedulerConfiguration = self
+        copy.extenders = []
+        return copy
+    }
+
     public init(file path: String) throws(SchedulerError) {
         do {
             try self.init(parsing: try Files.read(path, bytesMax: 1 << 20))

@@ -57,6 +57,9 @@ struct JoinFlags: ParsableArguments {
     func validate() throws { _ = try options(.agent) }
 
     func options(_ role: HostRole) throws -> HostOptions {
+        if runtime.request.kind == .simulated {
+            throw ValidationError("--runtime simulated is for `martlet up`")
+        }
         var options = HostOptions(role: role)
         options.server = server.flatMap { ServerAddress(url: $0) }
         if let server, options.server == nil {

@@ -6,8 +6,9 @@ import PodRuntime
 struct RuntimeFlags: ParsableArguments {
     @Option(
         help: """
-            Container runtime: containerd, process (runs the host's programs, without images) or \
-            cri. Remembered in the data directory; a new cluster gets process.
+            Container runtime: containerd, process (runs the host's programs, without images), \
+            cri, or simulated (pods only become ready). Remembered in \
+            the data directory; a new cluster gets process.
             """)
     var runtime: String?
 
@@ -29,7 +30,7 @@ struct RuntimeFlags: ParsableArguments {
 
     func validate() throws {
         if let runtime, request.kind == nil {
-            throw ValidationError("--runtime is containerd, process or cri, not \(runtime)")
+            throw ValidationError("--runtime is containerd, process, cri or simulated, not \(runtime)")
         }
         if let path = request.socketPath, !path.hasPrefix("/") {
             throw ValidationError("--container-runtime-endpoint is unix:///PATH, not \(path)")

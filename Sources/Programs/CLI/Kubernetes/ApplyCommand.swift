@@ -31,7 +31,7 @@ struct ApplyCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await reportingErrors {
-            let items: [JSON] = try filename.flatMap { try objects(in: $0) }
+            let items: [JSON] = try filename.flatMap { try Self.objects(in: $0, recursive: recursive) }
             let list: JSON = ["apiVersion": "v1", "kind": "List", "items": .array(items)]
             let api = try await APIConnection(connection)
             var query: [String: String] = ["dryRun": String(dryRun)]
@@ -48,7 +48,7 @@ struct ApplyCommand: AsyncParsableCommand {
         }
     }
 
-    private func objects(in path: String) throws -> [JSON] {
+    static func objects(in path: String, recursive: Bool) throws -> [JSON] {
         guard Files.isDirectory(path + "/.") else {
             let bytes: Bytes = try path == "-" ? standardInput() : Files.load(path)
             do { return try Manifests.parse(bytes) } catch {
@@ -59,12 +59,12 @@ struct ApplyCommand: AsyncParsableCommand {
         for name in try Files.names(path).sorted() {
             let inner: String = path + "/" + name
             let isManifest: Bool = UserFile.isManifest(name)
-            if Files.isDirectory(inner) ? recursive : isManifest { found += try objects(in: inner) }
+            if Files.isDirectory(inner) ? recursive : isManifest { found += try objects(in: inner, recursive: recursive) }
         }
         return found
     }
 
-    private func standardInput() throws -> Bytes {
+    private static func standardInput() throws -> Bytes {
         var bytes: Bytes = []
         while let byte: UInt8 = UInt8(exactly: getchar()) {
             guard bytes.count < 64 << 20 else { throw CommandError("the input exceeds 64 MiB") }

@@ -4,7 +4,7 @@ package enum LeadingFlags {
         "--kubeconfig", "--context", "-n", "--namespace", "--token", "--as", "--as-group",
     ]
     private static let commands: Set<String> = [
-        "history", "changes", "diff", "undo", "apply", "dashboard",
+        "history", "changes", "diff", "undo", "apply", "plan", "fork", "dashboard",
     ]
 
     /// Moves a subcommand in front of the connection flags that precede it.

@@ -8,7 +8,7 @@ package import Supervisor
 /// The nodes' container runtime, remembered in `DATA-DIR/runtime.json`.
 package struct RuntimeSettings: Sendable, Hashable {
     package enum Kind: String, Sendable, CaseIterable {
-        case containerd, process, cri
+        case containerd, process, cri, simulated
     }
 
     /// What the flags ask for. A `kind` replaces all remembered settings.

@@ -47,6 +47,7 @@ struct ControlPlane {
         options.network = try network.systemNetwork(directory, kubernetes)
         options.network?.servers = try serverLister()
         options.log = log
+        options.planner = PlanProcess.planner(serviceRange: options.serviceRange, kubernetes)
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
         options.auditLog = try kubernetes.access.openAuditLog(log)
         let signIn: SignInService? = try kubernetes.access.openSignIn(log)

@@ -31,6 +31,15 @@ package struct NodeProfile {
         podRange = range
     }
 
+    /// Stands in for a stored Node, and leaves its description as it is.
+    package init(of node: Object, number: Int) {
+        self.init(name: node.name, number: number)
+        let addresses: [JSON] = node.status["addresses"]?.elements ?? []
+        address = addresses.lazy.compactMap { IPAddress($0["address"]?.stringValue ?? "") }.first ?? address
+        podRange = IPNetwork(node.spec["podCIDR"]?.stringValue ?? "") ?? podRange
+        capacity = nil
+    }
+
     package static func capacity(cpu: String, memory: String) -> JSONObject {
         let json: JSON = [
             "cpu": .string(cpu), "ephemeral-storage": "1Ti", "memory": .string(memory),

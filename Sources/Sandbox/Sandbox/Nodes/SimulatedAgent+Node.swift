@@ -25,9 +25,8 @@ extension SimulatedAgent {
         return Object(kind: kind, json: json)
     }
 
-    private func freshNode() -> Object {
+    private func describe(_ object: inout Object) {
         let profile: NodeProfile = node.profile
-        var object: Object = fresh(.node, namespace: "", metadata: [:])
         let usual: [String: String] = [
             "kubernetes.io/hostname": profile.name, "kubernetes.io/os": "linux",
             "kubernetes.io/arch": "amd64",
@@ -37,7 +36,7 @@ extension SimulatedAgent {
         { object.setLabel(key, value) }
         object.setAnnotation(VolumeRules.localPath, "/simulated/volumes")
         let range: JSON = .string(profile.podRange.description)
-        object.spec = ["podCIDR": range, "podCIDRs": [range]]
+        if object.spec["podCIDR"] == nil { (object.spec["podCIDR"], object.spec["podCIDRs"]) = (range, [range]) }
         object.status = [
             "addresses": [
                 ["type": "InternalIP", "address": .string(profile.address.description)],
@@ -48,17 +47,22 @@ extension SimulatedAgent {
                 "operatingSystem": "linux", "architecture": "amd64",
             ],
         ]
-        return object
     }
 
     /// Returns whether the Node is current and its Lease renewed.
     private func reportNode() async throws(StoreError) -> Bool {
         let name: String = node.profile.name
         let stored = try await node.link.get(ResourceKind.node.key(namespace: "", name: name))
-        var object: Object = stored ?? freshNode()
+        // A stand-in for a stored Node ends with that Node.
+        guard stored != nil || node.profile.capacity != nil else { return true }
+        var object: Object = stored ?? fresh(.node, namespace: "", metadata: [:])
         if let capacity: JSONObject = node.profile.capacity {
-            object.status["capacity"] = .object(capacity)
-            object.status["allocatable"] = .object(capacity)
+            if object.status.path("nodeInfo", "containerRuntimeVersion") != "simulated://1" { describe(&object) }
+            // Whoever uses the node may give it another size, or extended resources.
+            if object.status["capacity"] == nil {
+                object.status["capacity"] = .object(capacity)
+                object.status["allocatable"] = .object(capacity)
+            }
         }
         allocatable = amounts(CoreV1.Node(object).status.allocatable)
         var conditions: [JSON] = object.status["conditions"]?.elements ?? []

@@ -1,0 +1,46 @@
+public import Basics
+public import Documents
+public import Objects
+
+/// Answers an encoded `PlanQuestion` with a report, in a process of its own.
+public typealias Planner = @Sendable (Bytes) async throws(APIError) -> JSON
+
+/// A copy of a cluster's objects, and what is to happen to it. It passes only between two
+/// processes of one program, and so has no version.
+package struct PlanQuestion: Sendable {
+    package typealias Stored = (key: Bytes, value: Bytes)
+
+    package var objects: [Stored] = []
+    /// The manifests, as admission has let them through.
+    package var changes: [Stored] = []
+    /// Names of nodes.
+    package var drained: [String] = []
+    package var lost: [String] = []
+
+    package init() {}
+
+    package init(_ bytes: Bytes) throws {
+        var reader = ByteReader(bytes)
+        while !reader.isAtEnd {
+            let part: Bytes = try reader.readCounted("part")
+            let (key, value) = (try reader.readCounted("key"), try reader.readCounted("value"))
+            switch part {
+            case [0]: objects.append((key, value))
+            case [1]: changes.append((key, value))
+            case [2]: drained.append(String(decoding: key, as: UTF8.self))
+            default: lost.append(String(decoding: key, as: UTF8.self))
+            }
+        }
+    }
+
+    var bytes: Bytes {
+        var writer = ByteWriter()
+        let names: [[Stored]] = [drained, lost].map { $0.map { (Bytes($0.utf8), []) } }
+        for (part, entries) in ([objects, changes] + names).enumerated() {
+            for (key, value) in entries {
+                for field in [[UInt8(part)], key, value] { writer.writeCounted(field) }
+            }
+        }
+        return writer.bytes
+    }
+}

@@ -1,0 +1,80 @@
+import ArgumentParser
+import Basics
+import Documents
+import Hosts
+import Sandbox
+import Server
+import Supervisor
+
+struct ForkCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "fork", abstract: "Copy a cluster into a new one whose nodes are simulated.",
+        discussion: """
+            The copy has new keys, and no webhooks or aggregated APIs. Start it with \
+            `martlet up --data-dir DIR`.
+            """)
+
+    @Option(help: ArgumentHelp("Where the copy goes; absent or empty.", valueName: "dir"))
+    var dataDir: String
+
+    @Option(help: ArgumentHelp("A revision, a duration such as 10m, or a time.", valueName: "when"))
+    var at: String?
+
+    @Option(help: ArgumentHelp("Copy a backup instead of the live cluster.", valueName: "backup"))
+    var from: String?
+
+    @Option(help: ArgumentHelp("The age identity for an encrypted backup.", valueName: "file"))
+    var backupIdentity: String?
+
+    @OptionGroup var connection: APIConnectionOptions
+
+    func validate() throws {
+        if at != nil, from != nil { throw ValidationError("--at does not go with --from") }
+        if backupIdentity != nil, from == nil { throw ValidationError("--backup-identity needs --from") }
+        if connection.namespace != nil { throw ValidationError("a fork has all namespaces") }
+    }
+
+    func run() async throws {
+        try await reportingErrors {
+            var fork = try ClusterFork(into: dataDir, nodeAnnotation: LiveNodes.annotation)
+            let live: [ClusterFork.Stored] = from == nil ? try await export() : []
+            let lines: [String] = try fork.run { scratch in
+                guard let from else { return live }
+                var request = RestoreRequest(source: from)
+                request.identityPath = backupIdentity
+                return try ClusterFork.objects(in: request, scratch: scratch)
+            }
+            lines.forEach { say($0) }
+            say("next: martlet up --data-dir \(dataDir) --store-port 3379 --api-port 7443")
+        }
+    }
+
+    private func export() async throws -> [ClusterFork.Stored] {
+        let api = try await APIConnection(connection)
+        let answer: JSON = try await api.call("GET", "/martlet/v1/export", at.map { ["at": $0] } ?? [:])
+        return try (answer["items"]?.elements ?? []).map { item in
+            (
+                try Base64.decode(item["key"]?.stringValue ?? "").get(),
+                try Base64.decode(item["value"]?.stringValue ?? "").get()
+            )
+        }
+    }
+}
+
+/// `martlet simulated-nodes`: started by `martlet up`, never by hand.
+struct SimulatedNodesCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: SimulatedNodesProcess.name, abstract: "Run a cluster's simulated nodes.",
+        shouldDisplay: false)
+
+    @Option var dataDir: String
+
+    func run() async throws {
+        guard let link = SupervisorLink(isRequired: true) else {
+            throw ValidationError("this command is started by `martlet up`")
+        }
+        try await reportingErrors(to: link) {
+            try await SimulatedNodesProcess(directory: DataDirectory(dataDir)).run(link)
+        }
+    }
+}

@@ -1,0 +1,48 @@
+import Basics
+import HTTP
+package import Hosts
+import Logging
+import NIOPosix
+import RemoteStore
+import Sandbox
+import Store
+package import Supervisor
+
+/// The one process that stands in for all agents under `--runtime simulated`. Its nodes need not be
+/// those of the data directory, so it uses the store's own credentials.
+package struct SimulatedNodesProcess {
+    package static let name: String = "simulated-nodes"
+
+    private let directory: DataDirectory
+
+    package init(directory: DataDirectory) { self.directory = directory }
+
+    /// Runs until a signal comes or the supervisor ends.
+    package func run(_ link: SupervisorLink) async throws {
+        let stop = StopLatch()
+        StopSignals.whenRaised { stop.raise() }
+        link.whenSupervisorEnds { stop.raise() }
+        let (layout, network) = (try directory.readLayout(), try NetworkSettings.read(directory))
+        let pki: String = directory.pkiPath
+        let servers: ExternalStore =
+            layout.externalStore
+            ?? ExternalStore(
+                endpoints: layout.storeEndpoints, authorityPath: pki + "/ca.crt",
+                certificatePath: pki + "/client.crt", keyPath: pki + "/client.key")
+        let channel = GRPCChannel(
+            endpoints: try servers.addresses(), tls: try servers.tls(),
+            group: MultiThreadedEventLoopGroup.singleton)
+        defer { channel.close() }
+        let remote = RemoteStore(channel: channel, commitsWhole: layout.externalStore == nil)
+        let store: any Store = try await AccessKeys(directory: directory).objectStore(
+            remote, AccessOptions(), .process)
+        await stop.run {
+            let profiles: [NodeProfile] = layout.nodes.enumerated().map { index, name in
+                var profile = NodeProfile(name: name, number: index + 1)
+                profile.podRange = network.podRange(ofNode: name) ?? profile.podRange
+                return profile
+            }
+            await LiveNodes(profiles, store: store, log: .process).run { link.send(.ready) }
+        }
+    }
+}
