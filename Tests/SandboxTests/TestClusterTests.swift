@@ -26,7 +26,9 @@ private struct Mirror: Reconciler {
             return plan
         }
         let owners: JSON = [OwnerReference(controller: deployment).json]
-        let json: JSON = ["metadata": ["name": .string(key.name), "ownerReferences": owners], "data": data]
+        let json: JSON = [
+            "metadata": ["name": .string(key.name), "ownerReferences": owners], "data": data,
+        ]
         do { plan.create(try context.make(.configMap, json, namespace: key.namespace)) } catch {
             plan.fail(error.message)
         }
@@ -54,7 +56,8 @@ struct TestClusterTests {
         try await cluster.settle()
         #expect(cluster.object(.configMap, "default", "web")?.json["data"] == ["ready": "2"])
         cluster.restartPlugins()
-        try await cluster.apply("{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 3}}")
+        try await cluster.apply(
+            "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 3}}")
         try await cluster.settle()
         #expect(cluster.object(.configMap, "default", "web")?.json["data"] == ["ready": "3"])
         try await cluster.delete(try #require(cluster.object(.deployment, "default", "web")))

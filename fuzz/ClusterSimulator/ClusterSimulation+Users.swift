@@ -158,7 +158,9 @@ extension ClusterSimulation {
     func liftLimits() async {
         do {
             for node in view.all(.node) {
-                _ = try await sandbox.pipeline.update(.node, namespace: "", name: node.name, subresource: .status, user) {
+                _ = try await sandbox.pipeline.update(
+                    .node, namespace: "", name: node.name, subresource: .status, user
+                ) {
                     var json: JSON = $0.json
                     json.set("200", at: "status", "allocatable", "cpu")
                     return json

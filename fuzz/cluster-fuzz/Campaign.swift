@@ -123,7 +123,7 @@ extension Campaign.Result {
         for line in sum.table { Worker.say(line) }
         Worker.say(
             "\(total("writes")) writes, \(total("starts")) container starts, "
- + "\(total("packets")) packets; "
+                + "\(total("packets")) packets; "
                 + "\(total("seconds")) simulated s in \(total("cpu") / 1_000) ms of CPU, "
                 + "\(total("seconds") * 1_000_000 / max(1, total("cpu"))) simulated s per second")
         for failure in failures.reversed() {

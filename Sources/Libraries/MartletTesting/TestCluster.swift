@@ -42,7 +42,8 @@ public final class TestCluster {
     public var now: WallTime { sandbox.clock.wall }
 
     /// Starts reconcilers as `Plugin.run` does.
-    public func run(name: String, watching kinds: [ResourceKind], _ reconcilers: any Reconciler...) {
+    public func run(name: String, watching kinds: [ResourceKind], _ reconcilers: any Reconciler...)
+    {
         var seen: Set<ResourceKind> = []
         var configuration = PluginHost.Configuration(
             plugin: "plugin-" + name, kinds: kinds.filter { seen.insert($0).inserted })
@@ -54,8 +55,11 @@ public final class TestCluster {
     /// that exists is changed as by a JSON merge patch. Throws what the API would answer.
     public func apply(_ manifests: String) async throws {
         for manifest in try Manifests.parse(Bytes(manifests.utf8)) {
-            let (version, name) = (manifest["apiVersion"]?.stringValue, manifest["kind"]?.stringValue)
-            guard let kind = Kinds.find(apiVersion: version ?? "", kind: name ?? ""), kind.isStored else {
+            let (version, name) = (
+                manifest["apiVersion"]?.stringValue, manifest["kind"]?.stringValue
+            )
+            guard let kind = Kinds.find(apiVersion: version ?? "", kind: name ?? ""), kind.isStored
+            else {
                 throw APIError.badRequest("there is no kind \(name ?? "") in \(version ?? "")")
             }
             var json: JSON = kind.toStorage(manifest)
@@ -96,7 +100,8 @@ public final class TestCluster {
         }
         defer { (sandbox.store.onCommit, sandbox.timeline.isHalted) = (nil, false) }
         if await sandbox.settle(quietSeconds: 10, limitSeconds: limit) { return }
-        throw Unsettled(description: "still changing after \(writes.count) commits, last \(writes.last)")
+        throw Unsettled(
+            description: "still changing after \(writes.count) commits, last \(writes.last)")
     }
 
     /// Lets time pass, with everything that happens in it.

@@ -17,7 +17,7 @@ public struct Martlet: AsyncParsableCommand {
             ImageCommand.self, CheckCommand.self, ResetCommand.self,
             HistoryCommand.self, DiffCommand.self, UndoCommand.self, ApplyCommand.self,
             ChangesCommand.self, PlanCommand.self, PlanWorkerCommand.self, ForkCommand.self,
- SimulatedNodesCommand.self, DashboardCommand.self,
+            SimulatedNodesCommand.self, DashboardCommand.self,
         ])
 
     public init() {}

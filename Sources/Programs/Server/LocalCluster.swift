@@ -150,7 +150,8 @@ package struct LocalCluster {
             return children + [
                 ChildProcess(
                     name: name, role: .agent, arguments: [name, "--data-dir", directory.path],
-                    logPath: "\(directory.path)/\(name)/agent.log", pidPath: directory.pidPath(name))
+                    logPath: "\(directory.path)/\(name)/agent.log", pidPath: directory.pidPath(name)
+                )
             ]
         }
         for node in layout.nodes {

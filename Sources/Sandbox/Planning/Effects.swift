@@ -48,8 +48,12 @@ final class Effects {
     func observe(_ batch: CacheBatch) {
         var touched: [Workload] = []
         for event in batch.events {
-            if event.kind == .event, let json: JSON = event.new?.object?.json { observe(event: json) }
-            guard event.kind == .pod, let pod: Object = (event.new ?? event.old)?.object else { continue }
+            if event.kind == .event, let json: JSON = event.new?.object?.json {
+                observe(event: json)
+            }
+            guard event.kind == .pod, let pod: Object = (event.new ?? event.old)?.object else {
+                continue
+            }
             let workload: Workload = workload(of: pod)
             if let old: Object = event.old?.object {
                 self.workload(of: old).present[pod.uid] = nil
@@ -73,7 +77,8 @@ final class Effects {
 
     private func observe(event: JSON) {
         guard event["reason"] == "FailedCreate", let about: JSON = event["involvedObject"],
-            let object: Object = find(OwnerReference(about), in: about["namespace"]?.stringValue ?? "")
+            let object: Object = find(
+                OwnerReference(about), in: about["namespace"]?.stringValue ?? "")
         else { return }
         blocks[object.uid] = event["message"]?.stringValue
         workload(of: object).isTouched = true
@@ -83,7 +88,8 @@ final class Effects {
         guard let kind = Kinds.find(apiVersion: reference.apiVersion, kind: reference.kind) else {
             return nil
         }
-        let found = sandbox.object(kind.storageKind, kind.isNamespaced ? namespace : "", reference.name)
+        let found = sandbox.object(
+            kind.storageKind, kind.isNamespaced ? namespace : "", reference.name)
         return found?.uid == reference.uid ? found : nil
     }
 
@@ -123,7 +129,8 @@ final class Effects {
         }
         var seen: Set<ObjectIdentifier> = []
         var items: [(order: String, json: JSON)] = []
-        for workload in workloads.values where workload.isTouched && seen.insert(ObjectIdentifier(workload)).inserted {
+        for workload in workloads.values
+        where workload.isTouched && seen.insert(ObjectIdentifier(workload)).inserted {
             let pods: [JSON] = fates(in: workload)
             let messages: [String] = blocked[ObjectIdentifier(workload), default: []].sorted()
             guard !pods.isEmpty || !messages.isEmpty else { continue }
@@ -136,8 +143,10 @@ final class Effects {
             item["pods"] = .array(pods)
             item["blocked"] = .array(messages.map(JSON.string))
             // A DaemonSet has no business on a node that is gone.
-            let bad: [JSON] = ["pending", "unready", "blocked"] + (item["kind"] == "DaemonSet" ? [] : ["lost"])
-            item["settles"] = .bool(messages.isEmpty && !pods.contains { bad.contains($0["effect"] ?? .null) })
+            let bad: [JSON] =
+                ["pending", "unready", "blocked"] + (item["kind"] == "DaemonSet" ? [] : ["lost"])
+            item["settles"] = .bool(
+                messages.isEmpty && !pods.contains { bad.contains($0["effect"] ?? .null) })
             let order: [String] = ["namespace", "name", "kind"].compactMap { item[$0]?.stringValue }
             items.append((order.joined(separator: " "), item))
         }
@@ -146,7 +155,8 @@ final class Effects {
 
     private func fates(in workload: Workload) -> [JSON] {
         func sorted(_ pods: some Sequence<Object>) -> [Object] { pods.sorted { $0.name < $1.name } }
-        let new: [Object] = sorted(workload.present.values.filter { workload.first[$0.uid] == nil && !$0.hasEnded })
+        let new: [Object] = sorted(
+            workload.present.values.filter { workload.first[$0.uid] == nil && !$0.hasEnded })
         var replacements: [Object] = new.filter(\.serves)
         var fates: [JSON] = []
         for before in sorted(workload.first.values) where !before.hasEnded {
@@ -158,7 +168,8 @@ final class Effects {
                 continue
             }
             if before.isBeingDeleted { continue }
-            let index: Int? = replacements.firstIndex { $0.name == before.name } ?? replacements.indices.first
+            let index: Int? =
+                replacements.firstIndex { $0.name == before.name } ?? replacements.indices.first
             let successor: Object? = index.map { replacements.remove(at: $0) }
             let cause: JSON? = last.condition("DisruptionTarget")
             var effect: String = successor == nil ? "deleted" : "restarted"
@@ -172,14 +183,21 @@ final class Effects {
         }
         fates += replacements.map { Self.fate("created", $0, isNew: true, to: $0.node) }
         for pod in new where !pod.serves && !pod.isBeingDeleted {
-            fates.append(Self.fate(pod.node == nil ? "pending" : "unready", pod, isNew: true, to: pod.node, pod.trouble))
+            fates.append(
+                Self.fate(
+                    pod.node == nil ? "pending" : "unready", pod, isNew: true, to: pod.node,
+                    pod.trouble))
         }
         return fates
     }
 
     private func fate(ofRemaining pod: Object, before: Object) -> JSON? {
-        if let refusal: String = refusals[pod.uid] { return Self.fate("blocked", pod, from: pod.node, refusal) }
-        if let node: String = before.node, lostNodes.contains(node) { return Self.fate("lost", pod, from: node) }
+        if let refusal: String = refusals[pod.uid] {
+            return Self.fate("blocked", pod, from: pod.node, refusal)
+        }
+        if let node: String = before.node, lostNodes.contains(node) {
+            return Self.fate("lost", pod, from: node)
+        }
         if before.node == nil {
             guard let node: String = pod.node else { return Self.fate("pending", pod, pod.trouble) }
             return Self.fate("scheduled", pod, to: node)
@@ -190,7 +208,8 @@ final class Effects {
 
     /// The random part of a new pod's name will be another one.
     private static func fate(
-        _ effect: String, _ pod: Object, isNew: Bool = false, from: String? = nil, to: String? = nil,
+        _ effect: String, _ pod: Object, isNew: Bool = false, from: String? = nil,
+        to: String? = nil,
         _ reason: String? = nil
     ) -> JSON {
         let prefix: String? = isNew ? pod.metadata["generateName"]?.stringValue : nil
@@ -198,7 +217,9 @@ final class Effects {
         var json: JSON = ["namespace": .string(pod.namespace)]
         json["name"] = .string(isGenerated ? (prefix ?? "") + "*" : pod.name)
         json["effect"] = .string(effect)
-        for (key, value) in [("from", from), ("to", to), ("reason", reason)] { json[key] = value.map(JSON.string) }
+        for (key, value) in [("from", from), ("to", to), ("reason", reason)] {
+            json[key] = value.map(JSON.string)
+        }
         return json
     }
 }
@@ -206,7 +227,9 @@ final class Effects {
 extension Object {
     var isReady: Bool { condition("Ready")?["status"] == "True" }
     fileprivate var serves: Bool { isReady && !isBeingDeleted }
-    fileprivate var node: String? { spec["nodeName"]?.stringValue.flatMap { $0.isEmpty ? nil : $0 } }
+    fileprivate var node: String? {
+        spec["nodeName"]?.stringValue.flatMap { $0.isEmpty ? nil : $0 }
+    }
     fileprivate var hasEnded: Bool { status["phase"] == "Succeeded" || status["phase"] == "Failed" }
 
     fileprivate var restarts: Int64 {
@@ -217,13 +240,17 @@ extension Object {
 
     /// Why the pod does not serve.
     fileprivate var trouble: String? {
-        if node == nil { return condition("PodScheduled")?["message"]?.stringValue ?? "no scheduler takes it" }
+        if node == nil {
+            return condition("PodScheduled")?["message"]?.stringValue ?? "no scheduler takes it"
+        }
         let waiting: [String] = (status["containerStatuses"]?.elements ?? []).compactMap {
             $0.path("state", "waiting", "message")?.stringValue
         }
         let isBlocked: Bool = condition("PodReadyToStartContainers")?["status"] == "False"
         return waiting.first
-            ?? (isBlocked ? "a volume's ConfigMap, Secret or claim is missing" : condition("Ready")?["message"]?.stringValue)
+            ?? (isBlocked
+                ? "a volume's ConfigMap, Secret or claim is missing"
+                : condition("Ready")?["message"]?.stringValue)
     }
 
     fileprivate func condition(_ type: String) -> JSON? {

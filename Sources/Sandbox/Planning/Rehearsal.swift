@@ -54,9 +54,13 @@ package final class Rehearsal {
 
     /// The report, before it is cut down to what the user may read. Call it once.
     package func run() async throws -> JSON {
-        let webhooks: [Bytes] = [ResourceKind.mutatingWebhookConfiguration, .validatingWebhookConfiguration]
-            .map { $0.prefix().start }
-        func isUsed(_ stored: PlanQuestion.Stored) -> Bool { !webhooks.contains(where: stored.key.hasPrefix) }
+        let webhooks: [Bytes] = [
+            ResourceKind.mutatingWebhookConfiguration, .validatingWebhookConfiguration,
+        ]
+        .map { $0.prefix().start }
+        func isUsed(_ stored: PlanQuestion.Stored) -> Bool {
+            !webhooks.contains(where: stored.key.hasPrefix)
+        }
         try await sandbox.load(question.objects.filter(isUsed))
         effects.begin()
         sandbox.store.onCommit = { [unowned self] batch, _ in record(batch) }
@@ -91,10 +95,12 @@ package final class Rehearsal {
     private func start() {
         var controllers = ControllerService.Configuration()
         controllers.providesLocalStorage = settings.providesLocalStorage
-        sandbox.addControllers(controllers, omitting: ["cronjob-controller", "horizontal-pod-autoscaler"])
+        sandbox.addControllers(
+            controllers, omitting: ["cronjob-controller", "horizontal-pod-autoscaler"])
         sandbox.addScheduler(settings.scheduler.withoutExtenders)
         let lost: Set<String> = Set(question.lost)
-        for (index, node) in sandbox.all(.node).enumerated() where node.isReady && !lost.contains(node.name) {
+        for (index, node) in sandbox.all(.node).enumerated()
+        where node.isReady && !lost.contains(node.name) {
             var profile = NodeProfile(of: node, number: index + 1)
             profile.renewMilliseconds = 45_000
             profile.behavior = { pod, container in
@@ -102,7 +108,8 @@ package final class Rehearsal {
                 if !container.isInit { behavior.exit = nil }
                 return behavior
             }
-            sandbox.addHost(profile).node.inherit(sandbox.pods(onNode: node.name).filter(Self.isSteady))
+            sandbox.addHost(profile).node.inherit(
+                sandbox.pods(onNode: node.name).filter(Self.isSteady))
         }
     }
 

@@ -32,7 +32,8 @@ package final class LiveNodes {
         }
 
         func get(_ key: Bytes) async throws(StoreError) -> Object? {
-            let response: RangeResponse = try await pipeline.cache.store.range(RangeRequest(.key(key)))
+            let response: RangeResponse = try await pipeline.cache.store.range(
+                RangeRequest(.key(key)))
             return response.keyValues.first.flatMap { try? Object.decode($0) }
         }
 
@@ -42,7 +43,9 @@ package final class LiveNodes {
 
         func report(_ event: PodEvent, about pod: Object) {
             guard events.count < 4_096 else { return }
-            events.append(EventRecord(event.isWarning ? .warning : .normal, event.reason, event.message, about: pod))
+            events.append(
+                EventRecord(
+                    event.isWarning ? .warning : .normal, event.reason, event.message, about: pod))
         }
     }
 
@@ -54,7 +57,8 @@ package final class LiveNodes {
 
     package init(_ profiles: [NodeProfile], store: any Store, log: Logger) {
         self.profiles = profiles
-        pipeline = .standard(cache: ObjectCache(store: store, namesOnly: [.event], log: log), log: log)
+        pipeline = .standard(
+            cache: ObjectCache(store: store, namesOnly: [.event], log: log), log: log)
     }
 
     /// Runs until the task is cancelled. Calls `onReady` once, when every node has reported.
@@ -64,7 +68,9 @@ package final class LiveNodes {
         var (hasListed, isReady) = (false, false)
         defer { timeline.clear() }
         while !Task.isCancelled {
-            await timeline.run(until: MonotonicTime(nanoseconds: MonotonicTime.now().nanoseconds - origin.nanoseconds))
+            await timeline.run(
+                until: MonotonicTime(
+                    nanoseconds: MonotonicTime.now().nanoseconds - origin.nanoseconds))
             for update in updates.take() {
                 switch update {
                 case .snapshot(let listed, _):
@@ -82,7 +88,9 @@ package final class LiveNodes {
                 isReady = true
                 onReady()
             }
-            let next = timeline.next.map { MonotonicTime(nanoseconds: origin.nanoseconds + $0.nanoseconds) }
+            let next = timeline.next.map {
+                MonotonicTime(nanoseconds: origin.nanoseconds + $0.nanoseconds)
+            }
             await updates.wakeup.wait(until: next)
         }
     }
@@ -92,7 +100,9 @@ package final class LiveNodes {
             $0.spec["nodeName"]?.stringValue ?? ""
         }
         if isFirst {
-            let marked: [Object] = (listed[.node] ?? []).filter { $0.annotation(Self.annotation) == "true" }
+            let marked: [Object] = (listed[.node] ?? []).filter {
+                $0.annotation(Self.annotation) == "true"
+            }
             let others = marked.enumerated().map { NodeProfile(of: $1, number: 1_000 + $0) }
             for profile in others + profiles where nodes[profile.name] == nil {
                 let link = Link(node: profile.name, pipeline)
@@ -118,6 +128,8 @@ package final class LiveNodes {
     }
 
     private static func isReady(_ pod: Object) -> Bool {
-        (pod.status["conditions"]?.elements ?? []).contains { $0["type"] == "Ready" && $0["status"] == "True" }
+        (pod.status["conditions"]?.elements ?? []).contains {
+            $0["type"] == "Ready" && $0["status"] == "True"
+        }
     }
 }

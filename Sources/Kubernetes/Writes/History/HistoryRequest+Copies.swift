@@ -86,7 +86,9 @@ extension HistoryRequest {
         return names
     }
 
-    private func scan(_ keys: KeyRange, _ past: Past, at revision: Int64, _ visit: (KeyValue) -> Void)
+    private func scan(
+        _ keys: KeyRange, _ past: Past, at revision: Int64, _ visit: (KeyValue) -> Void
+    )
         async throws(APIError)
     {
         var request = RangeRequest(keys, limit: 500, revision: revision)

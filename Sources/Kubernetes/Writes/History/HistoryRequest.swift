@@ -45,7 +45,10 @@ public struct HistoryRequest: Sendable {
         let name = String(path.dropFirst(pathPrefix.count))
         let isPost: Bool = ["undo", "rewind", "apply", "plan", "parse"].contains(name)
         guard method == (isPost ? "POST" : "GET") else { throw .methodNotAllowed() }
-        guard isPost || ["history", "changes", "diff", "deleted", "revision", "export"].contains(name) else {
+        guard
+            isPost
+                || ["history", "changes", "diff", "deleted", "revision", "export"].contains(name)
+        else {
             throw .unknownPath
         }
     }

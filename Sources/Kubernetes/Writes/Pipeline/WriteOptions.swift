@@ -8,8 +8,6 @@ public import Store
 public struct WriteOptions: Sendable {
     public var user: UserInfo
     public var fieldManager: String
-    /// For the journal, if the client names its run.
-    public var session: JournalEntry.Session?
     public var isDryRun = false
     /// The object comes from server-side apply and already carries its `managedFields`.
     public var isApply = false
@@ -29,6 +27,8 @@ public struct WriteOptions: Sendable {
     /// The built-in version that the client used, if it is not the stored one.
     public var requestKind: ResourceKind?
     public var deletion: DeleteOptions?
+    /// For the journal, if the client names its run.
+    public var session: JournalEntry.Session?
     /// Added to the same commit. If one of these guards fails, the write fails with 409.
     public var guards: [CommitRequest.Guard] = []
     public var mutations: [CommitRequest.Mutation] = []

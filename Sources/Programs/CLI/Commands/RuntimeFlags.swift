@@ -30,7 +30,8 @@ struct RuntimeFlags: ParsableArguments {
 
     func validate() throws {
         if let runtime, request.kind == nil {
-            throw ValidationError("--runtime is containerd, process, cri or simulated, not \(runtime)")
+            throw ValidationError(
+                "--runtime is containerd, process, cri or simulated, not \(runtime)")
         }
         if let path = request.socketPath, !path.hasPrefix("/") {
             throw ValidationError("--container-runtime-endpoint is unix:///PATH, not \(path)")

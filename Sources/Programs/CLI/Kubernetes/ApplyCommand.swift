@@ -31,7 +31,9 @@ struct ApplyCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await reportingErrors {
-            let items: [JSON] = try filename.flatMap { try Self.objects(in: $0, recursive: recursive) }
+            let items: [JSON] = try filename.flatMap {
+                try Self.objects(in: $0, recursive: recursive)
+            }
             let list: JSON = ["apiVersion": "v1", "kind": "List", "items": .array(items)]
             let api = try await APIConnection(connection)
             var query: [String: String] = ["dryRun": String(dryRun)]
@@ -59,7 +61,9 @@ struct ApplyCommand: AsyncParsableCommand {
         for name in try Files.names(path).sorted() {
             let inner: String = path + "/" + name
             let isManifest: Bool = UserFile.isManifest(name)
-            if Files.isDirectory(inner) ? recursive : isManifest { found += try objects(in: inner, recursive: recursive) }
+            if Files.isDirectory(inner) ? recursive : isManifest {
+                found += try objects(in: inner, recursive: recursive)
+            }
         }
         return found
     }

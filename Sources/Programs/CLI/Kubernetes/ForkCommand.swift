@@ -30,7 +30,9 @@ struct ForkCommand: AsyncParsableCommand {
 
     func validate() throws {
         if at != nil, from != nil { throw ValidationError("--at does not go with --from") }
-        if backupIdentity != nil, from == nil { throw ValidationError("--backup-identity needs --from") }
+        if backupIdentity != nil, from == nil {
+            throw ValidationError("--backup-identity needs --from")
+        }
         if connection.namespace != nil { throw ValidationError("a fork has all namespaces") }
     }
 
@@ -51,7 +53,8 @@ struct ForkCommand: AsyncParsableCommand {
 
     private func export() async throws -> [ClusterFork.Stored] {
         let api = try await APIConnection(connection)
-        let answer: JSON = try await api.call("GET", "/martlet/v1/export", at.map { ["at": $0] } ?? [:])
+        let answer: JSON = try await api.call(
+            "GET", "/martlet/v1/export", at.map { ["at": $0] } ?? [:])
         return try (answer["items"]?.elements ?? []).map { item in
             (
                 try Base64.decode(item["key"]?.stringValue ?? "").get(),

@@ -40,13 +40,16 @@ struct PlanCommand: AsyncParsableCommand {
     func run() async throws {
         var settles: Bool = false
         try await reportingErrors {
-            let items: [JSON] = try filename.flatMap { try ApplyCommand.objects(in: $0, recursive: recursive) }
+            let items: [JSON] = try filename.flatMap {
+                try ApplyCommand.objects(in: $0, recursive: recursive)
+            }
             let list: JSON = ["apiVersion": "v1", "kind": "List", "items": .array(items)]
             let api = try await APIConnection(connection)
             var query: [String: String] = ["enforceNamespace": String(connection.namespace != nil)]
             (query["namespace"], query["lose"]) = (api.namespace, lose)
             query["drain"] = drain.isEmpty ? nil : drain.joined(separator: ",")
-            let report: JSON = try await api.call("POST", "/martlet/v1/plan", query, body: list.bytes())
+            let report: JSON = try await api.call(
+                "POST", "/martlet/v1/plan", query, body: list.bytes())
             output.print(report) { Self.lines(report).map(ChangeText.printable) }
             settles = report["settles"] == true
         }
@@ -56,13 +59,18 @@ struct PlanCommand: AsyncParsableCommand {
     private static func lines(_ report: JSON) -> [String] {
         var lines: [String] = []
         for item in report["items"]?.elements ?? [] {
-            let ready: [String] = ["before", "lowest", "after"].map { "\(item.path("ready", $0) ?? 0)" }
-            let name: String = ["kind", "name"].compactMap { item[$0]?.stringValue }.joined(separator: "/")
+            let ready: [String] = ["before", "lowest", "after"].map {
+                "\(item.path("ready", $0) ?? 0)"
+            }
+            let name: String = ["kind", "name"].compactMap { item[$0]?.stringValue }.joined(
+                separator: "/")
             lines.append(
                 "\(name.lowercased()) in \(item["namespace"]?.stringValue ?? ""): \(ready[0]) ready now, "
                     + "\(ready[1]) at the lowest, \(ready[2]) in the end")
             for pod in item["pods"]?.elements ?? [] {
-                var line: String = "  " + ["effect", "name"].compactMap { pod[$0]?.stringValue }.joined(separator: " ")
+                var line: String =
+                    "  "
+                    + ["effect", "name"].compactMap { pod[$0]?.stringValue }.joined(separator: " ")
                 let nodes: [String] = ["from", "to"].compactMap { pod[$0]?.stringValue }
                 if let first = nodes.first, let last = nodes.last {
                     line += first == last ? " on \(first)" : " from \(first) to \(last)"
@@ -90,7 +98,8 @@ struct PlanWorkerCommand: AsyncParsableCommand {
     func run() async throws {
         try await reportingErrors {
             try await PlanProcess.run(
-                serviceRange: serviceCidr, schedulerFile: schedulerFile, hasLocalStorage: localStorage)
+                serviceRange: serviceCidr, schedulerFile: schedulerFile,
+                hasLocalStorage: localStorage)
         }
     }
 }

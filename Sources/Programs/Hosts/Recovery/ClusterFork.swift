@@ -32,14 +32,17 @@ package struct ClusterFork {
         place.finish = { [secretsKey] directory in
             try RuntimeSettings(kind: .simulated).write(to: directory)
             try Files.ensureDirectory(directory.pkiPath, mode: 0o700)
-            try Files.save(directory.pkiPath + "/secrets.keys", text: secretsKey + "\n", mode: 0o600)
+            try Files.save(
+                directory.pkiPath + "/secrets.keys", text: secretsKey + "\n", mode: 0o600)
             _ = try StoredCluster.adopt(seeded: directory)
             var layout: ClusterLayout = try directory.readLayout()
             layout.nodes = []
             try directory.write(layout)
         }
         let target: NewClusterPlace = place
-        try target.lay(replicas: 1) { scratch in (try snapshot(of: try read(scratch), in: scratch), ()) }
+        try target.lay(replicas: 1) { scratch in
+            (try snapshot(of: try read(scratch), in: scratch), ())
+        }
         return omitted.sorted { $0.key < $1.key }.map { "left out: \($0.key) (\($0.value))" }
             + ["forked \(counted(count, "object"))"]
     }
@@ -53,13 +56,16 @@ package struct ClusterFork {
         case .backup(let path, _):
             let saved: String = scratch + "/backup.snapshot"
             let unpacker = BackupUnpacker(
-                reader: try BackupReader(path), snapshot: saved, staging: staging, skipsVolumes: true)
+                reader: try BackupReader(path), snapshot: saved, staging: staging,
+                skipsVolumes: true)
             _ = try unpacker.run()
             restore = Restore(source: saved, archives: [], goal: .snapshot)
         }
         restore.bumpRevision = 1
         _ = try restore.prepare(scratch: scratch)
-        let keys = try Files.readText(staging.pkiPath + "/secrets.keys").map { try SecretKeys(file: $0) }
+        let keys = try Files.readText(staging.pkiPath + "/secrets.keys").map {
+            try SecretKeys(file: $0)
+        }
         var objects: [Stored] = []
         _ = try KeyspaceInspector(directory: scratch + "/keyspace")
             .values(.prefix(Bytes("/registry/".utf8)), revision: 0) {
@@ -84,14 +90,16 @@ package struct ClusterFork {
             }
             count += 1
             let revision = Int64(count + 1)
-            let put = KeyValue(key: key, value: value, createRevision: revision, modRevision: revision, version: 1)
+            let put = KeyValue(
+                key: key, value: value, createRevision: revision, modRevision: revision, version: 1)
             try history.add(HistoryImport.Change(keyValue: put, sub: 0, isDelete: false))
         }
         guard count > 0 else { throw CommandError("there are no Kubernetes objects to fork") }
         try history.finish(revision: Int64(count + 1), index: 1, term: 1)
         let path: String = scratch + "/fork.snapshot"
         _ = try SnapshotFile.save(
-            keyspace.snapshot(clusterID: 0, createdMilliseconds: WallTime.nowMilliseconds()), to: path)
+            keyspace.snapshot(clusterID: 0, createdMilliseconds: WallTime.nowMilliseconds()),
+            to: path)
         return path
     }
 
@@ -109,15 +117,20 @@ package struct ClusterFork {
         case .mutatingWebhookConfiguration?, .validatingWebhookConfiguration?:
             return omit("admission webhook configurations")
         case .apiService? where json.path("spec", "service") != nil: return omit("aggregated APIs")
-        case .customResourceDefinition? where json.path("spec", "conversion", "strategy") == "Webhook":
+        case .customResourceDefinition?
+        where json.path("spec", "conversion", "strategy") == "Webhook":
             _ = omit("conversion webhooks")
             json.set(["strategy": "None"], at: "spec", "conversion")
-        case .secret? where json["type"] == "bootstrap.kubernetes.io/token": return omit("bootstrap tokens")
+        case .secret? where json["type"] == "bootstrap.kubernetes.io/token":
+            return omit("bootstrap tokens")
         // The token controller signs a new one.
-        case .secret? where json["type"] == "kubernetes.io/service-account-token": json["data"] = nil
+        case .secret? where json["type"] == "kubernetes.io/service-account-token":
+            json["data"] = nil
         case .node?:
             let conditions: [JSON] = json.path("status", "conditions")?.elements ?? []
-            let isReady: Bool = conditions.contains { $0["type"] == "Ready" && $0["status"] == "True" }
+            let isReady: Bool = conditions.contains {
+                $0["type"] == "Ready" && $0["status"] == "True"
+            }
             json.set(isReady ? "true" : nil, at: "metadata", "annotations", nodeAnnotation)
             // Nothing may lead the API server to a real kubelet.
             json.set(nil, at: "status", "daemonEndpoints")

@@ -37,7 +37,9 @@ package enum PlanProcess {
                 ended = try await Subprocess.run("/proc/self/exe", arguments, input: question)
             } catch { throw .internalError("cannot start the plan: \(error)") }
             if ended.status == 0, let report = try? JSON.parse(ended.output) { return report }
-            if ended.status == 128 + SIGALRM { throw .timeout("the plan was stopped after \(secondsMax) seconds") }
+            if ended.status == 128 + SIGALRM {
+                throw .timeout("the plan was stopped after \(secondsMax) seconds")
+            }
             let cause: Substring = ended.errorText.prefix { $0 != "\n" }.prefix(300)
             throw .internalError("the plan ended with status \(ended.status): \(cause)")
         }
@@ -53,7 +55,9 @@ package enum PlanProcess {
         try? Files.write(Bytes("1000".utf8), to: "/proc/self/oom_score_adj")
         var settings = Rehearsal.Settings()
         (settings.serviceRange, settings.providesLocalStorage) = (serviceRange, hasLocalStorage)
-        if let schedulerFile { settings.scheduler = try SchedulerConfiguration(file: schedulerFile) }
+        if let schedulerFile {
+            settings.scheduler = try SchedulerConfiguration(file: schedulerFile)
+        }
         let question = try PlanQuestion(try Files.read("/proc/self/fd/0", bytesMax: .max))
         let rehearsal = try Rehearsal(question, settings)
         say(try await rehearsal.run().description)

@@ -35,7 +35,9 @@ package struct NodeProfile {
     package init(of node: Object, number: Int) {
         self.init(name: node.name, number: number)
         let addresses: [JSON] = node.status["addresses"]?.elements ?? []
-        address = addresses.lazy.compactMap { IPAddress($0["address"]?.stringValue ?? "") }.first ?? address
+        address =
+            addresses.lazy.compactMap { IPAddress($0["address"]?.stringValue ?? "") }.first
+            ?? address
         podRange = IPNetwork(node.spec["podCIDR"]?.stringValue ?? "") ?? podRange
         capacity = nil
     }

@@ -36,7 +36,9 @@ extension SimulatedAgent {
         { object.setLabel(key, value) }
         object.setAnnotation(VolumeRules.localPath, "/simulated/volumes")
         let range: JSON = .string(profile.podRange.description)
-        if object.spec["podCIDR"] == nil { (object.spec["podCIDR"], object.spec["podCIDRs"]) = (range, [range]) }
+        if object.spec["podCIDR"] == nil {
+            (object.spec["podCIDR"], object.spec["podCIDRs"]) = (range, [range])
+        }
         object.status = [
             "addresses": [
                 ["type": "InternalIP", "address": .string(profile.address.description)],
@@ -57,7 +59,9 @@ extension SimulatedAgent {
         guard stored != nil || node.profile.capacity != nil else { return true }
         var object: Object = stored ?? fresh(.node, namespace: "", metadata: [:])
         if let capacity: JSONObject = node.profile.capacity {
-            if object.status.path("nodeInfo", "containerRuntimeVersion") != "simulated://1" { describe(&object) }
+            if object.status.path("nodeInfo", "containerRuntimeVersion") != "simulated://1" {
+                describe(&object)
+            }
             // Whoever uses the node may give it another size, or extended resources.
             if object.status["capacity"] == nil {
                 object.status["capacity"] = .object(capacity)

@@ -74,7 +74,8 @@ final class SimulatedAgent {
 
     func see(_ pod: Object) {
         if let before: Object = node.inherited[pod.uid] {
-            guard pod.isBeingDeleted || pod.spec != before.spec || pod.status != before.status else { return }
+            guard pod.isBeingDeleted || pod.spec != before.spec || pod.status != before.status
+            else { return }
             node.inherited[pod.uid] = nil
             node.runtime.inherit(before)
         }
