@@ -10,7 +10,7 @@ FOLDERS = {
     "Storage": "Store RemoteStore LocalStore Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica "
                "Backup",
     "Etcd": "Bolt EtcdMessages EtcdAPI",
-    "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules Kinds Migration ClusterMutants",
+    "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules GatewayKinds Kinds Migration ClusterMutants",
     "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
                          "CustomResources History",
     "Kubernetes/Access": "Identity Tokens SignIn RBAC Audit Encryption Fairness NodeGate",
@@ -31,7 +31,7 @@ LAYERS = [
     "Replica",
     "LocalStore",
     "EtcdAPI Objects",
-    "CEL PodRules Identity Journal FieldManagement",
+    "CEL PodRules GatewayKinds Identity Journal FieldManagement",
     "CustomSchemas",
     "Kinds",
     "ObjectCache HostState Audit Encryption Migration",

@@ -15,7 +15,7 @@ extension GateClient {
         case ownEvent
         /// The objects whose `spec.nodeName` is the agent's node.
         case ofNode(ResourceKind)
-        /// One object, while one of the client's pods or an Ingress refers to it.
+        /// One object, while one of the client's pods, an Ingress or a Gateway needs it.
         case ifReferenced(Reference)
         case nothing
     }
@@ -28,6 +28,7 @@ extension GateClient {
 
     func visibility(of range: KeyRange) -> Visibility {
         if range == .prefix(Bytes("/martlet/servers/".utf8)) { return .everything }
+        if case .network = self, range == .key(Self.gatewayDefinitionKey) { return .everything }
         if readableKinds.contains(where: { Self.lies(range, in: $0) }) { return .everything }
         if case .agent = self, Self.lies(range, in: .pod) { return .boundPods }
         if Self.lies(range, in: .pod) { return .podSummaries }
@@ -43,7 +44,7 @@ extension GateClient {
         case (.agent, .namespace):
             return .ifReferenced(
                 Reference(kind: .namespace, namespace: place.name, name: place.name))
-        case (_, .secret), (.agent, .configMap), (.agent, .persistentVolumeClaim),
+        case (_, .secret), (_, .configMap), (.agent, .persistentVolumeClaim),
             (.agent, .serviceAccount), (.agent, .resourceClaim):
             return .ifReferenced(
                 Reference(kind: place.kind, namespace: place.namespace, name: place.name))
@@ -65,6 +66,10 @@ extension GateClient {
             selector = ObjectSelector(.pod, namespace: reference.namespace, node: node)
         }
         for freshness in [ObjectCache.Freshness.local, .current] {
+            if case .network = self, reference.kind == .configMap {
+                if try await Self.gatewaysNeed(reference, cache, freshness) { return }
+                continue
+            }
             for cached in try await cache.list(selector, freshness).objects {
                 // A mirror pod never runs, so it needs nothing.
                 guard let user = cached.object,
@@ -72,6 +77,7 @@ extension GateClient {
                 else { continue }
                 if Self.names(of: reference.kind, in: user).contains(reference.name) { return }
             }
+            if case .network = self, try await Self.gatewaysNeed(reference, cache, freshness) { return }
             if reference.kind == .secret, try await isForDriver(reference, cache, freshness) {
                 return
             }

@@ -1,3 +1,4 @@
+import GatewayKinds
 public import Identity
 import Kinds
 import Objects
@@ -43,7 +44,7 @@ public enum GateClient: Sendable, Hashable {
             [
                 .service, .endpointSlice, .node, .ingress, .ingressClass, .networkPolicy,
                 .namespace, .serviceCIDR,
-            ]
+            ] + GatewayAPI.kinds
         }
     }
 }

@@ -122,7 +122,12 @@ struct GatedCommit {
         guard value.count <= Limits.requestBytesMax else { throw .tooLarge("object is too large") }
         guard let json = try? StoredValue(value).decode() else { return nil }
         let new = Object(kind: kind, json: json)
-        guard new.key == key, let write = client.put(new, over: old) else { return nil }
+        guard new.key == key else { return nil }
+        if GateClient.hasGatewayStatus(kind) {
+            guard let write = GateClient.gatewayWrite(new, over: old) else { return nil }
+            return try await pipeline.admit(write, client.writeOptions, session, now: now)
+        }
+        guard let write = client.put(new, over: old) else { return nil }
         var admitted = try await pipeline.admit(
             try conformed(write), client.writeOptions, session, now: now)
         admitted.lease = lease

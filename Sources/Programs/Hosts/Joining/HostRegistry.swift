@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import GatewayKinds
 import Identity
 import Kinds
 import ObjectCache
@@ -89,8 +90,26 @@ struct HostRegistry: Sendable {
         return holder != nil || node != nil
     }
 
+    private func withdraw(_ addresses: [String], fromGateways kind: ResourceKind) async throws {
+        guard kind.hasSubresource(.status) else { return }
+        for found in try await pipeline.cache.list(ObjectSelector(kind), .current).objects {
+            _ = try await pipeline.update(
+                kind, namespace: found.namespace, name: found.name, subresource: .status, Self.system
+            ) { (object: Object) throws(APIError) -> JSON in
+                var json: JSON = object.json
+                guard let listed = json.path("status", "addresses")?.arrayValue else { return json }
+                let kept: [JSON] = listed.filter { !addresses.contains($0["value"]?.stringValue ?? "") }
+                json.set(.array(kept), at: "status", "addresses")
+                return json
+            }
+        }
+    }
+
     /// Each ingress process publishes its own address, and cannot take back one that it has lost.
     func withdrawFromIngresses(_ addresses: [String]) async throws {
+        for kind in Kinds.all where GatewayAPI.standIn(for: kind) == GatewayAPI.gateway {
+            try await withdraw(addresses, fromGateways: kind)
+        }
         for found in try await pipeline.cache.list(ObjectSelector(.ingress), .current).objects {
             _ = try await pipeline.update(
                 .ingress, namespace: found.namespace, name: found.name, subresource: .status,

@@ -7,7 +7,7 @@ public import Store
 /// A store that keeps what it lists and watches on disk, and lists from there while no server
 /// answers. The watch that follows such a list ends when there is something newer to list.
 ///
-/// It keeps whole kinds and single Secrets, and answers a list of them in one page.
+/// It keeps whole kinds, single Secrets and ConfigMaps, and answers a list in one page.
 public final class LastKnownStore: Store {
     private struct State {
         var isAway: Bool = false

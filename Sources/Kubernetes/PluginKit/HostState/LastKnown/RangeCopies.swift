@@ -1,6 +1,7 @@
 import Basics
 import Crypto
 import Dispatch
+import GatewayKinds
 import Host
 import Kinds
 import Logging
@@ -30,13 +31,15 @@ final class RangeCopies: Sendable {
         self.log = log
     }
 
-    /// Nil for a range that is not kept: all but a whole kind and a single Secret.
+    /// Nil for a range that is not kept: all but a whole kind and a single Secret or ConfigMap.
     static func name(of range: KeyRange) -> String? {
         if range.end == .single {
-            guard ResourceKind.parse(key: range.start)?.kind == .secret else { return nil }
-            return "secret-" + Bytes(SHA256.hash(data: range.start)).hex
+            guard let kind = ResourceKind.parse(key: range.start)?.kind,
+                kind == .secret || kind == .configMap
+            else { return nil }
+            return kind.singular + "-" + Bytes(SHA256.hash(data: range.start)).hex
         }
-        return Kinds.all.first { $0.prefix() == range }?.plural
+        return (Kinds.all + GatewayAPI.kinds).first { $0.prefix() == range }?.plural
     }
 
     /// Whether the file has missed a change and needs a new list.

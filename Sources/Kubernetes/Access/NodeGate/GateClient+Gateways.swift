@@ -1,0 +1,73 @@
+import Basics
+import Documents
+import GatewayKinds
+import Kinds
+import ObjectCache
+import Objects
+import Pipeline
+import Store
+
+/// What the network process may do for the Gateway API.
+extension GateClient {
+    /// The ingress waits for this definition before it follows the kinds.
+    static let gatewayDefinitionKey: Bytes = ResourceKind.customResourceDefinition.key(
+        namespace: "", name: GatewayAPI.gatewayClass.qualifiedPlural)
+
+    /// Without the subresource, each new status would be a new generation and need another status.
+    static func hasGatewayStatus(_ kind: ResourceKind) -> Bool {
+        GatewayAPI.standIn(for: kind) != nil && kind.hasSubresource(.status)
+    }
+
+    /// Takes nothing from the client's document but its status. The pipeline checks that.
+    static func gatewayWrite(_ new: Object, over old: Object?) -> ObjectWrite? {
+        if let old {
+            var json: JSON = old.json
+            json["status"] = new.json["status"]
+            return .replace(old, with: json)
+        }
+        let own = Object(kind: new.kind, json: GatewayAPI.ownClass)
+        guard GatewayAPI.standIn(for: new.kind) == GatewayAPI.gatewayClass, new.name == own.name
+        else { return nil }
+        return .create(own)
+    }
+
+    /// Whether a Gateway of Martlet's may use the Secret, or a BackendTLSPolicy names the ConfigMap.
+    static func gatewaysNeed(
+        _ reference: Reference, _ cache: ObjectCache, _ freshness: ObjectCache.Freshness
+    ) async throws(StoreError) -> Bool {
+        func all(_ standIn: ResourceKind, in namespace: String? = nil) async throws(StoreError)
+            -> [Object]
+        {
+            guard let kind = Kinds.all.first(where: { $0.storagePath == standIn.storagePath })
+            else { return [] }
+            return try await cache.list(ObjectSelector(kind, namespace: namespace), freshness)
+                .objects.compactMap(\.object)
+        }
+        func isWanted(_ named: GatewayAPI.Reference) -> Bool {
+            named.isCore(reference.kind.kind) && named.namespace == reference.namespace
+                && named.name == reference.name
+        }
+        if reference.kind == .configMap {
+            return try await all(GatewayAPI.backendTLSPolicy, in: reference.namespace)
+                .contains { GatewayAPI.authorities(of: $0).contains(where: isWanted) }
+        }
+        let classes: [JSON?] = try await all(GatewayAPI.gatewayClass)
+            .filter(GatewayAPI.isServed).map { .string($0.name) }
+        let grants: [JSON] = try await all(GatewayAPI.referenceGrant, in: reference.namespace)
+            .map(\.spec)
+        let gateways: [Object] = try await all(
+            GatewayAPI.gateway, in: grants.isEmpty ? reference.namespace : nil)
+        for gateway in gateways where classes.contains(gateway.spec["gatewayClassName"]) {
+            let named: [GatewayAPI.Reference] = (gateway.spec["listeners"]?.elements ?? []).flatMap {
+                GatewayAPI.certificates(of: $0, in: gateway.namespace)
+            }
+            guard let target = named.first(where: isWanted) else { continue }
+            if GatewayAPI.permits(
+                target, from: GatewayAPI.gateway, in: gateway.namespace, grants: grants)
+            {
+                return true
+            }
+        }
+        return false
+    }
+}
