@@ -17,6 +17,10 @@ public struct IngressOptions: Sendable {
     public var statusAddresses: [String]
     /// The `source.host` of Events.
     public var hostName: String
+    /// Martlet's own TCP ports at the listen addresses, which no Gateway gets.
+    public var reservedPorts: Set<Int> = []
+    /// The address of a joined host; nil under `martlet up`, which has no other hosts.
+    public var joinedAddress: String?
 
     public init(
         listenAddresses: [String], port: Int?, tlsPort: Int?, statusAddresses: [String],
@@ -30,7 +34,7 @@ public struct IngressOptions: Sendable {
     }
 }
 
-/// The ingress controller of one host: a reverse proxy that follows the cluster's Ingresses.
+/// The ingress controller of one host: a reverse proxy that follows Ingresses and Gateways.
 public struct IngressPlugin: Sendable {
     public struct ListenFailure: Sendable {
         public let port: Int
@@ -83,7 +87,11 @@ public struct IngressPlugin: Sendable {
     /// Serves until the task is cancelled, then lets open requests end. The last known routes
     /// stay in use while the store is unreachable.
     public func run() async {
-        let secrets = SecretTracker(store: store, proxy: proxy)
+        let watcher = ObjectWatcher(store: store)
+        let secrets = SecretTracker(watcher: watcher, proxy: proxy)
+        let gateways = GatewayController(
+            host: listenerHost, listenAddresses: options.listenAddresses, store: store,
+            watcher: watcher, proxy: proxy, recorder: recorder, log: log)
         let status = StatusWriter(
             store: store, hosts: listeners.isEmpty ? [] : options.statusAddresses,
             ports: [port, tlsPort].compactMap { $0 }, log: log)
@@ -91,6 +99,7 @@ public struct IngressPlugin: Sendable {
         let routeWarnings = Locked<[EventRecord]>([])
         let (wakeUps, wake) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         await withDiscardingTaskGroup { tasks in
+            tasks.addTask { await gateways.run(cache: cache) }
             tasks.addTask {
                 while (try? await Task.sleep(for: .seconds(1))) != nil {
                     await proxy.tick()
@@ -132,7 +141,7 @@ public struct IngressPlugin: Sendable {
                     await status.plan(results)
                     routeWarnings.withLock { [warnings = plan.warnings] in $0 = warnings }
                     wake.yield()
-                    if isComplete, !isAccepting { await accept(after: secrets) }
+                    if isComplete, !isAccepting { await accept(after: secrets, gateways) }
                     isAccepting = isComplete
                 }
             }
@@ -148,8 +157,23 @@ public struct IngressPlugin: Sendable {
         await compiler.stop()
     }
 
+    private var listenerHost: ListenerHost {
+        var host = ListenerHost()
+        if let port { host.ingressPorts[port] = false }
+        if let tlsPort { host.ingressPorts[tlsPort] = true }
+        host.reservedPorts = options.reservedPorts
+        host.address = options.joinedAddress
+        host.statusAddresses = options.statusAddresses
+        host.isOnlyHost = options.joinedAddress == nil
+        return host
+    }
+
     /// After a restart, clients wait for routes and certificates instead of getting wrong ones.
-    private func accept(after secrets: SecretTracker) async {
+    private func accept(after secrets: SecretTracker, _ gateways: GatewayController) async {
+        // Not for long: the Ingresses must also be served if the Gateways cannot be read.
+        for _ in 0..<1_000 where await !gateways.isReady {
+            try? await Task.sleep(for: .milliseconds(10))
+        }
         while await !secrets.isLoaded, (try? await Task.sleep(for: .milliseconds(10))) != nil {}
         for listener in listeners { try? await listener.setOption(.autoRead, value: true).get() }
     }

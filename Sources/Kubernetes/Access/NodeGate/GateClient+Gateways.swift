@@ -58,7 +58,8 @@ extension GateClient {
         let gateways: [Object] = try await all(
             GatewayAPI.gateway, in: grants.isEmpty ? reference.namespace : nil)
         for gateway in gateways where classes.contains(gateway.spec["gatewayClassName"]) {
-            let named: [GatewayAPI.Reference] = (gateway.spec["listeners"]?.elements ?? []).flatMap {
+            let named: [GatewayAPI.Reference] = (gateway.spec["listeners"]?.elements ?? []).flatMap
+            {
                 GatewayAPI.certificates(of: $0, in: gateway.namespace)
             }
             guard let target = named.first(where: isWanted) else { continue }

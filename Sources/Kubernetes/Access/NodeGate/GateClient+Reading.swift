@@ -77,7 +77,9 @@ extension GateClient {
                 else { continue }
                 if Self.names(of: reference.kind, in: user).contains(reference.name) { return }
             }
-            if case .network = self, try await Self.gatewaysNeed(reference, cache, freshness) { return }
+            if case .network = self, try await Self.gatewaysNeed(reference, cache, freshness) {
+                return
+            }
             if reference.kind == .secret, try await isForDriver(reference, cache, freshness) {
                 return
             }

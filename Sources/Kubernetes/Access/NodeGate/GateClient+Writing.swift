@@ -19,7 +19,8 @@ extension GateClient {
         guard lease == 0 else { return false }
         switch self {
         case .agent: return kind == .pod || kind == .persistentVolumeClaim || isOwnNodeOrLease(key)
-        case .network: return kind == .ingress || kind == .ingressClass || Self.hasGatewayStatus(kind)
+        case .network:
+            return kind == .ingress || kind == .ingressClass || Self.hasGatewayStatus(kind)
         }
     }
 

@@ -34,7 +34,8 @@ public enum GatewayAPI {
     public static let grpcRoute: ResourceKind = kind("GRPCRoute", "grpcroutes")
     public static let tlsRoute: ResourceKind = kind("TLSRoute", "tlsroutes")
     public static let referenceGrant: ResourceKind = kind("ReferenceGrant", "referencegrants")
-    public static let backendTLSPolicy: ResourceKind = kind("BackendTLSPolicy", "backendtlspolicies")
+    public static let backendTLSPolicy: ResourceKind = kind(
+        "BackendTLSPolicy", "backendtlspolicies")
 
     public static let kinds: [ResourceKind] = [
         gatewayClass, gateway, httpRoute, grpcRoute, tlsRoute, referenceGrant, backendTLSPolicy,

@@ -26,22 +26,17 @@ actor SecretTracker {
         }
     }
 
-    /// Each watch takes a stream of the store connection. Further Secrets are polled.
-    private static let watchesMax = 500
-    private static let namespaceWatchesMax = 250
-
-    private let store: any Store
+    private let watcher: ObjectWatcher
     private let selector: CertificateSelector
     private var namespaces: [String: Uses] = [:]
     private let passwords: PasswordFiles
     private var entries: [ObjectReference: Entry] = [:]
-    private var watches: [String: Int] = [:]
     private var isPublicationDue = false
     private var published = HostTable<ServerCertificate>()
     private(set) var warnings: [EventRecord] = []
 
-    init(store: any Store, proxy: Proxy) {
-        self.store = store
+    init(watcher: ObjectWatcher, proxy: Proxy) {
+        self.watcher = watcher
         selector = proxy.certificates
         passwords = proxy.passwords
     }
@@ -72,45 +67,13 @@ actor SecretTracker {
     }
 
     private func track(_ secret: ObjectReference) async {
-        let range = KeyRange.key(secret.kind.key(namespace: secret.namespace, name: secret.name))
-        var failures = 0
-        while !Task.isCancelled {
-            do {
-                let response = try await store.range(RangeRequest(range))
-                failures = 0
-                try load(response.keyValues.first, as: secret)
-                if watches.values.reduce(0, +) < Self.watchesMax,
-                    watches[secret.namespace, default: 0] < Self.namespaceWatchesMax
-                {
-                    watches[secret.namespace, default: 0] += 1
-                    defer {
-                        watches[secret.namespace, default: 0] -= 1
-                        if watches[secret.namespace] == 0 { watches[secret.namespace] = nil }
-                    }
-                    try await waitForChange(of: range, after: response.revision)
-                } else {
-                    try await Task.sleep(for: .seconds(10))
-                }
-            } catch {
-                failures += 1
-                if failures == 4, !Task.isCancelled {
-                    entries[secret]?.isLoaded = true
-                    entries[secret]?.problem = ("InvalidSecret", "cannot be read: \(error)")
-                    entries[secret]?.revision = nil
-                    publishSoon()
-                }
-                try? await Task.sleep(for: .milliseconds(200 * min(failures, 10)))
-            }
-        }
-    }
-
-    private func waitForChange(of range: KeyRange, after revision: Int64) async throws {
-        let watch = store.watch(WatchRequest(range, startRevision: revision + 1))
-        defer { watch.cancel() }
-        try await withTaskCancellationHandler {
-            while try await watch.next().events.isEmpty {}
-        } onCancel: {
-            watch.cancel()
+        await watcher.follow(secret) { stored in
+            try load(stored, as: secret)
+        } fail: { error in
+            entries[secret]?.isLoaded = true
+            entries[secret]?.problem = ("InvalidSecret", "cannot be read: \(error)")
+            entries[secret]?.revision = nil
+            publishSoon()
         }
     }
 

@@ -139,6 +139,12 @@ extension ByteBuffer {
         }
     }
 
+    /// For a head without its empty line.
+    mutating func apply(_ changes: HeaderChanges) {
+        if !changes.removed.isEmpty { removeFields(where: changes.removed.contains) }
+        writeFields(changes.added)
+    }
+
     mutating func writeLine(_ line: ByteWindow) {
         write(line)
         writeStaticString("\r\n")

@@ -9,8 +9,28 @@ package final class Origin: Sendable {
     fileprivate let fields: ByteBuffer
     let address: IPAddress?
     let isTLS: Bool
+    let port: Int
+    /// From the TLS handshake, on a port with Gateways.
+    let serverName: String?
+    let servesIngresses: Bool
 
-    package init(client: String, local: String, port: Int, isTLS: Bool) {
+    convenience init(
+        _ channel: any Channel, isTLS: Bool, serverName: String? = nil, servesIngresses: Bool
+    ) {
+        self.init(
+            client: channel.remoteAddress?.ipAddress ?? "unknown",
+            local: channel.localAddress?.ipAddress ?? "localhost",
+            port: channel.localAddress?.port ?? 0, isTLS: isTLS, serverName: serverName,
+            servesIngresses: servesIngresses)
+    }
+
+    package init(
+        client: String, local: String, port: Int, isTLS: Bool, serverName: String? = nil,
+        servesIngresses: Bool = true
+    ) {
+        self.port = port
+        self.serverName = serverName
+        self.servesIngresses = servesIngresses
         address = IPAddress(client)
         self.isTLS = isTLS
         let host = local.utf8.contains(.colon) ? "[\(local)]" : local
@@ -139,6 +159,21 @@ package struct RequestHead {
     }
 
     var method: String { text.withWindow { $0.part(to: $0.find(.space)).string } }
+
+    var target: String {
+        text.withWindow { window in
+            var rest: ByteWindow = window
+            _ = rest.take(until: .space)
+            return rest.take(until: .space).string
+        }
+    }
+
+    mutating func apply(_ changes: HeaderChanges) {
+        // The empty line goes after the new fields.
+        text.moveWriterIndex(to: text.writerIndex - 2)
+        text.apply(changes)
+        text.writeStaticString("\r\n")
+    }
 
     mutating func removeAuthorization() { text.removeFields { $0 == "authorization" } }
 

@@ -9,7 +9,7 @@ package struct ResponseHead {
     package let status: Int
     package let framing: Framing
     let keepsAlive: Bool
-    private let hasDate: Bool
+    private var hasDate: Bool
     /// No body or trailers follow. gRPC reports errors so, and needs them in one HTTP/2 frame.
     private(set) var isComplete: Bool
 
@@ -64,6 +64,11 @@ package struct ResponseHead {
         head.text.removeFields { $0.hasPrefix("access-control-") && headers[$0] != nil }
         head.text.writeFields(headers)
         return head
+    }
+
+    mutating func apply(_ changes: HeaderChanges) {
+        text.apply(changes)
+        if changes.added["date"] != nil { hasDate = true }
     }
 
     /// A proxy dates a response that has no date (RFC 9110, 6.6.1).

@@ -49,7 +49,7 @@ struct ServerCertificate: Sendable {
         }
     }
 
-    fileprivate var configuration: TLSConfiguration {
+    var configuration: TLSConfiguration {
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain, privateKey: key)
         configuration.minimumTLSVersion = .tlsv12
@@ -64,6 +64,9 @@ final class CertificateSelector: Sendable {
     private let table = Locked(HostTable<ServerCertificate>())
 
     func update(_ new: HostTable<ServerCertificate>) { table.withLock { $0 = new } }
+
+    /// Whether an Ingress has a certificate for this very name.
+    func names(_ host: String) -> Bool { table.withLock { $0 }.names(host) }
 
     /// Names without a certificate get a generated one that no client trusts.
     func makeContext() throws -> NIOSSLContext {

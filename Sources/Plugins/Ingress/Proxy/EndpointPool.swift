@@ -47,7 +47,7 @@ final class EndpointPool: @unchecked Sendable {
 
     func connectHTTP1(_ exchange: Exchange, mayReuse: Bool) {
         if mayReuse, let connection = idle.popLast() { return exchange.connected(connection) }
-        dial(for: exchange) { result in
+        dial(seconds: exchange.policy?.connectSeconds) { result in
             do {
                 let connection = HTTP1Upstream(pool: self)
                 try result.get().pipeline.syncOperations.addHandler(connection)
@@ -75,7 +75,7 @@ final class EndpointPool: @unchecked Sendable {
             return exchange.connected(HTTP2Upstream(connection, isReused: true))
         }
         waiting.append(exchange)
-        if waiting.count == 1 { dial(for: exchange, dialledHTTP2) }
+        if waiting.count == 1 { dial(seconds: exchange.policy?.connectSeconds, dialledHTTP2) }
     }
 
     private func dialledHTTP2(_ result: Result<any Channel, any Error>) {
@@ -108,8 +108,9 @@ final class EndpointPool: @unchecked Sendable {
         for channel in Array(dialling.values) { channel.close(promise: nil) }
     }
 
-    private func dial(
-        for exchange: Exchange, _ done: @escaping (Result<any Channel, any Error>) -> Void
+    /// Opens a connection that the caller owns. Nil waits for the usual time.
+    func dial(
+        seconds: Int?, _ done: @escaping (Result<any Channel, any Error>) -> Void
     ) {
         let address: SocketAddress
         do {
@@ -122,7 +123,7 @@ final class EndpointPool: @unchecked Sendable {
         openChannels += 1
         let connected = ClientBootstrap(group: worker.loop)
             .connectTimeout(
-                .seconds(exchange.policy?.connectSeconds.map(Int64.init) ?? Timeouts.connect)
+                .seconds(seconds.map(Int64.init) ?? Timeouts.connect)
             )
             .channelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ingress)
             .channelInitializer { channel in
@@ -130,15 +131,21 @@ final class EndpointPool: @unchecked Sendable {
                 self.dialling[id] = channel
                 channel.closeFuture.whenComplete { _ in self.dialling[id] = nil }
                 return channel.eventLoop.makeCompletedFuture {
-                    guard let name = self.endpoint.tlsProtocol, let tls = Self.tlsContexts[name]
+                    guard let name = self.endpoint.tlsProtocol,
+                        let handler = try self.endpoint.verification?.handler(protocol: name)
+                            ?? Self.tlsContexts[name].map({
+                                try NIOSSLClientHandler(context: $0.get(), serverHostname: nil)
+                            })
                     else { return }
-                    try channel.pipeline.syncOperations.addHandler(
-                        NIOSSLClientHandler(context: tls.get(), serverHostname: nil))
+                    try channel.pipeline.syncOperations.addHandler(handler)
                 }
             }
             .connect(to: address)
         connected.flatMap { $0.closeFuture }.whenComplete { _ in self.openChannels -= 1 }
-        connected.assumeIsolated().whenComplete { result in
+        let verified: EventLoopFuture<any Channel> =
+            endpoint.verification.map { check in connected.flatMap { check.check($0) } }
+            ?? connected
+        verified.assumeIsolated().whenComplete { result in
             let channel = try? result.get()
             if let channel { self.dialling[ObjectIdentifier(channel)] = nil }
             self.penaltySeconds = channel == nil ? Timeouts.penalty : 0

@@ -72,6 +72,13 @@ final class Exchange {
     let origin: Origin
     let worker: Worker
     private(set) var policy: RoutePolicy?
+    /// The backend of a request that is a copy.
+    let mirroredTo: Int?
+    /// Chooses among the weighted backends of a rule.
+    var draw: UInt64?
+    var ruleState: RuleState?
+    /// For the recorder, if the backend does not say.
+    var route: RouteName?
     private var bodyBytes = 0
     /// For the recorder, and nil without one.
     private var start: MonotonicTime?
@@ -99,17 +106,20 @@ final class Exchange {
 
     init(
         _ request: RequestHead, from downstream: any Downstream, at origin: Origin,
-        on worker: Worker
+        on worker: Worker, mirroringTo backend: Int? = nil
     ) {
+        mirroredTo = backend
         original = request
         self.origin = origin
         self.request = request
         self.downstream = downstream
         self.worker = worker
-        if worker.recorder != nil { start = .now() }
+        if worker.recorder != nil, backend == nil { start = .now() }
     }
 
     var isOver: Bool { downstream == nil }
+    /// Whether nothing of the body has arrived yet.
+    var isUntouched: Bool { bodyBytes == 0 && !hasRequestEnded }
 
     // MARK: Choosing an endpoint
 
@@ -117,11 +127,16 @@ final class Exchange {
     func attempt() {
         guard !isOver else { return }
         do {
+            if addedHeaders != nil || policy != nil || ruleState != nil {
+                (request, addedHeaders, policy) = (original, nil, nil)
+                ruleState?.responseHeaders = []
+            }
+            if try attemptRoute() { return }
+            guard origin.servesIngresses else { return refuse(Refusal(404, "no route matches")) }
             guard let backend = try worker.router.route(host: request.host, path: request.path)
             else { return refuse(Refusal(404, "no Ingress rule matches this host and path")) }
             self.backend = backend
             policy = backend.policy
-            (request, addedHeaders) = (original, nil)
             if backend.isClosed { return refuse(RoutePolicy.closed) }
             if policy != nil || backend.canary != nil {
                 try attempt(annotated: backend)
@@ -208,6 +223,7 @@ final class Exchange {
     func requestBody(_ bytes: ByteBuffer) {
         guard !isOver else { return }
         idleSeconds = 0
+        for mirror in ruleState?.mirrors ?? [] { mirror.requestBody(bytes) }
         bodyBytes += bytes.readableBytes
         if let policy, bodyBytes > policy.bodyBytesMax, !request.isWebSocket {
             return refuse(.tooLarge)
@@ -220,6 +236,7 @@ final class Exchange {
 
     func requestEnded() {
         hasRequestEnded = true
+        for mirror in ruleState?.mirrors ?? [] { mirror.requestEnded() }
         upstream?.endRequest()
     }
 
@@ -240,7 +257,12 @@ final class Exchange {
         hasResponse = true
         status = head.status
         forgetBody()
-        downstream?.sendHead(addedHeaders.map(head.adding) ?? head)
+        var head: ResponseHead = addedHeaders.map(head.adding) ?? head
+        if let ruleState {
+            for changes in ruleState.responseHeaders { head.apply(changes) }
+            if status == 101 { ruleState.cancelDeadlines() }
+        }
+        downstream?.sendHead(head)
     }
 
     func responseBody(_ bytes: ByteBuffer) {
@@ -251,7 +273,7 @@ final class Exchange {
 
     func responseEnded(trailers: HTTPHeaders) {
         upstream = nil
-        record()
+        finish()
         downstream.take()?.endResponse(trailers: trailers)
     }
 
@@ -266,7 +288,7 @@ final class Exchange {
 
     /// The client is gone.
     func cancel() {
-        record()
+        finish()
         downstream = nil
         forgetBody()
         upstream.take()?.abort()
@@ -281,11 +303,13 @@ final class Exchange {
         if hasResponse { client.abort() } else { client.send(refusal, answersHead: request.isHead) }
     }
 
-    private func record() {
+    private func finish() {
+        ruleState.take()?.end()
         guard let start = start.take() else { return }
         worker.recorder?.record(
             RequestRecorder.Request(
-                head: original, client: origin.address, route: backend?.route ?? RouteName(),
+                head: original, client: origin.address,
+                route: route ?? backend?.route ?? RouteName(),
                 endpoint: endpoint, status: status, responseBytes: responseBytes, start: start))
     }
 
@@ -304,7 +328,7 @@ final class Exchange {
         if !hasRequestEnded, wantsRequestBody, !request.isWebSocket {
             guard idleSeconds > max(asked ?? 0, standard) else { return }
             refuse(Refusal(408, "the request body did not arrive in time"))
-        } else if idleSeconds > asked ?? standard {
+        } else if idleSeconds > asked ?? standard, ruleState?.hasTimeouts != true || status == 101 {
             refuse(Refusal(504, "the backend did not answer in time"))
         }
     }

@@ -24,7 +24,10 @@ package final class Proxy: Sendable {
     }
 
     /// Binds. Clients wait in the kernel's queue until the channel's `autoRead` is switched on.
-    package func listen(host: String, port: Int, isTLS: Bool) async throws -> any Channel {
+    /// The Gateways on a port decide for each connection whether it has TLS.
+    package func listen(host: String, port: Int, isTLS: Bool, servesIngresses: Bool = true)
+        async throws -> any Channel
+    {
         let tls = isTLS ? try certificates.makeContext() : nil
         var bootstrap = ServerBootstrap(group: group)
         if host == "::" {
@@ -47,19 +50,24 @@ package final class Proxy: Sendable {
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
             .childChannelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ingress)
             .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try self.serve(channel, tls: tls) }
+                channel.eventLoop.makeCompletedFuture {
+                    try self.serve(channel, tls: tls, servesIngresses)
+                }
             }
             .bind(host: host, port: port).get()
     }
 
-    private func serve(_ channel: any Channel, tls: NIOSSLContext?) throws {
+    private func serve(_ channel: any Channel, tls: NIOSSLContext?, _ servesIngresses: Bool) throws
+    {
         guard let worker = workers.first(where: { $0.loop === channel.eventLoop }) else {
             preconditionFailure("a connection on an event loop of another group")
         }
-        let origin = Origin(
-            client: channel.remoteAddress?.ipAddress ?? "unknown",
-            local: channel.localAddress?.ipAddress ?? "localhost",
-            port: channel.localAddress?.port ?? 0, isTLS: tls != nil)
+        if worker.gateways.ports[channel.localAddress?.port ?? 0]?.isTLS == true {
+            return try TLSFrontend(
+                channel: channel, worker: worker, ingress: tls.map { ($0, certificates) }
+            ).start()
+        }
+        let origin = Origin(channel, isTLS: tls != nil, servesIngresses: servesIngresses)
         let pipeline = channel.pipeline.syncOperations
         if let tls { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
         try pipeline.addHandler(HTTP1Downstream(origin: origin, worker: worker))
@@ -68,6 +76,10 @@ package final class Proxy: Sendable {
     /// Returns when new requests use the routes.
     package func update(_ router: Router) async {
         for worker in workers { try? await worker.loop.submit { worker.update(router) }.get() }
+    }
+
+    func update(_ gateways: GatewayRouter) async {
+        for worker in workers { try? await worker.loop.submit { worker.update(gateways) }.get() }
     }
 
     /// Advances every timeout by one second.

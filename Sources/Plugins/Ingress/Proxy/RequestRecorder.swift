@@ -1,11 +1,14 @@
 public import Basics
 public import Logging
+import Reconciling
 
 /// The Ingress and Service of a route. All empty for requests that reached none.
 struct RouteName: Sendable, Hashable {
     var namespace: String = ""
     var ingress: String = ""
     var service: String = ""
+    /// Or that of a Gateway API route, such as `httproute`. It labels the name.
+    var kind: String = "ingress"
 }
 
 /// Counts finished requests by route, and writes the access log.
@@ -29,6 +32,9 @@ public final class RequestRecorder: MetricSource {
 
     private struct State {
         var routes: [String: Set<RouteName>] = [:]
+        var gatewayRoutes: [ObjectReference: Set<RouteName>] = [:]
+        /// Of all those.
+        var gatewayNames: Set<RouteName> = []
         var series: [RouteName: Series] = [:]
         var lines: [String] = []
         var lineBytes: Int = 0
@@ -57,12 +63,24 @@ public final class RequestRecorder: MetricSource {
         }
     }
 
+    func follow(route: ObjectReference, names: Set<RouteName>) {
+        state.withLock { state in
+            for gone in state.gatewayRoutes[route, default: []].subtracting(names) {
+                state.series[gone] = nil
+                state.gatewayNames.remove(gone)
+            }
+            state.gatewayRoutes[route] = names.isEmpty ? nil : names
+            state.gatewayNames.formUnion(names)
+        }
+    }
+
     func record(_ request: Request) {
         let end: MonotonicTime = .now()
         let line: String? = accessLog == nil ? nil : Self.line(request, end: end)
         state.withLock { state in
             let isKnown: Bool =
                 state.routes[request.route.namespace]?.contains(request.route) == true
+                || state.gatewayNames.contains(request.route)
             let name: RouteName = isKnown ? request.route : RouteName()
             var series: Series = state.series.removeValue(forKey: name) ?? Series()
             series.durations.observe(from: request.start, to: end)
@@ -99,14 +117,14 @@ public final class RequestRecorder: MetricSource {
             + "method=\(request.head.method.prefix(32)) host=\(request.head.host.prefix(256)) "
             + "path=\(path) status=\(request.status) bytes=\(request.responseBytes) "
             + "ms=\(end.milliseconds(since: request.start)) "
-            + "ingress=\(route.ingress.isEmpty ? "-" : "\(route.namespace)/\(route.ingress)") "
+            + "\(route.kind)=\(route.ingress.isEmpty ? "-" : "\(route.namespace)/\(route.ingress)") "
             + "endpoint=\(request.endpoint?.description ?? "-")"
     }
 
     public func write(to text: inout MetricsText) {
         for (name, series) in state.withLock({ Array($0.series) }) {
             let labels: String = [
-                ("namespace", name.namespace), ("ingress", name.ingress), ("service", name.service),
+                ("namespace", name.namespace), (name.kind, name.ingress), ("service", name.service),
             ].map { "\($0)=\"\(PercentCoding.encode($1))\"" }.joined(separator: ",")
             for (digit, count) in series.counts {
                 text.sample(

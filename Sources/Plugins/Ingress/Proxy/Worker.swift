@@ -12,6 +12,8 @@ enum Timeouts {
     static let idleBackend = 3
     static let idleHTTP2Backend = 60
     static let connect: Int64 = 2
+    /// With a backend whose certificate is verified.
+    static let handshake: Int64 = 10
     /// How long an unreachable endpoint is avoided.
     static let penalty = 3
     static let response = 60
@@ -40,6 +42,8 @@ final class Worker: @unchecked Sendable {
     let recorder: RequestRecorder?
     let passwordChecks: PasswordChecks
     private(set) var router = Router()
+    private(set) var gateways: GatewayRouter = GatewayRouter()
+    var openMirrors: Int = 0
     private var date: (seconds: Int, text: String) = (0, "")
     private var pools: [Endpoint: EndpointPool] = [:]
     private var members: [ObjectIdentifier: any Supervised] = [:]
@@ -57,9 +61,19 @@ final class Worker: @unchecked Sendable {
     /// Open exchanges keep their backend connections.
     func update(_ router: Router) {
         self.router = router
-        // A deleted pod's address is silent, so connecting to it would last until the timeout.
-        for pool in pools.values.filter(\.isDialling) {
-            if !router.routes(to: pool.endpoint) { pool.cancelDialling() }
+        cancelDialling()
+    }
+
+    func update(_ gateways: GatewayRouter) {
+        self.gateways = gateways
+        cancelDialling()
+    }
+
+    /// A deleted pod's address is silent, so connecting to it would last until the timeout.
+    private func cancelDialling() {
+        for pool in pools.values.filter(\.isDialling)
+        where !router.routes(to: pool.endpoint) && !gateways.routes(to: pool.endpoint) {
+            pool.cancelDialling()
         }
     }
 

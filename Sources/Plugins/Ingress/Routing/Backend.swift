@@ -7,6 +7,8 @@ package struct Endpoint: Sendable, Hashable, CustomStringConvertible {
     package let port: UInt16
     /// The ALPN name, if the endpoint expects TLS.
     var tlsProtocol: String?
+    /// Without it, any certificate is accepted.
+    var verification: BackendVerification?
 
     package init(address: IPAddress, port: UInt16) {
         self.address = address
@@ -15,6 +17,18 @@ package struct Endpoint: Sendable, Hashable, CustomStringConvertible {
 
     package var description: String {
         address.isIPv6 ? "[\(address)]:\(port)" : "\(address):\(port)"
+    }
+}
+
+/// What a Service port's `appProtocol`, or the annotation that replaces it, asks for.
+struct BackendProtocol {
+    let isHTTP2: Bool
+    let isTLS: Bool
+
+    init(_ given: String) {
+        let name: String = given.lowercased()
+        isHTTP2 = ["kubernetes.io/h2c", "h2c", "http2", "grpc", "grpcs"].contains(name)
+        isTLS = ["https", "grpcs", "kubernetes.io/wss"].contains(name)
     }
 }
 

@@ -7,6 +7,9 @@ package enum IngressLimits {
     package static let patternSize: Int = 100_000
     /// Counted once for each Service port that is in use.
     package static let endpoints: Int = 100_000
+    /// Regular expressions in routes of the Gateway API.
+    package static let routePatterns: Int = 1_000
+    package static let listenerPorts: Int = 64
 
     package static let pathBytes: Int = 1_024
     package static let patternInstructions: Int = 2_000

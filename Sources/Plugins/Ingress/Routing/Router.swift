@@ -12,6 +12,12 @@ func wildcard(covering host: String) -> String? {
 struct HostTable<Value: Sendable>: Sendable {
     var values: [String: Value] = [:]
 
+    /// Whether a pattern other than the one for all matches.
+    func names(_ host: String) -> Bool {
+        !values.isEmpty && !host.isEmpty
+            && (values[host] != nil || wildcard(covering: host).flatMap { values[$0] } != nil)
+    }
+
     /// The first result for the patterns that match `host`, most specific first.
     func first<Found>(matching host: String, _ find: (Value) -> Found?) -> Found? {
         values[host].flatMap(find) ?? wildcard(covering: host).flatMap { values[$0] }.flatMap(find)
@@ -35,6 +41,8 @@ package struct Router: Sendable {
         guard steps >= 0 else { throw Refusal(414, "the path is too long for this host's rules") }
         return found ?? hosts.first(matching: host) { $0.defaultBackend } ?? lastResort
     }
+
+    func names(_ host: String) -> Bool { hosts.names(host) }
 
     func routes(to endpoint: Endpoint) -> Bool {
         endpoints.values.contains { $0.contains(endpoint) }

@@ -81,11 +81,10 @@ struct ServiceLookup {
                 "is not served: the namespace would exceed \(IngressLimits.endpoints) endpoints")
         }
         room -= count
-        let name: String = (use.backendProtocol ?? port.appProtocol).lowercased()
-        list.speaksHTTP2 = ["kubernetes.io/h2c", "h2c", "http2", "grpc", "grpcs"].contains(name)
-        let usesTLS: Bool = ["https", "grpcs", "kubernetes.io/wss"].contains(name)
+        let declared = BackendProtocol(use.backendProtocol ?? port.appProtocol)
+        list.speaksHTTP2 = declared.isHTTP2
         for var endpoint in service.endpoints(of: port) {
-            if usesTLS { endpoint.tlsProtocol = list.speaksHTTP2 ? "h2" : "http/1.1" }
+            if declared.isTLS { endpoint.tlsProtocol = list.speaksHTTP2 ? "h2" : "http/1.1" }
             list.endpoints.append(endpoint)
             if use.hasAffinity { list.byToken[CookieAffinity.token(for: endpoint)] = endpoint }
         }

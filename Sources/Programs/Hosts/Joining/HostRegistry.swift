@@ -94,11 +94,14 @@ struct HostRegistry: Sendable {
         guard kind.hasSubresource(.status) else { return }
         for found in try await pipeline.cache.list(ObjectSelector(kind), .current).objects {
             _ = try await pipeline.update(
-                kind, namespace: found.namespace, name: found.name, subresource: .status, Self.system
+                kind, namespace: found.namespace, name: found.name, subresource: .status,
+                Self.system
             ) { (object: Object) throws(APIError) -> JSON in
                 var json: JSON = object.json
                 guard let listed = json.path("status", "addresses")?.arrayValue else { return json }
-                let kept: [JSON] = listed.filter { !addresses.contains($0["value"]?.stringValue ?? "") }
+                let kept: [JSON] = listed.filter {
+                    !addresses.contains($0["value"]?.stringValue ?? "")
+                }
                 json.set(.array(kept), at: "status", "addresses")
                 return json
             }

@@ -114,8 +114,14 @@ package struct NetworkProcess: Sendable {
         let recorder: RequestRecorder? =
             kubernetes.logsIngressRequests || kubernetes.proxyMetricsPort != nil
             ? RequestRecorder(accessLog: kubernetes.logsIngressRequests ? log : nil) : nil
+        var options: IngressOptions = joinedIngressOptions(settings) ?? local
+        options.joinedAddress = joined == nil ? nil : host
+        for port in settings.servedPorts(layout, joined, kubernetes)
+        where !port.isUDP && port.isOpen(at: joined == nil ? IPAddress(host) : nil) {
+            options.reservedPorts.insert(Int(port.number))
+        }
         let ingress: IngressPlugin = await IngressPlugin.start(
-            joinedIngressOptions(settings) ?? local, store: store, cache: cache, group: group,
+            options, store: store, cache: cache, group: group,
             recorder: recorder,
             log: log)
         for failure in ingress.failures {

@@ -1,0 +1,232 @@
+import Basics
+import Documents
+import GatewayKinds
+import Kinds
+import Logging
+import ObjectCache
+import Objects
+import Reconciling
+import Store
+import Streams
+
+/// The shell around `GatewayPlan`: feeds it, publishes its routes, opens its ports and writes its
+/// statuses.
+actor GatewayController {
+    private typealias Signal = (
+        stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation
+    )
+
+    private static let writesPerTurn: Int = 20
+    /// For one object. Hosts whose views differ must not keep the store busy.
+    private static let writesPerSecondMax: Int = 4
+    private static let ownClass: ObjectReference = ObjectReference(
+        GatewayAPI.gatewayClass, namespace: "", name: GatewayAPI.className)
+
+    private let store: any Store
+    private let watcher: ObjectWatcher
+    private let proxy: Proxy
+    private let recorder: RequestRecorder?
+    private let listenAddresses: [String]
+    private let log: Logger
+    private var plan: GatewayPlan
+    private var followed: [ObjectReference: Task<Void, Never>] = [:]
+    /// By namespace, so that each gets its turn.
+    private var pending: [String: Set<ObjectReference>] = [:]
+    /// A status must not announce what the proxy does not do yet.
+    private var unpublished: Set<ObjectReference> = []
+    private var recentWrites: [ObjectReference: Int] = [:]
+    private var lastFailure: String = ""
+    private let changed: Signal = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+    private let due: Signal = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
+    /// Whether the proxy has the routes that were there at the start, or there are none to be had.
+    private(set) var isReady: Bool = false
+
+    init(
+        host: ListenerHost, listenAddresses: [String], store: any Store, watcher: ObjectWatcher,
+        proxy: Proxy, recorder: RequestRecorder?, log: Logger
+    ) {
+        plan = GatewayPlan(host: host, rule: .forObjects)
+        self.listenAddresses = listenAddresses
+        self.store = store
+        self.watcher = watcher
+        self.proxy = proxy
+        self.recorder = recorder
+        self.log = log
+    }
+
+    /// Waits for the definitions, and then serves until the task is cancelled.
+    func run(cache: ObjectCache) async {
+        let request = RangeRequest(GatewayAPI.gatewayClass.prefix())
+        // The host's copy on disk has the classes, but no definitions.
+        if (try? await store.range(request))?.keyValues.isEmpty != false {
+            await waitForDefinition()
+        }
+        guard !Task.isCancelled else { return }
+        await withDiscardingTaskGroup { tasks in
+            tasks.addTask { await self.publish() }
+            tasks.addTask { await self.writeStatuses() }
+            var isFirst: Bool = true
+            await ViewFollower(cache: cache, kinds: GatewayPlan.kinds).run { _, changes in
+                for change in changes { plan.apply(change) }
+                changed.continuation.yield()
+                if isFirst { tasks.addTask { await self.tick() } }
+                if isFirst, isWriter { tasks.addTask { await self.keepClass() } }
+                isFirst = false
+            }
+        }
+        for task in followed.values { task.cancel() }
+    }
+
+    private var isWriter: Bool { !plan.host.statusAddresses.isEmpty }
+
+    /// A server of release 0.2 denies this read, like those of the kinds.
+    private func waitForDefinition() async {
+        let name: String = GatewayAPI.gatewayClass.qualifiedPlural
+        var request = RangeRequest(
+            .key(ResourceKind.customResourceDefinition.key(namespace: "", name: name)))
+        request.keysOnly = true
+        while !Task.isCancelled {
+            do {
+                let response: RangeResponse = try await store.range(request)
+                guard response.keyValues.isEmpty else { return }
+                isReady = true
+                try await watcher.waitForChange(of: request.range, after: response.revision)
+            } catch {
+                isReady = true
+                let isDenied: Bool = (error as? StoreError)?.code == .permissionDenied
+                try? await Task.sleep(for: .seconds(isDenied ? 10 : 1))
+            }
+        }
+    }
+
+    private func tick() async {
+        while (try? await Task.sleep(for: .seconds(1))) != nil {
+            recentWrites = [:]
+            if plan.bindings.values.contains(where: { $0 != nil }) { changed.continuation.yield() }
+            if !pending.isEmpty { due.continuation.yield() }
+        }
+    }
+
+    private func keepClass() async {
+        var failures: Int = 0
+        repeat {
+            guard plan.sources[Self.ownClass] == nil else {
+                failures = 0
+                continue
+            }
+            await waitForDefinition()
+            let object = Object(kind: GatewayAPI.gatewayClass, json: GatewayAPI.ownClass)
+            // A new definition takes a moment to be established.
+            failures = await commit(object, isQuiet: failures < 8) ? 0 : failures + 1
+        } while (try? await Task.sleep(
+            for: .milliseconds((1..<20).contains(failures) ? 250 : 2_000))) != nil
+    }
+
+    // MARK: Routes and ports
+
+    private func publish() async {
+        var ports = GatewayPorts(proxy: proxy, addresses: listenAddresses, log: log)
+        var hasLoaded: Bool = false
+        for await _ in changed.stream {
+            settle()
+            let wanted: Set<Int> = plan.wantedPorts
+            // After a restart, no client gets the answer of a listener that is not meant for it.
+            hasLoaded = hasLoaded || plan.isLoaded
+            unpublished.formUnion(plan.takeStaleStatuses())
+            await proxy.update(plan.router)
+            guard hasLoaded else { continue }
+            let bindings: [Int: String?] = await ports.open(wanted)
+            if bindings != plan.bindings { changed.continuation.yield() }
+            plan.setBindings(bindings)
+            isReady = true
+            for reference in unpublished where isWriter {
+                pending[reference.namespace, default: []].insert(reference)
+            }
+            unpublished = []
+            if !pending.isEmpty { due.continuation.yield() }
+        }
+        _ = await ports.open([])
+    }
+
+    private func settle() {
+        for route in plan.settle() {
+            recorder?.follow(route: route, names: plan.routes.outcomes[route]?.names ?? [])
+        }
+        let wanted: Set<ObjectReference> = plan.wantedObjects
+        for reference in followed.keys where !wanted.contains(reference) {
+            followed.removeValue(forKey: reference)?.cancel()
+            plan.load(nil, as: reference)
+        }
+        for reference in wanted where followed[reference] == nil {
+            followed[reference] = Task { await follow(reference) }
+        }
+    }
+
+    private func follow(_ reference: ObjectReference) async {
+        var revision: Int64?
+        await watcher.follow(reference) { stored in
+            guard revision != stored?.modRevision ?? 0 else { return }
+            let object: Object? = try stored.map { try Object.decode($0, as: reference.kind) }
+            revision = stored?.modRevision ?? 0
+            plan.load(
+                object.map { .success($0) } ?? .failure(Fault("", "not found")), as: reference)
+            changed.continuation.yield()
+        } fail: { error in
+            guard revision == nil else { return }
+            plan.load(.failure(Fault("", "cannot be read: \(error)")), as: reference)
+            changed.continuation.yield()
+        }
+    }
+
+    // MARK: Statuses
+
+    /// A write that fails stays pending. One that conflicts is planned again with the newer view.
+    private func writeStatuses() async {
+        for await _ in due.stream {
+            var hasMore: Bool = false
+            for namespace in Array(pending.keys) {
+                let ready: [ObjectReference] = Array(
+                    (pending[namespace] ?? []).lazy
+                        .filter { [recentWrites] in
+                            recentWrites[$0, default: 0] < Self.writesPerSecondMax
+                        }
+                        .prefix(Self.writesPerTurn))
+                var isWorking: Bool = ready.count == Self.writesPerTurn
+                for reference in ready where await !write(reference) { isWorking = false }
+                if pending[namespace]?.isEmpty == true { pending[namespace] = nil }
+                hasMore = hasMore || isWorking
+                // Changes of routes go first.
+                await Task.yield()
+            }
+            if hasMore { due.continuation.yield() }
+        }
+    }
+
+    private func write(_ reference: ObjectReference) async -> Bool {
+        settle()
+        pending[reference.namespace]?.remove(reference)
+        guard !unpublished.contains(reference), !plan.staleStatuses.contains(reference),
+            let object = plan.statusUpdate(for: reference, now: .now())
+        else { return true }
+        recentWrites[reference, default: 0] += 1
+        if await commit(object, isQuiet: false) { return true }
+        recentWrites[reference] = Self.writesPerSecondMax
+        pending[reference.namespace, default: []].insert(reference)
+        return false
+    }
+
+    private func commit(_ object: Object, isQuiet: Bool) async -> Bool {
+        let request = CommitRequest(
+            guards: [.modRevision(key: object.key, equals: object.revision)],
+            mutations: [.put(key: object.key, value: object.encodeStored(), lease: 0)])
+        do {
+            _ = try await store.commit(request)
+            return true
+        } catch {
+            guard !isQuiet, error.message != lastFailure, !Task.isCancelled else { return false }
+            lastFailure = error.message
+            log.warning("cannot write \(object.kind.kind) \(object.name): \(error.message)")
+            return false
+        }
+    }
+}

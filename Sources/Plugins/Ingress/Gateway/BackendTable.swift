@@ -1,0 +1,194 @@
+import Documents
+import Kinds
+import ObjectCache
+import Objects
+import Reconciling
+import Streams
+
+/// The Service ports that routes use, with their endpoints and TLS policies. Pure.
+struct BackendTable: Sendable {
+    enum Use: Sendable { case http, grpc, stream }
+
+    struct Key: Sendable, Hashable {
+        let service: ObjectReference
+        let port: Int
+        let use: Use
+    }
+
+    private struct Entry: Sendable {
+        let id: Int
+        var users: Set<ObjectReference> = []
+        var fault: Fault?
+    }
+
+    private let rule: DialRule
+    private var services: [ObjectReference: CachedObject] = [:]
+    /// By Service and name.
+    private var slices: [ObjectReference: [String: CachedObject]] = [:]
+    /// Of the Services in use.
+    private var compiled: [ObjectReference: CompiledService] = [:]
+    private var entries: [ObjectReference: [Key: Entry]] = [:]
+    private var nextID: Int = 0
+    /// Services whose backends are outdated, and those that may have lost their last user.
+    private var stale: Set<ObjectReference> = []
+    private var released: Set<Key> = []
+    private(set) var policies: [ObjectReference: BackendPolicy] = [:]
+    /// By Service.
+    private(set) var policyNames: [ObjectReference: Set<ObjectReference>] = [:]
+    private(set) var authorities: [ObjectReference: Result<String, Fault>] = [:]
+    private(set) var backends: [Int: Backend] = [:]
+
+    init(rule: DialRule) { self.rule = rule }
+
+    // MARK: Inputs
+
+    /// Takes a change of a Service, an EndpointSlice or a BackendTLSPolicy. Returns the policies
+    /// whose status may differ.
+    mutating func apply(_ change: Change) -> Set<ObjectReference> {
+        let reference: ObjectReference = change.reference
+        if change.kind == .service {
+            services[reference] = change.cachedNew
+            return invalidate([reference])
+        }
+        guard change.kind != .endpointSlice else {
+            for (object, cached) in [(change.old, nil), (change.new, change.cachedNew)] {
+                guard let name = object?.label(NamespaceObjects.serviceLabel) else { continue }
+                let service = ObjectReference(.service, namespace: reference.namespace, name: name)
+                slices[service, default: [:]][reference.name] = cached
+                if slices[service]?.isEmpty == true { slices[service] = nil }
+                _ = invalidate([service])
+            }
+            return []
+        }
+        let before: [ObjectReference] = policies[reference]?.targets.map(\.service) ?? []
+        policies[reference] = change.new.map(BackendPolicy.init)
+        let after: [ObjectReference] = policies[reference]?.targets.map(\.service) ?? []
+        for service in before {
+            policyNames[service]?.remove(reference)
+            if policyNames[service]?.isEmpty == true { policyNames[service] = nil }
+        }
+        for service in after { policyNames[service, default: []].insert(reference) }
+        return invalidate(before + after)
+    }
+
+    /// Nil forgets the ConfigMap. Returns the policies whose status may differ.
+    mutating func load(_ result: Result<String, Fault>?, as configMap: ObjectReference)
+        -> Set<ObjectReference>
+    {
+        authorities[configMap] = result
+        let users: [BackendPolicy] = policies.values.filter { $0.configMaps.contains(configMap) }
+        return invalidate(users.flatMap { $0.targets.map(\.service) })
+    }
+
+    private mutating func invalidate(_ changed: [ObjectReference]) -> Set<ObjectReference> {
+        for service in changed where entries[service] != nil {
+            stale.insert(service)
+            compiled[service] = nil
+        }
+        return Set(changed.flatMap { policyNames[$0] ?? [] })
+    }
+
+    // MARK: Users
+
+    mutating func acquire(_ key: Key, for route: ObjectReference) -> Result<Int, Fault> {
+        if entries[key.service]?[key] == nil {
+            nextID += 1
+            let fault: Fault? = resolve(key, id: nextID)
+            entries[key.service, default: [:]][key] = Entry(id: nextID, fault: fault)
+        }
+        entries[key.service]?[key]?.users.insert(route)
+        if let fault = entries[key.service]?[key]?.fault { return .failure(fault) }
+        return .success(entries[key.service]?[key]?.id ?? 0)
+    }
+
+    mutating func release(_ key: Key, for route: ObjectReference) {
+        entries[key.service]?[key]?.users.remove(route)
+        released.insert(key)
+    }
+
+    /// Renews outdated backends. Returns the routes for which one became valid or invalid.
+    mutating func refresh() -> Set<ObjectReference> {
+        var routes: Set<ObjectReference> = []
+        for service in stale {
+            for (key, entry) in entries[service] ?? [:] {
+                let fault: Fault? = resolve(key, id: entry.id)
+                guard fault != entry.fault else { continue }
+                entries[service]?[key]?.fault = fault
+                routes.formUnion(entry.users)
+            }
+        }
+        stale = []
+        return routes
+    }
+
+    /// Forgets the backends that no route uses.
+    mutating func sweep() {
+        for key in released where entries[key.service]?[key]?.users.isEmpty == true {
+            if let entry = entries[key.service]?.removeValue(forKey: key) {
+                backends[entry.id] = nil
+            }
+            if entries[key.service]?.isEmpty == true {
+                (entries[key.service], compiled[key.service]) = (nil, nil)
+            }
+        }
+        released = []
+    }
+
+    /// Those that the policies of Services in use name.
+    var wantedConfigMaps: Set<ObjectReference> {
+        let inUse: [BackendPolicy] = policies.values.filter {
+            $0.targets.contains { entries[$0.service] != nil }
+        }
+        return Set(inUse.flatMap(\.configMaps))
+    }
+
+    // MARK: Resolving
+
+    /// The oldest policy for exactly this target.
+    func winner(for target: BackendPolicy.Target) -> BackendPolicy? {
+        (policyNames[target.service] ?? []).compactMap { policies[$0] }
+            .filter { $0.targets.contains(target) }.min { $0.owner.precedes($1.owner) }
+    }
+
+    /// Whether the Service, and the port if one is named, exists. The Service must be in use.
+    func exists(_ target: BackendPolicy.Target) -> Bool {
+        guard let service = compiled[target.service] else { return false }
+        return target.section.map { service.ports[$0]?.name == $0 } ?? true
+    }
+
+    private mutating func resolve(_ key: Key, id: Int) -> Fault? {
+        backends[id] = nil
+        let name: String = "\(key.service.namespace)/\(key.service.name)"
+        guard let source = services[key.service] else {
+            return Fault("BackendNotFound", "Service \(name) not found")
+        }
+        let service: CompiledService =
+            compiled[key.service]
+            ?? CompiledService([source] + (slices[key.service] ?? [:]).values, rule: rule)
+        compiled[key.service] = service
+        guard !service.isExternalName else {
+            return .unsupported("Service \(name) has type ExternalName")
+        }
+        guard let port = service.ports[String(key.port)] else {
+            return Fault("BackendNotFound", "Service \(name) has no TCP port \(key.port)")
+        }
+        guard service.endpointCount(of: port) * service.ports.count <= 2 * IngressLimits.endpoints
+        else { return Fault("LimitExceeded", "Service \(name) has too many ports and endpoints") }
+        let declared = BackendProtocol(key.use == .stream ? "" : port.appProtocol)
+        var list = EndpointList(speaksHTTP2: declared.isHTTP2 || key.use == .grpc)
+        let policy: BackendPolicy? =
+            winner(for: BackendPolicy.Target(service: key.service, section: port.name))
+            ?? winner(for: BackendPolicy.Target(service: key.service, section: nil))
+        let verification: BackendVerification? = policy?.outcome(authorities).verification
+        for var endpoint in service.endpoints(of: port) where policy == nil || verification != nil {
+            if declared.isTLS || policy != nil {
+                endpoint.tlsProtocol =
+                    key.use == .stream ? "" : list.speaksHTTP2 ? "h2" : "http/1.1"
+            }
+            endpoint.verification = verification
+            list.endpoints.append(endpoint)
+        }
+        backends[id] = Backend(name: "\(name):\(key.port)", route: RouteName(), list: list)
+        return nil
+    }
+}

@@ -1,0 +1,117 @@
+import Documents
+import GatewayKinds
+import Objects
+
+/// A port and a hostname. The listeners of several Gateways may share one.
+struct ListenerKey: Sendable, Hashable {
+    let port: Int
+    let hostname: String
+}
+
+/// One listener of a Gateway, whatever the other objects are.
+struct CompiledListener: Sendable, Equatable {
+    enum Mode: Sendable {
+        case http, https, terminate, passthrough
+
+        var isTLS: Bool { self != .http }
+        var needsCertificate: Bool { self == .https || self == .terminate }
+    }
+
+    let name: String
+    let key: ListenerKey
+    /// Nil for a protocol that is not supported.
+    let mode: Mode?
+    /// The kinds of routes that may attach.
+    let kinds: [ResourceKind]
+    /// Nil for the Gateway's own.
+    let namespaces: LabelSelector?
+    let certificates: [GatewayAPI.Reference]
+    private(set) var refusal: Fault?
+    private(set) var unknownKinds: Fault?
+
+    init(_ json: JSON, of gateway: Object) {
+        name = json.text("name")
+        key = ListenerKey(
+            port: json.number("port") ?? 0, hostname: json.text("hostname").lowercased())
+        let passes: Bool = json.path("tls", "mode") == "Passthrough"
+        let modes: [String: Mode] = [
+            "HTTP": .http, "HTTPS": .https, "TLS": passes ? .passthrough : .terminate,
+        ]
+        let mode: Mode? = modes[json.text("protocol")]
+        self.mode = mode
+        var possible: [ResourceKind] = mode == nil ? [] : [GatewayAPI.tlsRoute]
+        if mode == .http || mode == .https {
+            possible = [GatewayAPI.httpRoute, GatewayAPI.grpcRoute]
+        }
+        let asked: [ResourceKind?] = (json.path("allowedRoutes", "kinds")?.elements ?? []).map {
+            one in
+            let isKnown: Bool = one.text("group", or: GatewayAPI.group) == GatewayAPI.group
+            return possible.first { isKnown && $0.kind == one.text("kind") }
+        }
+        kinds = asked.isEmpty ? possible : possible.filter(asked.contains)
+        let allowed: JSON = json.path("allowedRoutes", "namespaces") ?? [:]
+        switch allowed.text("from") {
+        case "All": namespaces = .everything
+        case "Selector": namespaces = LabelSelector(stored: allowed["selector"])
+        default: namespaces = nil
+        }
+        certificates =
+            mode?.needsCertificate == true
+            ? GatewayAPI.certificates(of: json, in: gateway.namespace) : []
+        if asked.contains(nil) {
+            unknownKinds = Fault(
+                "InvalidRouteKinds", "a kind in allowedRoutes is not supported here")
+        }
+        if mode == nil {
+            refusal = Fault("UnsupportedProtocol", "the protocol must be HTTP, HTTPS or TLS")
+        } else if !(1...65_535).contains(key.port) {
+            refusal = Fault("PortUnavailable", "the port is invalid")
+        } else if mode == .https, passes {
+            refusal = .unsupported("an HTTPS listener must terminate TLS")
+        } else if mode?.needsCertificate == true, Self.checksClients(gateway.spec, key.port) {
+            // Serving it would let in the clients that it is meant to keep out.
+            refusal = .unsupported("spec.tls.frontend: client certificates are not supported")
+        }
+    }
+
+    private static func checksClients(_ spec: JSON, _ port: Int) -> Bool {
+        let frontend: JSON = spec.path("tls", "frontend") ?? [:]
+        let own: JSON? = frontend.items("perPort").first { $0.number("port") == port }?["tls"]
+        return (own ?? frontend["default"])?["validation"] != nil
+    }
+}
+
+/// One version of a Gateway's spec.
+struct CompiledGateway: Sendable {
+    let owner: RouteOwner
+    let className: String
+    let listeners: [CompiledListener]
+    private(set) var refusal: Fault?
+    /// Names the fields that have no effect.
+    private(set) var note: String = ""
+
+    init(_ object: Object) {
+        let spec: JSON = object.spec
+        owner = RouteOwner(object, usesNginxAnnotations: false)
+        className = spec.text("gatewayClassName")
+        listeners = spec.items("listeners").prefix(64).map { CompiledListener($0, of: object) }
+        let asksForAddress: Bool = spec.items("addresses").contains {
+            $0.text("type", or: "IPAddress") != "IPAddress" || !$0.text("value").isEmpty
+        }
+        if spec.path("infrastructure", "parametersRef") != nil {
+            refusal = Fault("InvalidParameters", "there are no parameters for Gateways")
+        } else if asksForAddress {
+            refusal = Fault("UnsupportedAddress", "every Gateway has the addresses of the hosts")
+        } else if spec.path("tls", "backend", "clientCertificateRef") != nil {
+            refusal = Fault("Invalid", "spec.tls.backend: client certificates are not supported")
+        }
+        let sets: JSON? = spec.path("allowedListeners", "namespaces", "from")
+        let ignored: KeyValuePairs<String, Bool> = [
+            "spec.allowedListeners": sets != nil && sets != "None",
+            "spec.infrastructure": spec["infrastructure"] != nil,
+            "tls.options": spec.items("listeners").contains { $0.path("tls", "options") != nil },
+        ]
+        let names: [String] = ignored.filter(\.value).map(\.key)
+        if !names.isEmpty { note = "without effect: " + names.joined(separator: ", ") }
+    }
+}

@@ -1,0 +1,145 @@
+import Basics
+import Documents
+import GatewayKinds
+import Objects
+
+/// The rules of one version of an HTTPRoute, GRPCRoute or TLSRoute, whatever the other objects are.
+struct CompiledRoute: Sendable {
+    struct Target: Sendable {
+        var backend: BackendReference
+        let weight: Int
+        var filters: RouteFilters?
+    }
+
+    struct Rule: Sendable {
+        var matches: [RouteMatch] = []
+        var filters: RouteFilters?
+        /// Without any, requests get 500.
+        var targets: [Target] = []
+        /// In milliseconds; 0 for none.
+        var requestTimeout: Int64?
+        var backendTimeout: Int64?
+    }
+
+    private static let weights: ClosedRange<Int> = 0...1_000_000
+
+    private(set) var rules: [Rule] = []
+    /// Of the first rule that is invalid.
+    private(set) var invalid: Fault?
+    /// A filter of an unknown kind.
+    private(set) var unresolved: Fault?
+    private(set) var hasValidRule: Bool = false
+
+    /// A rule with an invalid filter keeps its requests, so that they do not pass unfiltered.
+    init(_ object: Object) {
+        let items: [JSON] = object.spec.items("rules")
+        for (index, json) in (items.isEmpty ? [[:]] : items).enumerated() {
+            var rule = Rule()
+            do {
+                rule.matches = try Self.matches(json.items("matches"), object.kind)
+                rule = try Self.completed(rule, json, object.namespace)
+                hasValidRule = true
+            } catch {
+                let place: String = "spec.rules[\(index)]: \(error.message)"
+                if error.reason == "InvalidKind" {
+                    unresolved = unresolved ?? Fault(error.reason, place)
+                    hasValidRule = true
+                } else {
+                    invalid = invalid ?? Fault(error.reason, place)
+                }
+            }
+            rules.append(rule)
+        }
+    }
+
+    private static func matches(_ items: [JSON], _ kind: ResourceKind) throws(Fault) -> [RouteMatch]
+    {
+        if kind == GatewayAPI.tlsRoute { return [RouteMatch()] }
+        var all: [RouteMatch] = []
+        for item in items.isEmpty ? [[:]] : items {
+            all.append(
+                kind == GatewayAPI.grpcRoute
+                    ? try RouteMatch(grpc: item) : try RouteMatch(http: item))
+        }
+        return all
+    }
+
+    private static func completed(_ begun: Rule, _ json: JSON, _ namespace: String) throws(Fault)
+        -> Rule
+    {
+        var rule: Rule = begun
+        let known: Set<String> = ["name", "matches", "filters", "backendRefs", "timeouts"]
+        if let other = json.objectValue?.keys.first(where: { !known.contains($0) }) {
+            throw .unsupported("\(other) is not supported")
+        }
+        rule.filters = try RouteFilters(json.items("filters"), namespace: namespace)
+        for item in json.items("backendRefs") {
+            let weight: Int = item.number("weight") ?? 1
+            guard weights.contains(weight) else { throw .unsupported("invalid weight \(weight)") }
+            rule.targets.append(
+                Target(
+                    backend: BackendReference(item, namespace: namespace), weight: weight,
+                    filters: try RouteFilters(item.items("filters"), namespace: namespace)))
+        }
+        let needsPrefix: Bool = ([rule.filters] + rule.targets.map(\.filters)).contains {
+            ($0?.redirect ?? $0?.rewrite)?.replacesPrefix == true
+        }
+        for match in rule.matches where needsPrefix {
+            guard case .prefix = match.path else {
+                throw .unsupported("ReplacePrefixMatch needs matches of type PathPrefix")
+            }
+        }
+        rule.requestTimeout = try milliseconds(json.path("timeouts", "request"))
+        rule.backendTimeout = try milliseconds(json.path("timeouts", "backendRequest"))
+        return rule
+    }
+
+    /// Up to four parts such as `1m30s`, each of up to five digits.
+    private static func milliseconds(_ json: JSON?) throws(Fault) -> Int64? {
+        guard var rest = json?.stringValue?[...] else { return nil }
+        let units: [Substring: Int64] = ["h": 3_600_000, "m": 60_000, "s": 1_000, "ms": 1]
+        var total: Int64 = 0
+        for _ in 0..<4 {
+            let digits: Substring = rest.prefix(while: \.isNumber)
+            let unit: Substring = rest[digits.endIndex...].prefix(while: \.isLetter)
+            guard digits.count <= 5, let count = Int64(digits), let scale = units[unit] else {
+                break
+            }
+            total += count * scale
+            rest = rest[unit.endIndex...]
+            if rest.isEmpty { return total }
+        }
+        throw .unsupported("invalid timeout \(json ?? "")")
+    }
+}
+
+/// The part of a namespace's limits that routes take. It is known without compiling them.
+struct RouteCost: Sendable, Equatable {
+    var entries: Int = 0
+    var patterns: Int = 0
+
+    init() {}
+
+    init(_ spec: JSON) {
+        var count: Int = 1
+        for rule in spec.items("rules") {
+            count += max(1, rule.items("matches").count)
+            for match in rule.items("matches") {
+                let parts: [JSON?] =
+                    [match["path"], match["method"], match["method"]] + match.items("headers")
+                    + match.items("queryParams")
+                patterns += parts.count { $0?["type"] == "RegularExpression" }
+            }
+        }
+        entries = count * max(1, spec.items("hostnames").count)
+    }
+
+    mutating func add(_ other: RouteCost, times: Int = 1) {
+        entries += other.entries * times
+        patterns += other.patterns * times
+    }
+
+    var isWithinLimits: Bool {
+        entries <= IngressLimits.entries && patterns <= IngressLimits.routePatterns
+    }
+}

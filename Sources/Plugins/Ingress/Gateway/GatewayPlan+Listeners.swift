@@ -1,0 +1,171 @@
+import GatewayKinds
+import Kinds
+import Objects
+import Reconciling
+
+/// A listener among all the others.
+struct ListenerState: Sendable {
+    let listener: CompiledListener
+    var conflict: Fault?
+    var unresolved: Fault?
+    /// Unlike the other faults, this may differ between hosts.
+    var portFault: Fault?
+    var certificates: [ListenerCertificate] = []
+    /// Whether a Secret has not been read yet.
+    var isPending: Bool = false
+    /// Whether its routes are served where the port can be had.
+    var isServing: Bool = false
+}
+
+struct ListenerTable: Sendable {
+    struct Opening: Sendable {
+        let mode: CompiledListener.Mode
+        var certificates: [ListenerCertificate] = []
+    }
+
+    /// Of all classes.
+    var gateways: [ObjectReference: CompiledGateway] = [:]
+    var loaded: [ObjectReference: Result<ListenerCertificate, Fault>] = [:]
+    /// Of Martlet's Gateways.
+    var states: [ObjectReference: [ListenerState]] = [:]
+    var secrets: Set<ObjectReference> = []
+    var open: [ListenerKey: Opening] = [:]
+}
+
+/// What older listeners have taken.
+private struct Claims {
+    var isTLS: [Int: Bool] = [:]
+    var modes: [ListenerKey: CompiledListener.Mode] = [:]
+    /// By namespace.
+    var ports: [String: Set<Int>] = [:]
+    var secrets: [String: Set<ObjectReference>] = [:]
+}
+
+extension GatewayPlan {
+    private static let nodePorts: ClosedRange<Int> = 30_000...32_767
+
+    /// Decides anew for all Gateways, oldest first.
+    mutating func settleListeners() {
+        let earlier: [ObjectReference: [ListenerState]] = listeners.states
+        let own = listeners.gateways.filter { classes[$0.value.className] != nil }
+            .sorted { $0.value.owner.precedes($1.value.owner) }
+        var claims = Claims()
+        (listeners.states, listeners.open) = ([:], [:])
+        for (reference, gateway) in own {
+            listeners.states[reference] = gateway.listeners.map { listener in
+                var state = ListenerState(listener: listener)
+                resolveCertificates(&state, of: reference, &claims)
+                // While a listener moves to another Secret, it keeps its certificates.
+                if state.isPending,
+                    let old = earlier[reference]?.first(where: { $0.listener.name == listener.name }
+                    )
+                {
+                    state.certificates += old.certificates
+                }
+                if refusal(of: gateway) == nil { admit(&state, of: gateway, &claims) }
+                return state
+            }
+        }
+        listeners.secrets = Set(claims.secrets.values.joined())
+        for state in own.flatMap({ listeners.states[$0.key] ?? [] })
+        where state.isServing && state.portFault == nil {
+            guard let mode = state.listener.mode else { continue }
+            listeners.open[state.listener.key, default: ListenerTable.Opening(mode: mode)]
+                .certificates += state.certificates
+        }
+        for reference in Set(earlier.keys).union(listeners.states.keys) {
+            let (old, new) = (earlier[reference], listeners.states[reference])
+            staleStatuses.insert(reference)
+            if old?.map(\.listener) != new?.map(\.listener)
+                || old?.map(\.isServing) != new?.map(\.isServing)
+            {
+                staleRoutes.formUnion(routes.children[reference] ?? [])
+            }
+        }
+    }
+
+    func refusal(of gateway: CompiledGateway) -> Fault? {
+        gateway.refusal ?? classes[gateway.className].flatMap { $0 }
+    }
+
+    private func resolveCertificates(
+        _ state: inout ListenerState, of gateway: ObjectReference, _ claims: inout Claims
+    ) {
+        let invalid: String = "InvalidCertificateRef"
+        var faults: [Fault] = []
+        if state.listener.mode?.needsCertificate == true, state.listener.certificates.isEmpty {
+            faults.append(Fault(invalid, "the listener has no certificateRefs"))
+        }
+        for named in state.listener.certificates {
+            let secret = ObjectReference(.secret, namespace: named.namespace, name: named.name)
+            let name: String = "\(named.kind) \(named.namespace)/\(named.name)"
+            let known: Int = claims.secrets[gateway.namespace]?.count ?? 0
+            if !permits(named, from: gateway) {
+                faults.append(Fault("RefNotPermitted", "no ReferenceGrant allows \(name)"))
+            } else if !named.isCore("Secret") || name.count(where: { $0 == "/" }) != 1 {
+                faults.append(Fault(invalid, "\(name) is not a Secret"))
+            } else if known >= IngressLimits.secrets,
+                claims.secrets[gateway.namespace]?.contains(secret) != true
+            {
+                faults.append(Fault(invalid, "the namespace would exceed \(known) Secrets"))
+            } else {
+                claims.secrets[gateway.namespace, default: []].insert(secret)
+                switch listeners.loaded[secret] {
+                case nil: state.isPending = true
+                case .success(let certificate): state.certificates.append(certificate)
+                case .failure(let fault): faults.append(fault)
+                }
+            }
+        }
+        state.unresolved = faults.first ?? state.listener.unknownKinds
+    }
+
+    /// Listeners of one Gateway that conflict all lose. Between Gateways the older one wins.
+    private func admit(
+        _ state: inout ListenerState, of gateway: CompiledGateway, _ claims: inout Claims
+    ) {
+        let (listener, key) = (state.listener, state.listener.key)
+        guard listener.refusal == nil, let mode = listener.mode else { return }
+        let siblings: [CompiledListener] = gateway.listeners.filter {
+            $0.key.port == key.port && $0.name != listener.name && $0.refusal == nil
+        }
+        let namespace: String = gateway.owner.identity.namespace
+        if siblings.contains(where: { $0.mode?.isTLS != mode.isTLS })
+            || claims.isTLS[key.port] == !mode.isTLS
+        {
+            state.conflict = Fault(
+                "ProtocolConflict", "port \(key.port) is used with and without TLS")
+        } else if siblings.contains(where: { $0.key == key }) || claims.modes[key] ?? mode != mode {
+            state.conflict = Fault(
+                "HostnameConflict", "another listener has this port and hostname")
+        } else if let isTLS = host.ingressPorts[key.port], isTLS != mode.isTLS {
+            state.portFault = Fault(
+                "PortUnavailable",
+                "the ingress serves port \(key.port) \(isTLS ? "with" : "without") TLS")
+        } else if claims.ports[namespace, default: []].union([key.port]).count
+            > IngressLimits.listenerPorts
+        {
+            state.portFault = Fault(
+                "PortUnavailable", "the namespace would exceed \(IngressLimits.listenerPorts) ports"
+            )
+        } else {
+            claims.ports[namespace, default: []].insert(key.port)
+            (claims.isTLS[key.port], claims.modes[key]) = (mode.isTLS, mode)
+            state.isServing = !mode.needsCertificate || !state.certificates.isEmpty
+            guard state.isServing else { return }
+            state.portFault = owner(ofPort: key.port, before: gateway.owner).map {
+                Fault("PortUnavailable", "port \(key.port) belongs to \($0)")
+            }
+        }
+    }
+
+    private func owner(ofPort port: Int, before gateway: RouteOwner) -> String? {
+        if host.ingressPorts[port] != nil { return nil }
+        if host.reservedPorts.contains(port) { return "Martlet" }
+        if Self.nodePorts.contains(port) { return "the range of node ports" }
+        let isBalanced: Bool = balancers.values.contains {
+            $0.ports.contains(port) && $0.owner.precedes(gateway)
+        }
+        return isBalanced ? "an older LoadBalancer Service" : nil
+    }
+}

@@ -1,0 +1,233 @@
+package import Basics
+import Documents
+import GatewayKinds
+import ObjectCache
+package import Objects
+package import Reconciling
+
+/// Every server writes statuses. They agree on all but a Gateway's addresses and ports.
+extension GatewayPlan {
+    private static let features: [Substring] = """
+        BackendTLSPolicy BackendTLSPolicySANValidation GRPCRoute GRPCRouteNamedRouteRule \
+        GRPCRouteRequestHeaderModifier Gateway GatewayAddressEmpty GatewayHTTPListenerIsolation \
+        GatewayHTTPSListenerDetectMisdirectedRequests GatewayPort8080 HTTPRoute \
+        HTTPRoute303RedirectStatusCode HTTPRoute307RedirectStatusCode \
+        HTTPRoute308RedirectStatusCode HTTPRouteBackendProtocolH2C \
+        HTTPRouteBackendProtocolWebSocket HTTPRouteBackendRequestHeaderModification \
+        HTTPRouteBackendRequestRedirect HTTPRouteBackendTimeout HTTPRouteBackendURLRewrite \
+        HTTPRouteCORS HTTPRouteDestinationPortMatching HTTPRouteHostRewrite \
+        HTTPRouteMethodMatching HTTPRouteNamedRouteRule HTTPRouteParentRefPort \
+        HTTPRoutePathRedirect HTTPRoutePathRewrite HTTPRoutePortRedirect \
+        HTTPRouteQueryParamMatching HTTPRouteRequestMirror HTTPRouteRequestMultipleMirrors \
+        HTTPRouteRequestPercentageMirror HTTPRouteRequestTimeout \
+        HTTPRouteResponseHeaderModification HTTPRouteSchemeRedirect ReferenceGrant TLSRoute \
+        TLSRouteModeMixed TLSRouteModeTerminate
+        """.split(separator: " ")
+
+    /// The object with the status that it should have. Nil if it has that, is another controller's,
+    /// or depends on something that is not known yet. The plan must be settled.
+    package func statusUpdate(for reference: ObjectReference, now: WallTime) -> Object? {
+        guard var object = sources[reference]?.transientObject else { return nil }
+        let old: JSON = object.json["status"] ?? [:]
+        let draft = StatusDraft(old: old, generation: object.generation, now: now)
+        let new: JSON?
+        switch reference.kind {
+        case GatewayAPI.gatewayClass: new = classStatus(reference.name, draft)
+        case GatewayAPI.gateway: new = gatewayStatus(reference, draft)
+        case GatewayAPI.backendTLSPolicy: new = policyStatus(reference, draft)
+        default: new = routeStatus(reference, draft)
+        }
+        guard let new, new != old else { return nil }
+        object.json["status"] = new
+        return object
+    }
+
+    private func classStatus(_ name: String, _ draft: StatusDraft) -> JSON? {
+        guard let refusal = classes[name] else { return nil }
+        var status: JSON = draft.with([Condition("Accepted", unless: refusal)], draft.old)
+        status["supportedFeatures"] = .array(Self.features.map { ["name": .string(String($0))] })
+        return status
+    }
+
+    private func routeStatus(_ reference: ObjectReference, _ draft: StatusDraft) -> JSON {
+        let outcome: RouteTable.Outcome = routes.outcomes[reference] ?? RouteTable.Outcome()
+        let invalid: Fault? = routes.all[reference]?.compiled?.invalid
+        let entries: [(JSON, [Condition])] = outcome.attachments.map { attachment in
+            let lost = attachment.slots.filter { routes.losers[$0]?.contains(reference) == true }
+            let names: String = Set(lost.map(\.hostname)).sorted().joined(separator: ", ")
+            let note: String = lost.isEmpty ? "" : "an older route of another kind has \(names)"
+            var refusal: Fault? = attachment.refusal
+            if !lost.isEmpty, lost == attachment.slots { refusal = Fault("HostnameConflict", note) }
+            var conditions: [Condition] = [
+                Condition("Accepted", unless: refusal, note: note),
+                Condition("ResolvedRefs", unless: outcome.unresolved),
+            ]
+            if refusal == nil, let invalid {
+                let cause: Fault = .unsupported("Dropped Rule " + invalid.message)
+                conditions.append(Condition("PartiallyInvalid", true, cause))
+            }
+            return (attachment.parent.json, conditions)
+        }
+        return draft.shared(list: "parents", key: "parentRef", entries, countMax: 32)
+    }
+
+    private func policyStatus(_ reference: ObjectReference, _ draft: StatusDraft) -> JSON? {
+        guard let policy = backends.policies[reference] else { return nil }
+        var used: [ObjectReference: [BackendPolicy.Target]] = [:]
+        for target in policy.targets {
+            for gateway in (routes.serviceUses[target.service] ?? [:]).keys {
+                used[gateway, default: []].append(target)
+            }
+        }
+        let outcome: BackendPolicy.Outcome = policy.outcome(backends.authorities)
+        if outcome.isPending, !used.isEmpty { return nil }
+        let entries: [(JSON, [Condition])] = used.sorted { $0.key < $1.key }.map {
+            gateway, targets in
+            var refusal: Fault? = outcome.refusal
+            if let lost = targets.first(where: { backends.winner(for: $0)?.owner !== policy.owner })
+            {
+                refusal = Fault(
+                    "Conflicted", "an older policy targets Service \(lost.service.name)")
+            } else if let missing = targets.first(where: { !backends.exists($0) }) {
+                refusal = Fault(
+                    "TargetNotFound", "Service \(missing.service.name) or its port does not exist")
+            }
+            var ancestor: JSON = ["group": .string(GatewayAPI.group), "kind": "Gateway"]
+            ancestor["namespace"] = .string(gateway.namespace)
+            ancestor["name"] = .string(gateway.name)
+            let accepted = Condition("Accepted", unless: refusal, note: policy.note)
+            return (ancestor, [accepted, Condition("ResolvedRefs", unless: outcome.unresolved)])
+        }
+        return draft.shared(list: "ancestors", key: "ancestorRef", entries, countMax: 16)
+    }
+
+    // MARK: Gateways
+
+    /// A host that lacks a port withdraws its address, and says why only if no other host is left.
+    private func gatewayStatus(_ reference: ObjectReference, _ draft: StatusDraft) -> JSON? {
+        guard let gateway = listeners.gateways[reference], var states = listeners.states[reference],
+            !states.contains(where: \.isPending)
+        else { return nil }
+        for index in states.indices where states[index].isServing && states[index].portFault == nil
+        {
+            let port: Int = states[index].listener.key.port
+            if host.ingressPorts[port] != nil { continue }
+            guard let failure = bindings[port] else { return nil }
+            states[index].portFault = failure.map { Fault("PortUnavailable", $0) }
+        }
+        let listed: [JSON] = draft.old.items("addresses")
+        let others: [JSON] = listed.filter {
+            !host.isOnlyHost && !host.statusAddresses.contains($0.text("value"))
+        }
+        let lacksPort: Bool = states.contains { $0.portFault != nil }
+        if lacksPort, !others.isEmpty {
+            var status: JSON = draft.old
+            status["addresses"] = .array(others)
+            return status
+        }
+        let conditions: [Condition] = conditions(of: gateway, states)
+        var status: JSON = draft.with(conditions, draft.old)
+        let own: [JSON] = host.statusAddresses.map {
+            ["type": IPAddress($0) == nil ? "Hostname" : "IPAddress", "value": .string($0)]
+        }
+        let isListed: Bool =
+            listed.count == others.count + own.count && own.allSatisfy(listed.contains)
+        if !conditions.allSatisfy(\.isTrue) {
+            status["addresses"] = nil
+        } else if !isListed, others.count + own.count <= 16 {
+            status["addresses"] = .array(others + own)
+        }
+        status["listeners"] = .array(states.map { listenerStatus($0, of: reference, draft) })
+        // Hosts may lack the same port for different reasons.
+        return lacksPort && StatusDraft.isAlike(status, draft.old) ? nil : status
+    }
+
+    private func conditions(of gateway: CompiledGateway, _ states: [ListenerState]) -> [Condition] {
+        let invalid: [String] = states.filter { $0.refusal != nil }.map(\.listener.name)
+        var accepted = Condition("Accepted", unless: refusal(of: gateway), note: gateway.note)
+        if accepted.isTrue, !invalid.isEmpty {
+            let cause = Fault(
+                "ListenersNotValid", "not accepted: " + invalid.joined(separator: ", "))
+            accepted = Condition("Accepted", invalid.count < states.count, cause)
+        }
+        let idle: Fault? =
+            states.contains { $0.isServing && $0.refusal == nil }
+            ? nil : Fault("Invalid", "no listener is served")
+        return [accepted, Condition("Programmed", unless: idle)]
+    }
+
+    private func listenerStatus(
+        _ state: ListenerState, of gateway: ObjectReference, _ draft: StatusDraft
+    ) -> JSON {
+        let name: String = state.listener.name
+        let cause: Fault? = state.refusal ?? state.unresolved
+        let idle: Fault? =
+            state.isServing && state.refusal == nil
+            ? nil : Fault("Invalid", cause?.message ?? "the Gateway is not accepted")
+        let conditions: [Condition] = [
+            Condition("Accepted", unless: state.refusal), Condition("Programmed", unless: idle),
+            Condition("ResolvedRefs", unless: state.unresolved),
+            Condition(
+                "Conflicted", state.conflict != nil, state.conflict ?? Fault("NoConflicts", "")),
+        ]
+        let old: JSON? = draft.old.items("listeners").first { $0.text("name") == name }
+        var status: JSON = draft.with(conditions, old ?? ["name": .string(name)])
+        status["supportedKinds"] = .array(
+            state.listener.kinds.map {
+                ["group": .string(GatewayAPI.group), "kind": .string($0.kind)]
+            })
+        let key = RouteTable.ListenerName(gateway: gateway, name: name)
+        status["attachedRoutes"] = .integer(Int64(routes.attachedCounts[key] ?? 0))
+        return status
+    }
+}
+
+extension ListenerState {
+    fileprivate var refusal: Fault? { listener.refusal ?? conflict ?? portFault }
+}
+
+/// Derives a new status from the stored one.
+private struct StatusDraft {
+    let old: JSON
+    let generation: Int64
+    let now: WallTime
+
+    func with(_ conditions: [Condition], _ holder: JSON) -> JSON {
+        var result: JSON = holder
+        result["conditions"] = Condition.list(
+            conditions, after: holder["conditions"], generation: generation, now: now)
+        return result
+    }
+
+    /// Replaces Martlet's entries in a list that several controllers write.
+    func shared(list: String, key: String, _ entries: [(JSON, [Condition])], countMax: Int) -> JSON
+    {
+        let name: JSON = .string(GatewayAPI.controllerName)
+        let earlier: [JSON] = old.items(list).filter { $0["controllerName"] == name }
+        let others: [JSON] = old.items(list).filter { $0["controllerName"] != name }
+        let own: [JSON] = entries.prefix(max(0, countMax - others.count)).map {
+            target, conditions in
+            with(
+                conditions,
+                earlier.first { $0[key] == target } ?? [key: target, "controllerName": name])
+        }
+        var status: JSON = old
+        if own != earlier { status[list] = .array(others + own) }
+        return status
+    }
+
+    /// Whether two statuses of a Gateway differ at most in their listeners' port messages.
+    static func isAlike(_ one: JSON, _ other: JSON) -> Bool {
+        func reduced(_ status: JSON) -> JSON {
+            var result: JSON = status
+            result.updateEach("listeners") { listener in
+                guard listener.items("conditions").first?["reason"] == "PortUnavailable" else {
+                    return
+                }
+                listener.updateEach("conditions") { $0["message"] = nil }
+            }
+            return result
+        }
+        return reduced(one) == reduced(other)
+    }
+}

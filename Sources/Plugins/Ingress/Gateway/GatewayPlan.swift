@@ -1,0 +1,200 @@
+import Basics
+import Documents
+import GatewayKinds
+import Kinds
+import ObjectCache
+package import Objects
+package import Reconciling
+package import Streams
+import Views
+
+/// What one host can offer to listeners.
+package struct ListenerHost: Sendable {
+    /// The ports that Ingresses are served on, and whether with TLS. Listeners may share them.
+    package var ingressPorts: [Int: Bool] = [:]
+    /// Martlet's other ports.
+    package var reservedPorts: Set<Int> = []
+    /// Where a LoadBalancer Service would compete with a listener.
+    package var address: String?
+    /// For the status of Gateways.
+    package var statusAddresses: [String] = []
+    /// Whether other addresses in a status are left over.
+    package var isOnlyHost: Bool = false
+
+    package init() {}
+}
+
+/// What the Gateway API's objects ask of one host: routes, ports, Secrets and statuses. Pure.
+///
+/// A change of a route costs in proportion to the rules for its hostnames, and a change of
+/// endpoints touches no rule.
+package struct GatewayPlan: Sendable {
+    package static let kinds: [ResourceKind] =
+        GatewayAPI.kinds + [.service, .endpointSlice, .namespace]
+
+    let host: ListenerHost
+    /// The objects that may need a status.
+    var sources: [ObjectReference: CachedObject] = [:]
+    /// Martlet's classes, each with the reason for not accepting it.
+    var classes: [String: Fault?] = [:]
+    /// The specs by namespace and name.
+    var grants: [String: [String: JSON]] = [:]
+    var namespaceLabels: [String: JSON] = [:]
+    /// LoadBalancer Services that have this host's address.
+    var balancers: [ObjectReference: (owner: RouteOwner, ports: Set<Int>)] = [:]
+    var listeners: ListenerTable = ListenerTable()
+    var routes: RouteTable = RouteTable()
+    var backends: BackendTable
+    /// The ports that the shell has tried to open, each with its failure.
+    var bindings: [Int: String?] = [:]
+    var areListenersStale: Bool = false
+    var staleRoutes: Set<ObjectReference> = []
+    var staleStatuses: Set<ObjectReference> = []
+
+    package init(host: ListenerHost, rule: DialRule) {
+        self.host = host
+        backends = BackendTable(rule: rule)
+    }
+
+    package var router: GatewayRouter {
+        var router = GatewayRouter(backends: backends.backends)
+        for (key, opening) in listeners.open {
+            let entrance = Entrance(
+                isNamed: !key.hostname.isEmpty, mode: opening.mode,
+                certificates: opening.certificates, tables: routes.tables[key] ?? HostnameTable())
+            router.ports[key.port, default: GatewayRouter.Port(isTLS: opening.mode.isTLS)]
+                .entrances.set(entrance, for: key.hostname)
+        }
+        return router
+    }
+
+    /// The ports to open, beside those of the ingress.
+    package var wantedPorts: Set<Int> {
+        Set(listeners.open.keys.map(\.port)).subtracting(host.ingressPorts.keys)
+    }
+
+    /// The Secrets and ConfigMaps that `load` should be given.
+    var wantedObjects: Set<ObjectReference> { listeners.secrets.union(backends.wantedConfigMaps) }
+
+    var isLoaded: Bool {
+        wantedObjects.allSatisfy { listeners.loaded[$0] != nil || backends.authorities[$0] != nil }
+    }
+
+    // MARK: Inputs
+
+    /// Takes changes of `kinds`. `settle` makes them effective.
+    package mutating func apply(_ change: Change) {
+        let reference: ObjectReference = change.reference
+        switch change.kind {
+        case .endpointSlice: _ = backends.apply(change)
+        case .service:
+            staleStatuses.formUnion(backends.apply(change))
+            applyBalancer(change)
+        case .namespace:
+            let labels: JSON? = change.new?.json.path("metadata", "labels")
+            guard labels != namespaceLabels[reference.name] else { return }
+            namespaceLabels[reference.name] = labels
+            staleRoutes.formUnion(routes.served(in: reference.name))
+        case GatewayAPI.referenceGrant: applyGrant(change)
+        default:
+            sources[reference] = change.cachedNew
+            staleStatuses.insert(reference)
+            guard change.old?.spec != change.new?.spec || change.old?.uid != change.new?.uid else {
+                return
+            }
+            applySpec(change)
+        }
+    }
+
+    private mutating func applySpec(_ change: Change) {
+        let reference: ObjectReference = change.reference
+        switch change.kind {
+        case GatewayAPI.backendTLSPolicy: staleStatuses.formUnion(backends.apply(change))
+        case GatewayAPI.gatewayClass:
+            classes[reference.name] = nil
+            if let new = change.new, GatewayAPI.isServed(class: new) {
+                let fault = Fault("InvalidParameters", "there are no parameters for GatewayClasses")
+                classes[reference.name] = .some(new.spec["parametersRef"] == nil ? nil : fault)
+            }
+            areListenersStale = true
+        case GatewayAPI.gateway:
+            listeners.gateways[reference] = change.new.map(CompiledGateway.init)
+            areListenersStale = true
+        default:
+            routes.replace(reference, with: change.new)
+            staleRoutes.insert(reference)
+        }
+    }
+
+    private mutating func applyGrant(_ change: Change) {
+        let namespace: String = change.latest.namespace
+        grants[namespace, default: [:]][change.latest.name] = change.new?.spec
+        if grants[namespace]?.isEmpty == true { grants[namespace] = nil }
+        for source in [change.old, change.new].flatMap({ $0?.spec.items("from") ?? [] }) {
+            staleRoutes.formUnion(routes.served(in: source.text("namespace")))
+        }
+        areListenersStale = true
+    }
+
+    private mutating func applyBalancer(_ change: Change) {
+        let old: Set<Int>? = balancers.removeValue(forKey: change.reference)?.ports
+        if let object = change.new, case let service = CoreV1.Service(object),
+            service.status.loadBalancer.ingress.contains(where: { $0.ip == host.address })
+        {
+            let ports: [Int] = service.spec.ports.filter { $0.protocol == "TCP" }.map {
+                Int($0.port)
+            }
+            balancers[change.reference] = (
+                RouteOwner(object, usesNginxAnnotations: false), Set(ports)
+            )
+        }
+        if old != balancers[change.reference]?.ports { areListenersStale = true }
+    }
+
+    /// Takes what was read of a wanted Secret or ConfigMap. Nil forgets it.
+    mutating func load(_ result: Result<Object, Fault>?, as reference: ObjectReference) {
+        func fault(_ reason: String, _ cause: Fault) -> Fault {
+            let name: String = "\(reference.kind.kind) \(reference.namespace)/\(reference.name)"
+            return Fault(reason, "\(name) \(cause.message)")
+        }
+        if reference.kind == .secret {
+            listeners.loaded[reference] = result?.flatMap(ListenerCertificate.read)
+                .mapError { fault("InvalidCertificateRef", $0) }
+            areListenersStale = true
+        } else {
+            let bundle: Result<String, Fault>? = result?.flatMap(BackendVerification.bundle)
+                .mapError { fault("InvalidCACertificateRef", $0) }
+            staleStatuses.formUnion(backends.load(bundle, as: reference))
+        }
+    }
+
+    /// Takes the outcome for each of `wantedPorts`.
+    package mutating func setBindings(_ new: [Int: String?]) {
+        guard new != bindings else { return }
+        bindings = new
+        staleStatuses.formUnion(listeners.states.keys)
+    }
+
+    /// Brings `router` up to date. Returns the routes that were looked at again.
+    @discardableResult
+    package mutating func settle() -> Set<ObjectReference> {
+        if areListenersStale { settleListeners() }
+        areListenersStale = false
+        staleRoutes.formUnion(backends.refresh())
+        let settled: Set<ObjectReference> = settleRoutes()
+        backends.sweep()
+        return settled
+    }
+
+    /// The objects whose status may have to change, since the last call.
+    package mutating func takeStaleStatuses() -> Set<ObjectReference> {
+        defer { staleStatuses = [] }
+        return staleStatuses
+    }
+
+    func permits(_ target: GatewayAPI.Reference, from user: ObjectReference) -> Bool {
+        GatewayAPI.permits(
+            target, from: user.kind, in: user.namespace,
+            grants: (grants[target.namespace] ?? [:]).values)
+    }
+}

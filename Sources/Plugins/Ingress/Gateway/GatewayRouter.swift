@@ -1,0 +1,202 @@
+import Basics
+import GatewayKinds
+import Objects
+import Reconciling
+import Synchronization
+
+/// A rule with its backends resolved.
+final class GatewayRule: Sendable {
+    let compiled: CompiledRoute.Rule
+    /// For requests that reach no backend, and then one for each target.
+    let names: [RouteName]
+    /// Whether it has no filters and no timeouts.
+    let isPlain: Bool
+    private let totalWeight: UInt64
+    private let turn: Atomic<UInt64> = Atomic(UInt64.random(in: 0...UInt64.max))
+
+    init(_ rule: CompiledRoute.Rule, of route: ObjectReference) {
+        compiled = rule
+        names = ([""] + rule.targets.map(\.backend.target.name)).map {
+            RouteName(
+                namespace: route.namespace, ingress: route.name, service: $0,
+                kind: route.kind.singular)
+        }
+        isPlain =
+            rule.filters == nil && rule.targets.allSatisfy { $0.filters == nil }
+            && rule.requestTimeout == nil && rule.backendTimeout == nil
+        totalWeight = rule.targets.reduce(0) { $0 + UInt64($1.weight) }
+    }
+
+    /// A point in the range of `UInt64`. Steps of the golden ratio spread any few of them evenly.
+    func draw() -> UInt64 {
+        guard compiled.targets.count > 1 else { return 0 }
+        return turn.wrappingAdd(0x9e37_79b9_7f4a_7c15, ordering: .relaxed).newValue
+    }
+
+    /// The index of the target whose weight covers the point; nil if none has any weight.
+    func target(at draw: UInt64) -> Int? {
+        var rest: UInt64 = draw.multipliedFullWidth(by: totalWeight).high
+        for index in compiled.targets.indices {
+            let weight = UInt64(compiled.targets[index].weight)
+            if rest < weight { return index }
+            rest -= weight
+        }
+        return nil
+    }
+}
+
+/// One match of a rule.
+final class Candidate: Sendable {
+    let match: RouteMatch
+    let rule: GatewayRule
+    let owner: RouteOwner
+    /// Within its route.
+    private let position: Int
+
+    init(_ match: RouteMatch, _ rule: GatewayRule, owner: RouteOwner, position: Int) {
+        self.match = match
+        self.rule = rule
+        self.owner = owner
+        self.position = position
+    }
+
+    func precedes(_ other: Candidate) -> Bool {
+        if match.rank != other.match.rank {
+            return other.match.rank.lexicographicallyPrecedes(match.rank)
+        }
+        return owner === other.owner ? position < other.position : owner.precedes(other.owner)
+    }
+}
+
+/// The matches of all routes for one hostname on one listener.
+final class RuleTable: Sendable {
+    /// Whether the routes name the hostname.
+    let isNamed: Bool
+    private let exact: [ArraySlice<UInt8>: [Candidate]]
+    private let patterns: [Candidate]
+    private let prefixes: [ArraySlice<UInt8>: [Candidate]]
+    /// Of the prefixes, longest first.
+    private let lengths: [Int]
+    /// For the prefix `/`.
+    let root: [Candidate]
+
+    init(_ candidates: some Sequence<Candidate>, isNamed: Bool) {
+        var exact: [ArraySlice<UInt8>: [Candidate]] = [:]
+        var prefixes: [ArraySlice<UInt8>: [Candidate]] = [:]
+        var (patterns, root): ([Candidate], [Candidate]) = ([], [])
+        for candidate in candidates {
+            switch candidate.match.path {
+            case .exact(let path): exact[path[...], default: []].append(candidate)
+            case .pattern: patterns.append(candidate)
+            case .prefix(let path) where path.isEmpty: root.append(candidate)
+            case .prefix(let path): prefixes[path[...], default: []].append(candidate)
+            }
+        }
+        func sorted(_ list: [Candidate]) -> [Candidate] {
+            list.count == 1 ? list : list.sorted { $0.precedes($1) }
+        }
+        self.isNamed = isNamed
+        self.exact = exact.mapValues(sorted)
+        self.prefixes = prefixes.mapValues(sorted)
+        self.patterns = sorted(patterns)
+        self.root = sorted(root)
+        lengths = Set(prefixes.keys.lazy.map(\.count)).sorted(by: >)
+    }
+
+    /// Tries exact paths, patterns, and then prefixes from the longest on.
+    func candidate(for request: inout RoutedRequest) -> Candidate? {
+        let path: Bytes = request.head.path
+        if !exact.isEmpty, let found = Self.first(exact[path[...]], &request) { return found }
+        if let found = Self.first(patterns, &request) { return found }
+        for length in lengths
+        where length == path.count || length < path.count && path[length] == .slash {
+            request.steps -= length
+            if let found = Self.first(prefixes[path[..<length]], &request) { return found }
+        }
+        return Self.first(root, &request)
+    }
+
+    private static func first(_ list: [Candidate]?, _ request: inout RoutedRequest) -> Candidate? {
+        guard let list else { return nil }
+        for candidate in list where request.steps < 0 || candidate.match.matches(&request) {
+            return candidate
+        }
+        return nil
+    }
+}
+
+/// What the listeners with one port and hostname serve.
+final class Entrance: Sendable {
+    let isNamed: Bool
+    let mode: CompiledListener.Mode
+    let certificates: [ListenerCertificate]
+    let tables: HostnameTable<RuleTable>
+
+    init(
+        isNamed: Bool, mode: CompiledListener.Mode, certificates: [ListenerCertificate],
+        tables: HostnameTable<RuleTable>
+    ) {
+        self.isNamed = isNamed
+        self.mode = mode
+        self.certificates = certificates
+        self.tables = tables
+    }
+}
+
+/// Chooses the rule of a Gateway API route for a request. Pure.
+package struct GatewayRouter: Sendable {
+    struct Port: Sendable {
+        let isTLS: Bool
+        var entrances: HostnameTable<Entrance> = HostnameTable()
+
+        /// Only the most specific listener gets a request.
+        func entrance(for host: String) -> Entrance? { entrances.first(matching: host) { $0 } }
+    }
+
+    struct Found {
+        let candidate: Candidate
+        /// Whether the listener or the route has a hostname.
+        let isNamed: Bool
+    }
+
+    var ports: [Int: Port] = [:]
+    /// By `BackendReference.id`, so that a change of endpoints touches no rule.
+    var backends: [Int: Backend] = [:]
+
+    func route(_ head: RequestHead, from origin: Origin) throws(Refusal) -> Found? {
+        guard !ports.isEmpty, let port = ports[origin.port], port.isTLS == origin.isTLS,
+            let entrance = port.entrance(for: head.host)
+        else { return nil }
+        if let name = origin.serverName, name != head.host, port.entrance(for: name) !== entrance {
+            throw Refusal(421, "this host needs a connection of its own")
+        }
+        guard entrance.mode == .http || entrance.mode == .https else { return nil }
+        var request = RoutedRequest(head)
+        let found: Found? = entrance.tables.first(matching: head.host) { table in
+            table.candidate(for: &request).map {
+                Found(candidate: $0, isNamed: entrance.isNamed || table.isNamed)
+            }
+        }
+        guard request.steps >= 0 else {
+            throw Refusal(414, "the request is too long for this host's rules")
+        }
+        return found
+    }
+
+    func routes(to endpoint: Endpoint) -> Bool {
+        backends.values.contains { backend in
+            backend.endpoints.contains {
+                $0.address == endpoint.address && $0.port == endpoint.port
+            }
+        }
+    }
+
+    /// The route that gets a request and the endpoints of its rule's backends, for comparisons.
+    package func describe(_ head: RequestHead, from origin: Origin) -> String {
+        guard let rule = (try? route(head, from: origin))?.candidate.rule else { return "none" }
+        let endpoints: [[Endpoint]?] = rule.compiled.targets.map {
+            $0.backend.id.flatMap { backends[$0]?.endpoints }
+        }
+        return "\(rule.names[0].namespace)/\(rule.names[0].ingress) \(endpoints)"
+    }
+}

@@ -1,0 +1,143 @@
+import Documents
+import GatewayKinds
+import Objects
+import Reconciling
+
+/// The routes, and where they are attached. `GatewayPlan` keeps its indexes in step.
+struct RouteTable: Sendable {
+    /// One hostname of routes on one listener.
+    struct Slot: Sendable, Hashable {
+        let listener: ListenerKey
+        let hostname: String
+    }
+
+    struct ListenerName: Sendable, Hashable {
+        let gateway: ObjectReference
+        let name: String
+    }
+
+    /// A `parentRef` to a Gateway.
+    struct Parent: Sendable {
+        let json: JSON
+        let gateway: ObjectReference
+    }
+
+    /// One version of a route's spec.
+    struct Route: Sendable {
+        let owner: RouteOwner
+        let parents: [Parent]
+        let hostnames: [String]
+        let cost: RouteCost
+        /// Only while it is served.
+        var compiled: CompiledRoute?
+    }
+
+    /// What came of a route for one of Martlet's Gateways.
+    struct Attachment: Sendable {
+        let parent: Parent
+        var refusal: Fault?
+        var listeners: Set<ListenerName> = []
+        var slots: Set<Slot> = []
+    }
+
+    struct Outcome: Sendable {
+        var attachments: [Attachment] = []
+        var unresolved: Fault?
+        var backends: Set<BackendTable.Key> = []
+        var names: Set<RouteName> = []
+    }
+
+    /// The routes of one namespace that name one of Martlet's Gateways.
+    struct Budget: Sendable {
+        var costs: [ObjectReference: RouteCost] = [:]
+        var total: RouteCost = RouteCost()
+        var refused: Set<ObjectReference> = []
+    }
+
+    var all: [ObjectReference: Route] = [:]
+    /// By the Gateway that they name, whether or not it exists.
+    private(set) var children: [ObjectReference: Set<ObjectReference>] = [:]
+    var outcomes: [ObjectReference: Outcome] = [:]
+    private(set) var budgets: [String: Budget] = [:]
+    var attachedCounts: [ListenerName: Int] = [:]
+    /// For each Service, how many routes use it on each Gateway.
+    var serviceUses: [ObjectReference: [ObjectReference: Int]] = [:]
+    var members: [Slot: [ObjectReference: [Candidate]]] = [:]
+    /// Routes that lose a hostname to an older route of another kind.
+    private(set) var losers: [Slot: Set<ObjectReference>] = [:]
+    private(set) var tables: [ListenerKey: HostnameTable<RuleTable>] = [:]
+
+    func served(in namespace: String) -> some Sequence<ObjectReference> {
+        (budgets[namespace]?.costs ?? [:]).keys
+    }
+
+    mutating func replace(_ reference: ObjectReference, with object: Object?) {
+        for parent in all[reference]?.parents ?? [] {
+            children[parent.gateway]?.remove(reference)
+            if children[parent.gateway]?.isEmpty == true { children[parent.gateway] = nil }
+        }
+        guard let object else { return all[reference] = nil }
+        let parents: [Parent] = object.spec.items("parentRefs").prefix(32).compactMap { json in
+            let named = GatewayAPI.Reference(
+                json, group: GatewayAPI.group, kind: "Gateway", namespace: reference.namespace)
+            guard named.group == GatewayAPI.group, named.kind == "Gateway" else { return nil }
+            return Parent(
+                json: json,
+                gateway: ObjectReference(
+                    GatewayAPI.gateway, namespace: named.namespace, name: named.name))
+        }
+        all[reference] = Route(
+            owner: RouteOwner(object, usesNginxAnnotations: false), parents: parents,
+            hostnames: object.spec.texts("hostnames").map { $0.lowercased() },
+            cost: RouteCost(object.spec))
+        for parent in parents { children[parent.gateway, default: []].insert(reference) }
+    }
+
+    /// Nil takes the route out of its namespace's budget.
+    mutating func charge(_ reference: ObjectReference, _ cost: RouteCost?) {
+        var budget: Budget = budgets.removeValue(forKey: reference.namespace) ?? Budget()
+        budget.total.add(budget.costs[reference] ?? RouteCost(), times: -1)
+        budget.total.add(cost ?? RouteCost())
+        budget.costs[reference] = cost
+        if !budget.costs.isEmpty { budgets[reference.namespace] = budget }
+    }
+
+    /// Admits each route that fits beside the older ones. Returns those whose lot has changed.
+    mutating func admit(in namespace: String) -> Set<ObjectReference> {
+        guard let budget = budgets[namespace] else { return [] }
+        var refused: Set<ObjectReference> = []
+        if !budget.total.isWithinLimits {
+            var used = RouteCost()
+            let listed = budget.costs.keys.compactMap { key in all[key].map { (key, $0) } }
+            for (key, route) in listed.sorted(by: { $0.1.owner.precedes($1.1.owner) }) {
+                var sum: RouteCost = used
+                sum.add(route.cost)
+                if sum.isWithinLimits { used = sum } else { refused.insert(key) }
+            }
+        }
+        budgets[namespace]?.refused = refused
+        return refused.symmetricDifference(budget.refused)
+    }
+
+    /// Returns the routes that have won or lost the hostname.
+    mutating func rebuild(_ slot: Slot) -> Set<ObjectReference> {
+        var winners: [ObjectReference: [Candidate]] = members[slot] ?? [:]
+        var lost: Set<ObjectReference> = []
+        if let kind = winners.first?.key.kind, !slot.hostname.isEmpty,
+            winners.keys.contains(where: { $0.kind != kind })
+        {
+            let owners: [RouteOwner] = winners.keys.compactMap { all[$0]?.owner }
+            let oldest: ResourceKind? = owners.min { $0.precedes($1) }?.identity.kind
+            lost = Set(winners.keys.filter { $0.kind != oldest })
+            winners = winners.filter { !lost.contains($0.key) }
+        }
+        let table: RuleTable? =
+            winners.isEmpty
+            ? nil : RuleTable(winners.values.joined(), isNamed: !slot.hostname.isEmpty)
+        tables[slot.listener, default: HostnameTable()].set(table, for: slot.hostname)
+        if tables[slot.listener]?.isEmpty == true { tables[slot.listener] = nil }
+        if table == nil { members[slot] = nil }
+        defer { losers[slot] = lost.isEmpty ? nil : lost }
+        return lost.symmetricDifference(losers[slot] ?? [])
+    }
+}

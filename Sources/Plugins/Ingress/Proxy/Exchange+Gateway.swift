@@ -1,0 +1,113 @@
+import HTTP
+import NIOCore
+
+/// What the filters and timeouts of a rule keep for one exchange.
+final class RuleState {
+    var responseHeaders: [HeaderChanges] = []
+    var mirrors: [Mirror] = []
+    var deadline: Scheduled<Void>?
+    var backendDeadline: Scheduled<Void>?
+    /// Whether the rule's timeouts replace the proxy's own.
+    var hasTimeouts: Bool = false
+
+    func cancelDeadlines() {
+        deadline.take()?.cancel()
+        backendDeadline.take()?.cancel()
+    }
+
+    /// Copies of a whole request go on by themselves.
+    func end() {
+        cancelDeadlines()
+        for mirror in mirrors where !mirror.hasRequestEnded { mirror.close() }
+    }
+}
+
+/// Requests on routes of the Gateway API.
+extension Exchange {
+    /// False if no route takes the request. Without a hostname, a route yields to the Ingresses
+    /// that name the host.
+    func attemptRoute() throws(Refusal) -> Bool {
+        if let mirroredTo {
+            try connect(to: mirroredTo)
+            return true
+        }
+        guard let found = try worker.gateways.route(original, from: origin),
+            found.isNamed || !origin.servesIngresses || !worker.router.names(original.host)
+        else { return false }
+        let rule: GatewayRule = found.candidate.rule
+        // A retry stays with its backend, so that one that fails does not shift its share.
+        let isFirst: Bool = draw == nil
+        let point: UInt64 = draw ?? rule.draw()
+        draw = point
+        let index: Int? = rule.target(at: point)
+        if worker.recorder != nil { route = rule.names[(index ?? -1) + 1] }
+        if !rule.isPlain {
+            let state: RuleState = ruleState ?? RuleState()
+            ruleState = state
+            startTimeouts(of: rule.compiled, state)
+            for case let filters? in [
+                rule.compiled.filters, index.flatMap { rule.compiled.targets[$0].filters },
+            ] {
+                try apply(filters, found.candidate.match, state)
+                if isFirst, isUntouched { startMirrors(of: filters, state) }
+            }
+        }
+        try connect(to: index.flatMap { rule.compiled.targets[$0].backend.id })
+        return true
+    }
+
+    private func connect(to id: Int?) throws(Refusal) {
+        guard let id, let backend = worker.gateways.backends[id] else {
+            throw Refusal(500, "the rule has no valid backend; see the status of its route")
+        }
+        if let pool = nextPool(of: backend, preferring: nil) { connect(pool, of: backend) }
+    }
+
+    private func apply(_ filters: RouteFilters, _ match: RouteMatch, _ state: RuleState)
+        throws(Refusal)
+    {
+        state.responseHeaders += filters.responseHeaders
+        if let cors = filters.cors {
+            let parsed: HTTPClientRequest = original.http2Request
+            addedHeaders = cors.responseHeaders(for: parsed)
+            if CrossOriginFilter.isPreflight(parsed) { throw Refusal(204, "") }
+        }
+        if let redirect = filters.redirect {
+            let target: String = redirect.target(original.target, path: original.path, match: match)
+            var headers: [String: String] = [
+                "location": redirect.location(host: original.host, target: target, from: origin)
+            ]
+            for field in state.responseHeaders.flatMap(\.added) where field.name != "content-type" {
+                headers[field.name] = field.value
+            }
+            throw Refusal(redirect.status, "redirected", headers: headers)
+        }
+        for changes in filters.requestHeaders { request.apply(changes) }
+        guard let rewrite = filters.rewrite else { return }
+        let target: String = rewrite.target(original.target, path: original.path, match: match)
+        if target != original.target { request.setTarget(target) }
+        if let host = rewrite.hostname { request.apply(HeaderChanges(setHost: host)) }
+    }
+
+    private func startMirrors(of filters: RouteFilters, _ state: RuleState) {
+        for wanted in filters.mirrors where Double.random(in: 0..<1) < wanted.share {
+            guard let id = wanted.backend.id, !request.isWebSocket,
+                let mirror = Mirror(request, to: id, at: origin, on: worker)
+            else { continue }
+            state.mirrors.append(mirror)
+        }
+    }
+
+    private func startTimeouts(of rule: CompiledRoute.Rule, _ state: RuleState) {
+        func timer(_ milliseconds: Int64?) -> Scheduled<Void>? {
+            guard let milliseconds, milliseconds > 0 else { return nil }
+            return worker.loop.assumeIsolated().scheduleTask(in: .milliseconds(milliseconds)) {
+                self.refuse(Refusal(504, "the backend did not answer within the rule's timeout"))
+            }
+        }
+        state.hasTimeouts = rule.requestTimeout != nil || rule.backendTimeout != nil
+        state.deadline = state.deadline ?? timer(rule.requestTimeout)
+        state.backendDeadline?.cancel()
+        state.backendDeadline = timer(rule.backendTimeout)
+    }
+}
