@@ -92,6 +92,44 @@ struct GateTests {
         }
     }
 
+    @Test func anAgentReachesOnlyWhatItsOwnVolumesAndDevicesNeed() async throws {
+        try await withGate { gate, f in
+            let size = "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Mi}}"
+            for name in ["n1", "n2"] {
+                try await f.create(.secret, name)
+                try await f.create(
+                    .persistentVolumeClaim, name, "spec: {\(size), volumeName: \(name)}")
+                let uid: String = try await f.get(.persistentVolumeClaim, name).uid
+                let secret = "nodeStageSecretRef: {namespace: ns, name: \(name)}"
+                try await f.create(
+                    .persistentVolume, name,
+                    "spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Mi}, "
+                        + "claimRef: {namespace: ns, name: \(name), uid: \(uid)}, "
+                        + "csi: {driver: d, volumeHandle: h, \(secret)}}")
+                let volume = "{name: v, persistentVolumeClaim: {claimName: \(name)}}"
+                try await f.pod("user-" + name, "nodeName: \(name), volumes: [\(volume)]")
+                let pool = "pool: {name: p, generation: 1, resourceSliceCount: 1}"
+                try await f.create(
+                    .resourceSlice, name, "spec: {driver: d, nodeName: \(name), \(pool)}")
+            }
+            #expect(try await count(gate, "/registry/secrets/ns/n1") == 1)
+            await #expect(throws: StoreError.permissionDenied) {
+                try await count(gate, "/registry/secrets/ns/n2")
+            }
+            let slices = try await gate.range(RangeRequest(ResourceKind.resourceSlice.prefix()))
+            #expect(slices.count == 1)
+            for (name, code) in [("n1", nil), ("n2", StoreError.Code.permissionDenied)] {
+                let claim = try await f.get(.persistentVolumeClaim, name)
+                let lost = try patched(claim, "status: {phase: Lost}")
+                #expect(await failure(gate, lost) == .permissionDenied)
+                let grown = try patched(claim, "status: {capacity: {storage: 2Mi}}")
+                #expect(await failure(gate, grown) == code)
+                let slice = try await f.get(.resourceSlice, name)
+                #expect(await failure(gate, .delete(key: slice.key)) == code)
+            }
+        }
+    }
+
     @Test func aNodeIsValidatedAndRestricted() async throws {
         try await withGate { gate, f in
             let node = try await f.get(.node, "n1")

@@ -201,7 +201,7 @@ class NodeCare(PodTools, unittest.TestCase):
             "NodePorts": pod("port", container(IDLE, ports=ports)),
             "NodeAffinity": pod("picky", container(IDLE), nodeSelector={"disk": "fast"}),
             "UnsupportedField": pod("remote", container(IDLE), volumes=[
-                {"name": "v", "iscsi": {"targetPortal": "a", "iqn": "iqn.2026-01.test:a", "lun": 0}}])}
+                {"name": "v", "iscsi": {"targetPortal": "a", "iqn": "iqn.2026-01.a:b"}}])}
         self.create(pod("holder", container(IDLE, resources=dongle, ports=ports)),
                     *refused.values())
         for reason, one in refused.items():

@@ -124,7 +124,7 @@ public struct ControllerService: Sendable {
             EndpointsController(), EndpointsMirror(), ResourceQuotaController(),
             DefinitionController(), NodeAnnouncer(),
         ]
-        all += [PodClaimController(), DeviceClaimController(), DeviceTaintEviction()]
+        all += DeviceControllers.reconcilers
         return all + workloads
     }
 
