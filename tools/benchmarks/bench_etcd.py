@@ -7,7 +7,7 @@ import sys
 import time
 
 from bench_load import VALUE_BYTES, filled, h2load, load
-from bench_peer import BINARIES, PeakMemory, Peer
+from bench_peer import BINARIES, PeakMemory, Peer, etcd_version
 from bench_store import end_leases
 from bench_table import KINDS, SECTIONS, Table, record
 from wire import Broken, Connection, field, put
@@ -262,7 +262,7 @@ def run(arguments):
             continue
         table.section, plan = section, plan_of(section, arguments)
         RUNS[section](table, plan)
-        lines[section] = [plan.text(), *table.lines(section)]
+        lines[section] = [f"etcd {etcd_version()}, {plan.text()}", *table.lines(section)]
         print(*lines[section], sep="\n", flush=True)
         # At once: what a later section breaks off with does not take this one along.
         if arguments.record:

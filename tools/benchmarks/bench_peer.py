@@ -37,6 +37,12 @@ def wheel():
     return folder
 
 
+def etcd_version() -> str:
+    """Such as "3.6.13"."""
+    text = subprocess.check_output([f"{wheel()}/etcd", "--version"], text=True)
+    return text.splitlines()[0].split()[-1]
+
+
 class Peer:
     """A cluster of one kind: plaintext, on loopback, in a directory of its own."""
 

@@ -183,7 +183,7 @@ def plot(table, folder):
     script = f"""
 set terminal svg size 1000,{60 + 22 * len(rows)} font "sans,11"
 set output "{folder / 'store.svg'}"
-set title "Martlet against etcd 3.5.1: how many times better"
+set title "Martlet against etcd: how many times better"
 set style fill solid 0.7
 set boxwidth 0.6
 set logscale x 2
