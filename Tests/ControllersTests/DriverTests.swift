@@ -197,7 +197,8 @@ struct DeviceAllocationTests {
 
     @Test mutating func `Selectors see typed attributes, and a failure is named`() {
         offer(
-            "{name: a, attributes: {v: {version: 1.0.0}}}, {name: b, attributes: {v: {version: 2.1.0}}}"
+            "{name: a, attributes: {v: {version: 1.0.0}}}, "
+                + "{name: b, attributes: {v: {version: 2.1.0}}}"
         )
         let newer = "device.attributes['d'].v.isGreaterThan(semver('2.0.0'))"
         claim("new", request(selecting("\(newer) && !has(device.attributes['other'].x)")))
@@ -217,7 +218,8 @@ struct DeviceAllocationTests {
 
     @Test mutating func `Partitions share counters, and wait for their whole pool`() {
         func part(_ name: String, _ size: Int) -> String {
-            "{name: \(name), consumesCounters: [{counterSet: s, counters: {m: {value: '\(size)'}}}]}"
+            "{name: \(name), consumesCounters: [{counterSet: s, "
+                + "counters: {m: {value: '\(size)'}}}]}"
         }
         offer(
             [part("left", 4), part("whole", 8), part("right", 4)].joined(separator: ","), slices: 2)

@@ -137,6 +137,9 @@ extension Scheduler {
     private mutating func place(_ attempt: Attempt, on node: Int, _ round: inout Round) {
         let name: String = cluster.nodes[node].name
         for claim in attempt.volumes.claims { round.plan.require(claim) }
+        let writes: Int = round.plan.writes.count
+        let devices: PodDevices.Progress? = attempt.devices?.reserve(on: node, cluster, &round)
+        if round.plan.writes.count > writes { written.append((attempt.reference, nil)) }
         if let claim: String = attempt.volumes.awaited {
             for (old, new) in attempt.volumes.reservations(on: cluster.nodes[node])
             where old.json != new {
@@ -147,11 +150,7 @@ extension Scheduler {
             hold(node, attempt, &round)
             let message: String = "Waiting for persistentvolumeclaim \"\(claim)\" to be bound"
             explain(attempt.pod, .volumes, message, node: name, &round)
-        } else if case let writes = round.plan.writes.count,
-            case .waiting(let claim, let limit)? = attempt.devices?.reserve(
-                on: node, cluster, &round)
-        {
-            if round.plan.writes.count > writes { written.append((attempt.reference, nil)) }
+        } else if case .waiting(let claim, let limit)? = devices {
             hold(node, attempt, &round)
             let message: String = "Waiting for the devices of resourceclaim \"\(claim)\""
             explain(attempt.pod, .devices, message, node: name, &round)

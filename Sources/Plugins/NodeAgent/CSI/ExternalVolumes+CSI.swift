@@ -204,9 +204,8 @@ extension ExternalVolumes {
             throw driver.failure(method, .aborted, "\(local(place)) is still mounted")
         }
         if entry.step != .stage { try await undo("NodeUnpublishVolume", path) }
-        guard !entry.staging.isEmpty,
-            !ledger.others(than: pod).contains(where: { $0.staging == entry.staging })
-        else { return }
+        let users: Int = ledger.all.values.flatMap(\.values).count { $0.staging == entry.staging }
+        guard !entry.staging.isEmpty, users == 1 else { return }
         try await undo("NodeUnstageVolume", entry.staging)
         try await host.runtime.blocking { self.removeFolders(of: entry.staging) }
     }

@@ -38,8 +38,8 @@ extension ExternalVolumes {
                     read.map { ClaimExpansion($0.claim).isPending } == true
                     ? try await readClaim(of: volume)?.claim : read?.claim
                 size = await expandIfDue(volume, session, claim: claim, since: size) ?? size
-                await measure(volume, session)
             }
+            await measure(volume, session)
             await waitForChange(of: read?.claim, after: read?.revision ?? 0)
         }
     }

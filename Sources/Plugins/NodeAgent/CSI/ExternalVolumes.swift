@@ -127,6 +127,10 @@ package final class ExternalVolumes: Sendable {
     private func unmount(_ entry: Publication, at path: String, of pod: String) async throws {
         try await turns.take(entry.volume?.uniqueName ?? path) {
             if let volume: CSIVolume = entry.volume {
+                // From here on, no other pod may take the volume for staged.
+                var leaving: Publication = entry
+                leaving.bootID = ""
+                try await save(leaving, path, pod)
                 try await unpublish(volume, entry, at: path, of: pod)
             } else {
                 try await unmountNFS(at: path)
@@ -144,8 +148,9 @@ package final class ExternalVolumes: Sendable {
         var place: String = local(path)
         unsafe unlink(Files.folder(of: place) + "/vol_data.json")
         unsafe unlink(place)
-        let kept: [String] = [host.root, local("pods"), local("plugins")]
-        while !kept.contains(place), unsafe rmdir(place) == 0 || errno == ENOENT {
+        // Drivers mount folders down to `plugins/kubernetes.io/csi/DRIVER` into their pods.
+        for _ in path.pathParts.dropFirst(path.hasPrefix("pods/") ? 1 : 4) {
+            guard unsafe rmdir(place) == 0 || errno == ENOENT else { return }
             place = Files.folder(of: place)
         }
     }

@@ -145,26 +145,29 @@ package final class DevicePlugins: DriverHandler {
         }
     }
 
-    /// The resource's name is saved first, so that a later agent withdraws it from the Node.
     private func set(_ driver: Driver, _ details: Details?) async {
         table.set(driver, details)
-        try? await host.runtime.blocking { [self] in
-            publishing.withLock { _ in
-                var all: [String: Count] = counts.value
-                let devices = table.current[driver.name]?.details.devices
-                guard devices != nil || all[driver.name] != nil else { return }
-                let count = Count(
-                    capacity: devices?.count ?? all[driver.name]?.capacity,
-                    allocatable: devices?.values.count(where: \.isHealthy) ?? 0)
-                if all.updateValue(count, forKey: driver.name) == nil {
-                    let json: JSON = ["format": 1, "resources": JSON(strings: all.keys.sorted())]
-                    try? Files.makeDirectories(Files.folder(of: resourcesPath))
-                    try? Files.replace(resourcesPath, with: json.bytes(), syncs: true)
-                }
-                counts.update { [all] in $0 = all }
-            }
-        }
+        // In a task of its own, because this one may have been cancelled.
+        await Task { try? await host.runtime.blocking { self.recount(driver.name) } }.value
         changes.update { $0 += 1 }
+    }
+
+    /// A new name is saved first, so that a later agent withdraws it from the Node. Blocking.
+    private func recount(_ resource: String) {
+        publishing.withLock { _ in
+            var all: [String: Count] = counts.value
+            let devices = table.current[resource]?.details.devices
+            guard devices != nil || all[resource] != nil else { return }
+            let count = Count(
+                capacity: devices?.count ?? all[resource]?.capacity,
+                allocatable: devices?.values.count(where: \.isHealthy) ?? 0)
+            if all.updateValue(count, forKey: resource) == nil {
+                let json: JSON = ["format": 1, "resources": JSON(strings: all.keys.sorted())]
+                try? Files.makeDirectories(Files.folder(of: resourcesPath))
+                try? Files.replace(resourcesPath, with: json.bytes(), syncs: true)
+            }
+            counts.update { [all] in $0 = all }
+        }
     }
 }
 
