@@ -10,7 +10,8 @@ FOLDERS = {
     "Storage": "Store RemoteStore LocalStore Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica "
                "Backup",
     "Etcd": "Bolt EtcdMessages EtcdAPI",
-    "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules GatewayKinds Kinds Migration ClusterMutants",
+    "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules GatewayKinds Kinds Migration "
+                        "ClusterMutants",
     "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
                          "CustomResources History",
     "Kubernetes/Access": "Identity Tokens SignIn RBAC Audit Encryption Fairness NodeGate",

@@ -31,7 +31,7 @@ extension GateClient {
         return .create(own)
     }
 
-    /// Whether a Gateway of Martlet's may use the Secret, or a BackendTLSPolicy names the ConfigMap.
+    /// Whether a Gateway of Martlet's may use the Secret, or a policy names the ConfigMap.
     static func gatewaysNeed(
         _ reference: Reference, _ cache: ObjectCache, _ freshness: ObjectCache.Freshness
     ) async throws(StoreError) -> Bool {

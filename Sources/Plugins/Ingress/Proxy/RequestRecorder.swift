@@ -113,11 +113,12 @@ public final class RequestRecorder: MetricSource {
             $0 == .slash || PercentCoding.isUnreserved($0)
         }
         let route: RouteName = request.route
+        let name: String = route.ingress.isEmpty ? "-" : "\(route.namespace)/\(route.ingress)"
         return "request client=\(request.client?.description ?? "-") "
             + "method=\(request.head.method.prefix(32)) host=\(request.head.host.prefix(256)) "
             + "path=\(path) status=\(request.status) bytes=\(request.responseBytes) "
             + "ms=\(end.milliseconds(since: request.start)) "
-            + "\(route.kind)=\(route.ingress.isEmpty ? "-" : "\(route.namespace)/\(route.ingress)") "
+            + "\(route.kind)=\(name) "
             + "endpoint=\(request.endpoint?.description ?? "-")"
     }
 
