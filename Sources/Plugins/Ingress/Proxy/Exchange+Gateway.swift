@@ -60,7 +60,9 @@ extension Exchange {
         guard let id, let backend = worker.gateways.backends[id] else {
             // gRPC clients read 503 as UNAVAILABLE, which the specification asks for.
             let type: String? = original.http2Request.headers["content-type"]
-            throw Refusal(type?.hasPrefix("application/grpc") == true ? 503 : 500, "the rule has no valid backend; see the status of its route")
+            throw Refusal(
+                type?.hasPrefix("application/grpc") == true ? 503 : 500,
+                "the rule has no valid backend; see the status of its route")
         }
         if let pool = nextPool(of: backend, preferring: nil) { connect(pool, of: backend) }
     }
