@@ -77,6 +77,12 @@ struct HistoryCallTests {
             try await logged("POST", "undo" + name) == [
                 "get secrets s 200", "update secrets s 200",
             ])
+        #expect(try await logged("GET", "changes?namespace=default").contains("list secrets 200"))
+        let rewind = "rewind?namespace=default&prune=true&dryRun=true&to=\(start)"
+        #expect(
+            try await logged("POST", rewind).filter { $0.hasPrefix("delete") } == [
+                "delete configmaps c 200", "delete secrets s 200",
+            ])
         var broken = map
         broken["data"] = ["a b": "c"]
         #expect(
@@ -105,6 +111,24 @@ struct HistoryCallTests {
         let diff = await cluster.ask("GET", "/martlet/v1/diff?namespace=default&from=\(start)").json
         #expect(diff["items"]?.elements.count == 3)
         #expect(diff["notes"] == ["only the first 3 objects are shown"])
+    }
+
+    @Test func anUndoIsLimitedAsAWhole() async throws {
+        let cluster = try await TestCluster()
+        let zeros = JSON.array(Array(repeating: 0, count: 700_000))
+        let keys = (1...6).map { ResourceKind.configMap.key(namespace: "default", name: "m\($0)") }
+        let puts: [CommitRequest.Mutation] = keys.enumerated().map { index, key in
+            let metadata: JSON = ["name": .string("m\(index + 1)"), "namespace": "default"]
+            return .put(
+                key: key, value: StoredValue.encode(["metadata": metadata, "data": zeros]), lease: 0)
+        }
+        _ = try await cluster.store.commit(CommitRequest(mutations: puts))
+        let start = cluster.store.revision
+        _ = try await cluster.store.commit(CommitRequest(mutations: keys.map { .delete(key: $0) }))
+        let end = cluster.store.revision
+        let answer = await cluster.ask("POST", "/martlet/v1/rewind?namespace=default&to=\(start)")
+        #expect(answer.status == 413 && answer.text.contains("--exclude"))
+        #expect(cluster.store.revision == end)
     }
 
     @Test(arguments: [false, true])

@@ -110,6 +110,8 @@ class Access(PodTools, unittest.TestCase):
         namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "theirs"}}
         for route in [("GET", "/martlet/v1/history" + target),
                       ("POST", "/martlet/v1/undo" + target),
+                      ("POST", "/martlet/v1/rewind?namespace=default&to=now"),
+                      ("GET", "/martlet/v1/changes"),
                       ("POST", "/martlet/v1/apply", namespace),
                       ("GET", "/dashboard/api/store"), ("GET", "/dashboard/api/store/sizes")]:
             self.assertEqual((anonymous.ask(*route)[0], nobody.ask(*route)[0]), (401, 403), route)

@@ -15,7 +15,9 @@ def manifest(kind, name, namespace=None, version="v1", **fields):
         {"apiVersion": version, "kind": kind, "metadata": metadata, **fields}) + "\n"
 
 
-class OnAnyStore:
+class HistoryTools:
+    """For a TestCase with a `cluster`."""
+
     def martlet(self, line, input="", check=True):
         env = {**os.environ, "KUBECONFIG": self.cluster.directory + "/kubeconfig"}
         return run([MARTLET, *line.split()], input=input, check=check, env=env)
@@ -34,6 +36,8 @@ class OnAnyStore:
     def items(self, line):
         return json.loads(self.martlet(line + " -o json").out)["items"]
 
+
+class OnAnyStore(HistoryTools):
     def paint(self, name, colour):
         self.kubectl("apply -f -", input=manifest("ConfigMap", name, data={"colour": colour}))
         return self.get(f"cm {name}")["metadata"]["resourceVersion"]
@@ -283,9 +287,10 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
                      + manifest("Hat", "cap", "rack", version="example.com/v1", size=5))
         self.kubectl("delete ns rack")
         self.kubectl("delete crd hats.example.com")
-        self.assertIn("hats.example.com is restored for", self.martlet("undo ns/rack --dry-run").out)
+        self.assertIn("hats.example.com is restored", self.martlet("undo ns/rack --dry-run").out)
         self.martlet("undo crd/hats.example.com -y")
         self.kubectl("wait crd/hats.example.com --for=condition=Established")
+        self.assertEqual(wait_for("the kind", lambda: self.get("hat top"))["size"], 1)
         self.martlet("undo ns/rack -y")
         self.assertEqual(self.get("hat cap -n rack")["size"], 5)
 

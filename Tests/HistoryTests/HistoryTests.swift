@@ -71,6 +71,22 @@ struct HistoryTests {
         #expect(entry?.author(of: lease) == nil)
     }
 
+    @Test func journalKeepsASessionInItsFirstFormat() throws {
+        var options = WriteOptions(user: UserInfo(name: "ada", groups: []), fieldManager: "kubectl")
+        let pod = Bytes("/registry/pods/default/a".utf8)
+        func stored() -> Bytes {
+            let commit = CommitRequest(mutations: [.delete(key: pod)]).journaled(options)
+            guard case .put(_, let value, _) = commit.mutations[0] else { return [] }
+            return value
+        }
+        #expect(JournalEntry(stored())?.client?.user == "ada")
+        #expect(JournalEntry(stored())?.client?.session == nil)
+        options.session = .init(name: "run", command: "a\u{1b}\"" + String(repeating: "b", count: 99))
+        #expect(JournalEntry(stored())?.author(of: pod)?.session == options.session)
+        #expect(options.session?.command == "a\"" + String(repeating: "b", count: 45))
+        #expect(try JSON.parse(stored())["format"] == 1)
+    }
+
     @Test func limitsHoldForAllDocumentsTogether() throws {
         let row = Array(repeating: "*a", count: 1000).joined(separator: ",")
         let one =

@@ -1,0 +1,316 @@
+"""martlet changes, and undo with --to and --change."""
+
+import datetime
+import json
+import os
+import pathlib
+import unittest
+
+from api_client import Client
+from cluster import Cluster, run, wait_for
+from etcd import Etcd
+from pods import IDLE, container, mount
+from test_history import HistoryTools, manifest
+
+HELM = os.environ.get("MARTLET_TEST_HELM", "helm")
+CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+
+
+def config(name, namespace, value="good"):
+    return manifest("ConfigMap", name, namespace, data={"a": value})
+
+
+def definition(plural, kind, field="size"):
+    schema = {"type": "object", "properties": {field: {"type": "integer"}}}
+    return manifest(
+        "CustomResourceDefinition", f"{plural}.example.com", None, "apiextensions.k8s.io/v1", spec={
+            "group": "example.com", "scope": "Namespaced",
+            "names": {"kind": kind, "plural": plural},
+            "versions": [{"name": "v1", "served": True, "storage": True,
+                          "schema": {"openAPIV3Schema": schema}}]})
+
+
+def workload(script, **spec):
+    labels = {"app": "db"}
+    main = container(script, volumeMounts=[mount("data", "/d")])
+    return {"selector": {"matchLabels": labels}, "template": {
+        "metadata": {"labels": labels},
+        "spec": {"terminationGracePeriodSeconds": 1, "containers": [main], **spec}}}
+
+
+class RewindTools(HistoryTools):
+    def now(self):
+        return json.loads(self.kubectl("get --raw /martlet/v1/revision").out)["revision"]
+
+    def apply(self, *texts):
+        self.kubectl("apply --validate=false -f -", input="".join(texts))
+
+    def start(self, namespace, *texts):
+        """Creates a namespace with these objects, and returns the revision after that."""
+        self.apply(manifest("Namespace", namespace), *texts)
+        return self.now()
+
+    def values(self, namespace):
+        return {one["metadata"]["name"]: one["data"]["a"]
+                for one in self.get(f"-n {namespace} cm")["items"] if "a" in one["data"]}
+
+    def last_change(self, namespace):
+        return self.items(f"changes -n {namespace}")[0]
+
+
+class OnAnyStore(RewindTools):
+    def test_a_namespace_goes_back(self):
+        self.start("back", config("edited", "back"), config("deleted", "back"),
+                   config("again", "back"), config("elsewhere", "default"))
+        time = datetime.datetime.now(datetime.timezone.utc).isoformat()
+        self.kubectl("-n back delete cm deleted again")
+        self.apply(*(config(name, "back", "bad") for name in ("edited", "again", "newer")),
+                   config("elsewhere", "default", "later"))
+        self.refused(f"undo -n back --to {time}", "nothing was changed", input="n\n")
+        out = self.martlet(f"undo -n back --to {time}", input="y\n").out
+        self.assertIn("configmap/newer is left out: it is newer; --prune removes it", out)
+        good = dict.fromkeys(("edited", "deleted", "again"), "good")
+        self.assertEqual(self.values("back"), {**good, "newer": "bad"})
+        self.assertEqual(self.values("default")["elsewhere"], "later")
+        self.assertIn("newer removed", self.martlet(f"undo -n back --to {time} --prune -y").out)
+        self.assertEqual(self.values("back"), good)
+        self.assertIn("nothing to undo", self.martlet(f"undo -n back --to {time}").out)
+
+    def test_one_apply_is_one_change(self):
+        self.start("one", config("a", "one"), config("b", "one"))
+        self.apply(config("a", "one", "bad"), config("b", "one", "bad"), config("c", "one", "bad"))
+        self.kubectl("-n one label cm a kept=yes --as ada --as-group system:masters")
+        label, bad, first = self.items("changes -n one")
+        self.assertEqual([(one["user"], one["command"], one["count"]) for one in (label, bad, first)],
+                         [("ada", "kubectl label", 1), ("kubernetes-admin", "kubectl apply", 3),
+                          ("kubernetes-admin", "kubectl apply", 3)])
+        self.assertRegex(
+            self.martlet("changes -n one").out,
+            rf"\n{bad['revision']} +20\S+Z +kubernetes-admin +kubectl apply +updated configmap/a, "
+            r"updated configmap/b, created configmap/c\n")
+        self.martlet(f"undo --change {bad['revision']} -y")
+        self.assertEqual(self.values("one"), {"a": "good", "b": "good"})
+        self.assertEqual(self.get("-n one cm a")["metadata"]["labels"], {"kept": "yes"})
+        undo = self.last_change("one")
+        self.assertEqual((undo["command"], undo["count"]), ("martlet undo", 3))
+        self.martlet(f"undo --change {undo['revision']} -y")
+        self.assertEqual(self.values("one"), dict.fromkeys("abc", "bad"))
+
+    def test_the_cluster_goes_back_with_definitions_and_their_objects(self):
+        self.apply(definition("caps", "Cap"), definition("pins", "Pin"))
+        self.kubectl("wait crd/caps.example.com crd/pins.example.com --for=condition=Established")
+        wait_for("the kinds", lambda: self.kubectl("get caps,pins"))
+        then = self.start(
+            "whole", config("a", "whole"), manifest("Cap", "c", "whole", "example.com/v1", size=1),
+            manifest("Pin", "p", "default", "example.com/v1", size=2))
+        self.kubectl("delete crd caps.example.com")
+        self.kubectl("delete ns whole")
+        self.kubectl("delete pin p")
+        self.apply(definition("pins", "Pin", field="length"))
+        self.assertIn("created cap.example.com/c", self.martlet("changes -n whole").out)
+        self.martlet(f"undo -A --to {then} -y")
+        self.assertEqual(wait_for("the kind", lambda: self.get("-n whole cap c"))["size"], 1)
+        wait_for("the earlier schema", lambda: self.get("pin p")["size"] == 2)
+        self.assertEqual(self.values("whole"), {"a": "good"})
+
+
+class OnEtcd(OnAnyStore, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        etcd = Etcd(members=1)
+        cls.addClassCleanup(etcd.close)
+        etcd.start()
+        cls.cluster = Cluster(replicas=1, nodes=0, etcd=etcd)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up()
+
+
+class OnOwnStore(OnAnyStore, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(replicas=1, nodes=0)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up()
+
+    def test_a_live_namespace_goes_to_a_revision_in_one_commit(self):
+        then = self.start("live", config("edited", "live"), config("gone", "live"))
+        self.apply(config("edited", "live", "bad"))
+        self.kubectl("-n live delete cm gone")
+        self.martlet(f"undo namespace/live --to-revision {then} -y")
+        self.assertEqual(self.values("live"), {"edited": "good", "gone": "good"})
+        first = self.get("-n live cm edited")["metadata"]["resourceVersion"]
+        self.assertIn("live/gone", self.cluster.etcdctl(
+            "get", "/registry/configmaps/live/gone", "--keys-only", "--rev", first).out)
+
+    def test_a_wrong_delete_of_a_file_comes_back_whole(self):
+        file = config("a", "file") + manifest("Namespace", "file")
+        self.start("file", config("a", "file"), config("b", "file"))
+        for undo in (lambda: "namespace/file",
+                     lambda: f"--change {self.last_change('file')['revision']}"):
+            self.kubectl("delete -f -", input=file)
+            self.martlet(f"undo {undo()} -y")
+            self.assertEqual(self.values("file"), {"a": "good", "b": "good"})
+
+    def test_controllers_are_left_to_themselves(self):
+        self.start("echo")
+        self.kubectl("-n echo create deployment web --image=one")
+        self.kubectl("-n echo wait deploy/web --for=jsonpath={.status.observedGeneration}=1")
+        then = self.now()
+        self.kubectl("-n echo set image deploy/web one=two")
+        self.kubectl("-n echo wait deploy/web --for=jsonpath={.status.observedGeneration}=2")
+        [change] = self.items(f"changes -n echo --since {then}")
+        self.assertEqual([(one["name"], one["paths"]) for one in change["objects"]],
+                         [("web", ["spec.template.spec.containers[0].image"])])
+        self.assertRegex(self.martlet(f"diff -n echo --from {then} --summary").out,
+                         r"(?s)^deployment.apps/web updated [^\n]* by kubernetes-admin at 20"
+                         r".*other changes.*replicaset")
+        result = json.loads(self.martlet(f"undo -n echo --to {then} --prune -y -o json").out)
+        self.assertEqual([[field["path"] for field in one["fields"]] for one in result["items"]],
+                         [["spec.template.spec.containers[0].image"]])
+        self.assertEqual(result["notes"], [])
+
+    def test_a_client_without_a_session_is_grouped_by_its_objects(self):
+        then = self.start("plain")
+        client, path = Client(self.cluster, admin=True), "/api/v1/namespaces/plain/configmaps"
+        client.create(path, {"metadata": {"name": "a"}})
+        client.ask("DELETE", path + "/a")
+        self.assertEqual([one["objects"][0]["operation"]
+                          for one in self.items(f"changes -n plain --since {then}")],
+                         ["deleted", "created"])
+        page = json.loads(self.martlet("changes -n plain --limit 1 -o json").out)
+        older = self.items(f"changes -n plain --limit 1 --until {page['continue']}")
+        self.assertEqual(older[0]["objects"][0]["operation"], "created")
+
+    def test_what_is_refused_changes_nothing(self):
+        then = self.start("stop", config("a", "stop"), config("z", "stop"))
+        self.apply(config("a", "stop", "bad"))
+        plan = json.loads(self.martlet(f"undo -n stop --to {then} --dry-run -o json").out)["plan"]
+        self.apply(manifest("ConfigMap", "z", "stop", data={"a": "bad"}, immutable=True))
+        status, answer = Client(self.cluster, admin=True).ask(
+            "POST", f"/martlet/v1/rewind?namespace=stop&to={then}&plan={plan}")
+        self.assertEqual(status, 409)
+        self.assertIn("changed since the preview", answer["message"])
+        for line, message in [
+            (f"-n stop --to {then}", "configmap/z: "), ("-n stop --to 9d", "oldest time available"),
+            ("-n stop --to 2999-01-01T00:00:00Z", "future"), ("-n stop --to soon", "not a revision"),
+            (f"-n absent --to {then}", "did not exist"), ("--to 1s", "-A for the whole cluster"),
+            ("cm/a --to 1s", "exactly one"), ("cm/a --prune", "--prune"),
+            ("--change 9223372036854775807", "after the newest"), ("--change 1", "not a change"),
+            (f"-n stop --to {then} --exclude gadget", 'resource type "gadget"'),
+        ]:
+            self.refused(f"undo {line} -y", message)
+        self.assertEqual(self.values("stop"), {"a": "bad", "z": "bad"})
+        out = self.martlet(f"undo -n stop --to {then} --exclude cm/z -y").out
+        self.assertIn("configmap/z is left out", out)
+        self.assertEqual(self.values("stop"), {"a": "good", "z": "bad"})
+
+    def test_the_rights_of_the_caller_apply(self):
+        earlier = self.now()
+        self.start("team", config("a", "team"), manifest("Secret", "hidden", "team"))
+        for user, verbs in [("eve", "list"), ("bob", "list,update")]:
+            self.kubectl(f"-n team create role {user} --verb={verbs} --resource=configmaps")
+            self.kubectl(f"-n team create rolebinding {user} --role={user} --user={user}")
+        then = self.now()
+        self.apply(config("a", "team", "bad"), config("newer", "team"),
+                   manifest("Secret", "hidden", "team", stringData={"k": "v"}))
+        change = self.last_change("team")["revision"]
+        self.assertNotIn("hidden", self.martlet("changes -n team --as eve -o json").out)
+        for line, message in [
+            ("changes -A --as eve", "forbidden"), (f"undo -A --to {then} -y --as bob", "forbidden"),
+            (f"undo -n team --to {then} -y --as eve", "cannot patch"),
+            (f"undo -n team --to {then} -y --prune --as bob", "cannot delete"),
+            (f"undo -n team --to {earlier - 1} -y --as bob", "cluster-wide"),
+            (f"undo --change {change} -y --as bob", 'cannot list resource "secrets"'),
+            (f"undo --change {change} -y --as nobody", "not a change that you can see"),
+        ]:
+            self.refused(line, message)
+        out = self.martlet(f"undo -n team --to {then} -y --as bob").out
+        self.assertRegex(out, "lack of permission.* secrets")
+        self.assertEqual(self.values("team"), {"a": "good", "newer": "good"})
+        self.assertEqual(self.get("-n team secret hidden")["data"], {"k": "dg=="})
+
+
+@unittest.skipUnless(os.getuid() == 0, "volume mounts need root")
+class WithData(RewindTools, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.cluster = Cluster(replicas=1)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up()
+
+    def helm(self, line):
+        env = {**os.environ, "HOME": self.cluster.scratch,
+               "KUBECONFIG": self.cluster.directory + "/kubeconfig"}
+        return run([HELM, "-n", "shop", *line.split()], env=env, cwd=self.cluster.scratch,
+                   timeout=120).out
+
+    def shell(self, namespace, target, script):
+        return wait_for(f"{script} in {target}", lambda: self.cluster.kubectl(
+            "-n", namespace, "exec", target, "--", "sh", "-c", script)).out
+
+    def write_chart(self):
+        volume = {"name": "data", "persistentVolumeClaim": {"claimName": "data"}}
+        spec = {**workload("{{ .Values.script }}", volumes=[volume]),
+                "strategy": {"type": "Recreate"}}
+        chart = pathlib.Path(self.cluster.scratch, "db")
+        (chart / "templates").mkdir(parents=True)
+        (chart / "Chart.yaml").write_text("{apiVersion: v2, name: db, version: 1.0.0}")
+        (chart / "values.yaml").write_text(json.dumps({"script": IDLE, "mode": "good"}))
+        (chart / "templates/all.yaml").write_text(
+            config("settings", None, "{{ .Values.mode }}")
+            + config("for-{{ .Values.mode }}", None)
+            + manifest("PersistentVolumeClaim", "data", spec=CLAIM)
+            + manifest("Deployment", "db", None, "apps/v1", spec=spec))
+
+    def test_a_bad_helm_upgrade_and_a_deleted_claim(self):
+        self.write_chart()
+        self.helm("install db ./db --create-namespace")
+        self.shell("shop", "deploy/db", "printf 'ada\\nbob\\n' >/d/rows")
+        time = datetime.datetime.now(datetime.timezone.utc).isoformat()
+        self.helm("upgrade db ./db --set script=exit,mode=bad")
+        self.kubectl("-n shop scale deploy/db --replicas=0")
+        self.kubectl("-n shop delete pvc data")
+        wait_for("the volume is gone", lambda: all(
+            one["spec"]["claimRef"]["namespace"] != "shop" for one in self.get("pv")["items"]))
+        self.assertEqual([one["command"] for one in self.items("changes -n shop")], [
+            "kubectl delete", "kubectl scale", "helm upgrade db", "helm install db"])
+
+        self.martlet(f"undo -n shop --to {time} --prune -y")
+        self.assertEqual(self.shell("shop", "deploy/db", "cat /d/rows"), "ada\nbob\n")
+        self.assertEqual(self.values("shop"), {"settings": "good", "for-good": "good"})
+        self.assertEqual([(one["revision"], one["status"])
+                          for one in json.loads(self.helm("history db -o json"))], [(1, "deployed")])
+
+        self.helm("upgrade db ./db --set mode=next --wait")
+        self.assertEqual(self.values("shop"), {"settings": "next", "for-next": "good"})
+        second = self.last_change("shop")["revision"]
+        self.helm("upgrade db ./db --set mode=last")
+        self.refused(f"undo --change {second} -y", "has a later revision")
+        self.martlet(f"undo --change {self.last_change('shop')['revision']} -y")
+        self.assertEqual(self.values("shop"), {"settings": "next", "for-next": "good"})
+        self.martlet(f"undo -n shop --to {second - 1} -y")
+        self.assertEqual(len(json.loads(self.helm("history db -o json"))), 1)
+
+    def test_a_claim_is_rescued_and_put_in_place_of_an_empty_one(self):
+        claims = [{"metadata": {"name": "data"}, "spec": CLAIM}]
+        self.start("set", manifest("StatefulSet", "db", "set", "apps/v1", spec={
+            **workload(IDLE), "volumeClaimTemplates": claims}))
+        self.shell("set", "db-0", "echo precious >/d/rows")
+        then, before = self.now(), self.get("-n set pvc data-db-0")
+        volume = before["spec"]["volumeName"]
+        for undo in ("pvc/data-db-0", f"--to {then}"):
+            self.kubectl("-n set delete pvc data-db-0 --wait=false")
+            self.kubectl(f"delete pv {volume} --wait=false")
+            self.assertIn("keeps its data", self.martlet(f"undo -n set {undo} -y").out)
+            for line in ("-n set pvc data-db-0", f"pv {volume}"):
+                self.assertNotIn("deletionTimestamp", self.get(line)["metadata"])
+        self.kubectl("-n set delete pod db-0")
+        self.assertEqual(self.shell("set", "db-0", "cat /d/rows"), "precious\n")
+
+        self.kubectl("-n set scale sts/db --replicas=0")
+        self.kubectl("-n set delete pvc data-db-0")
+        self.kubectl("-n set scale sts/db --replicas=1")
+        self.assertEqual(self.shell("set", "db-0", "ls /d"), "")
+        self.assertIn("--prune replaces it", self.martlet(f"undo -n set --to {then} -y").out)
+        self.martlet(f"undo -n set --to {then} --prune -y")
+        self.assertEqual(self.shell("set", "db-0", "cat /d/rows"), "precious\n")
