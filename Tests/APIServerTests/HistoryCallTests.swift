@@ -120,7 +120,8 @@ struct HistoryCallTests {
         let puts: [CommitRequest.Mutation] = keys.enumerated().map { index, key in
             let metadata: JSON = ["name": .string("m\(index + 1)"), "namespace": "default"]
             return .put(
-                key: key, value: StoredValue.encode(["metadata": metadata, "data": zeros]), lease: 0)
+                key: key, value: StoredValue.encode(["metadata": metadata, "data": zeros]), lease: 0
+            )
         }
         _ = try await cluster.store.commit(CommitRequest(mutations: puts))
         let start = cluster.store.revision

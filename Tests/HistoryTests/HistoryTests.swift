@@ -81,7 +81,8 @@ struct HistoryTests {
         }
         #expect(JournalEntry(stored())?.client?.user == "ada")
         #expect(JournalEntry(stored())?.client?.session == nil)
-        options.session = .init(name: "run", command: "a\u{1b}\"" + String(repeating: "b", count: 99))
+        options.session = .init(
+            name: "run", command: "a\u{1b}\"" + String(repeating: "b", count: 99))
         #expect(JournalEntry(stored())?.author(of: pod)?.session == options.session)
         #expect(options.session?.command == "a\"" + String(repeating: "b", count: 45))
         #expect(try JSON.parse(stored())["format"] == 1)

@@ -29,6 +29,9 @@ extension HistoryRequest {
             throw .tooLarge("an atomic apply takes at most \(StagedCommit.objectsMax) objects")
         }
         let objects: [(kind: ResourceKind, name: ObjectName, json: JSON)] = try place(manifests)
+        // An editor previews the whole object, which may lack fields of other managers.
+        let replaces: Bool = try flag("replace")
+        guard isDryRun || !replaces else { throw .badRequest("replace is only for a dry run") }
         for _ in 0..<StagedCommit.attemptsMax {
             let past = try await Past(store)
             let commit = StagedCommit(self, manager: Self.applyManager, isDryRun: isDryRun)
@@ -48,7 +51,11 @@ extension HistoryRequest {
                         .presented(as: kind)
                     if old != nil { touched?.add("get", name) }
                     if old != nil, try flag("createOnly") { throw .alreadyExists(kind, name.name) }
-                    let new = Object(kind: name.kind, json: try merge(json, kind, into: old))
+                    let whole: JSON =
+                        replaces
+                        ? kind.toStorage(try RequestBody.conform(json, expected: kind).json)
+                        : try merge(json, kind, into: old)
+                    let new = Object(kind: name.kind, json: whole)
                     try await commit.add(
                         new, over: old, isApply: true, requestKind: kind, manifest: json)
                     for object in [old, commit.changes.last?.after] {
