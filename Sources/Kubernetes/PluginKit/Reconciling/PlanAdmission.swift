@@ -32,6 +32,7 @@ struct PlanAdmission {
     let owner: Object?
     let now: WallTime
 
+    /// Without `callsWebhooks`, a write that needs one is left out and noted in the outcome.
     func admit(_ plan: Plan, callsWebhooks: Bool) async -> Outcome {
         var deadline: MonotonicTime?
         var outcome = Outcome(plan: plan)

@@ -60,6 +60,7 @@ extension PluginHost {
         return nil
     }
 
+    /// The plan to commit; after a rejected create, that of a second attempt.
     private func conclude(
         _ attempt: PlanAttempt, _ outcome: PlanAdmission.Outcome, _ key: WorkKey,
         _ context: ReconcileContext

@@ -121,6 +121,7 @@ extension PluginHost {
         return batch
     }
 
+    /// The identity and route with which the key's reconciler writes objects of a kind.
     func writeOptions(_ key: WorkKey, _ kind: ResourceKind) -> WriteOptions {
         let attribution: Attribution = reconcilers[key.reconciler].attribution(for: kind)
         var options = WriteOptions(

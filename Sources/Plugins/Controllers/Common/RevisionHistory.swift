@@ -69,7 +69,7 @@ struct RevisionHistory {
         revisions.first { $0.name == name }
     }
 
-    /// Deletes the oldest unused revisions beyond the limit; a negative one keeps all. Old revisions
+    /// Deletes the oldest unused revisions beyond the limit; a negative one keeps all. Old ones
     /// that are in use count towards the limit of a DaemonSet, but not of a StatefulSet.
     func prune(limit: Int64?, _ work: inout WorkloadPlan, isUsed: (Object) -> Bool) {
         let limit = Int(clamping: limit ?? 10)

@@ -142,7 +142,7 @@ struct AggregatedScan: Sendable {
         return missing
     }
 
-    /// A 404 that does not name the object may come from a proxy, or from a server that is still starting.
+    /// A 404 that does not name the object may come from a proxy, or a server that is starting.
     private static func isGone(_ place: OwnerPlace, _ response: (status: Int, body: JSON)) -> Bool {
         if response.status == 404 {
             return response.body.path("details", "name")?.stringValue == place.name
