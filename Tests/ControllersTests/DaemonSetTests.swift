@@ -43,7 +43,8 @@ struct DaemonSetTests {
         taint("node-2", "repair", "NoSchedule")
         taint("node-3", "repair", "NoExecute")
         #expect(cluster.activePods.count == 3)
-        #expect(status.desiredNumberScheduled == 2 && status.numberMisscheduled == 1)
+        // The pod that is being evicted counts until it is gone.
+        #expect(status.desiredNumberScheduled == 2 && status.numberMisscheduled == 2)
         cluster.update(.daemonSet, "web") {
             $0.set(["disk": "ssd"], at: "spec", "template", "spec", "nodeSelector")
         }

@@ -130,6 +130,8 @@ struct JobTests {
         create(["podReplacementPolicy": .string(policy)])
         cluster.delete(.pod, cluster.names(.pod)[0])
         cluster.settle()
+        #expect(status.active == 0)
+        cluster.wait(seconds: 11)
         #expect(status.active == (policy == "Failed" ? 0 : 1) && status.terminating == 1)
         cluster.delete(.job, "work")
         cluster.converge()
@@ -141,6 +143,7 @@ struct JobTests {
         cluster.settle()
         cluster.delete(.pod, cluster.names(.pod)[0])
         cluster.settle()
+        cluster.wait(seconds: 11)
         #expect(status.failed == 1 && status.active == 1 && status.terminating == 0)
     }
 
@@ -163,6 +166,8 @@ struct JobTests {
                 cluster.end(pod, code: Int64(code))
                 cluster.delete(.pod, pod.name)
             }
+            // Past any back-off.
+            cluster.now = cluster.now.adding(seconds: 601)
             let before = cluster.all(.job)[0]
             var steps = 0
             while cluster.all(.job)[0] == before, steps < 1000, cluster.step() { steps += 1 }

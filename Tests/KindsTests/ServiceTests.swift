@@ -44,7 +44,7 @@ import Testing
     @Test(arguments: ["TCP", "UDP"]) func protocolsShareANodePort(_ second: String) throws {
         let yaml = """
             spec: {type: NodePort, ports: [{name: a, port: 53, nodePort: 30053},
-              {name: b, port: 54, protocol: \(second), nodePort: 30053}]}
+              {name: b, port: 53, protocol: \(second), nodePort: 30053}]}
             """
         #expect(try rejectedFields { try create(.service, yaml) }.isEmpty == (second == "UDP"))
     }
