@@ -1,12 +1,14 @@
 // The frame around every page: navigation, namespace filter, time slider and shortcuts.
 import { call, connection } from './core/api.js';
-import { fill, h, refresh } from './core/dom.js';
+import { h, refresh } from './core/dom.js';
+import { gatewayGroup } from './core/health.js';
 import { discover, kindOf, kinds } from './core/kinds.js';
 import { live, objectsOf } from './core/live.js';
+import { may } from './core/rights.js';
 import { href, route, withQuery } from './core/route.js';
 import { leaveAllTabs } from './core/tabs.js';
-import { button, field, icon, iconButton, searchBox } from './widgets/basics.js';
-import { modal } from './widgets/dialog.js';
+import { button, field, icon, iconButton } from './widgets/basics.js';
+import { goTo, moveFocus } from './widgets/palette.js';
 import { timeBar } from './widgets/timebar.js';
 
 const pages = /** @type {const} */ ([
@@ -30,18 +32,40 @@ const sections = {
   Cluster: ['nodes', 'namespaces', 'events'],
 };
 
+const alsoSearched = [
+  'serviceaccounts',
+  'persistentvolumes',
+  'horizontalpodautoscalers.autoscaling',
+  'networkpolicies.networking.k8s.io',
+  'roles.rbac.authorization.k8s.io',
+  'rolebindings.rbac.authorization.k8s.io',
+];
+
+/**
+ * The kinds in the navigation, by section.
+ * @returns {[string, string[]][]}
+ */
+function groups() {
+  /** @param {(group: string) => boolean} test */
+  const inGroups = test => [...kinds.values()].filter(one => test(one.group)).map(one => one.id);
+  const { Workloads, Network, ...others } = sections;
+  return Object.entries({
+    Workloads,
+    Network,
+    'Gateway API': inGroups(group => group === gatewayGroup),
+    ...others,
+    'Custom resources': inGroups(group => group.includes('.') && !group.endsWith('.k8s.io')),
+  });
+}
+
 function navigation() {
   const here = `${route().path}/`;
   /** @param {string} path @param {Child} text */
   const link = (path, text) =>
     h('a', { href: href(path), 'aria-current': here.startsWith(`${path}/`) && 'page' }, text);
-  const custom = [...kinds.values()].filter(
-    ({ group }) => group.includes('.') && !group.endsWith('.k8s.io'),
-  );
-  const groups = Object.entries({ ...sections, 'Custom resources': custom.map(kind => kind.id) });
   return [
     pages.map(([path, title, symbol]) => link(path, [icon(symbol), title])),
-    groups.map(
+    groups().map(
       ([title, ids]) =>
         ids.length > 0 && [
           h('h2', '', title),
@@ -51,67 +75,18 @@ function navigation() {
   ];
 }
 
-function goTo() {
-  const results = h('div', 'results');
-  const input = searchBox('Go to a page or kind', '', draw);
-  function draw() {
-    const word = input.value.trim().toLowerCase();
-    const targets = [
-      ...[...pages, ['/deploy', 'Deploy']].map(([path, title]) => ({
-        path,
-        title,
-        group: 'page',
-        names: [''],
-      })),
-      ...[...kinds.values()].map(kind => ({
-        ...kind,
-        path: `/r/${kind.id}`,
-        names: [...kind.shortNames, kind.id],
-      })),
-    ];
-    const found = new Set([
-      ...targets.filter(one => one.names.includes(word)),
-      ...targets.filter(one => one.title.toLowerCase().startsWith(word)),
-      ...targets.filter(one => `${one.title} ${one.group}`.toLowerCase().includes(word)),
-    ]);
-    fill(
-      results,
-      [...found]
-        .slice(0, 10)
-        .map(({ path, title, group }) =>
-          h(
-            'a',
-            { href: href(path), onclick: () => dialog.close() },
-            title,
-            h('span', 'muted', group),
-          ),
-        ),
-      !found.size && h('p', 'muted', 'No match'),
-    );
-  }
-  const dialog = modal('Go to', [input, results], 'palette');
-  dialog.onkeydown = event => {
-    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step) moveFocus([input, ...results.querySelectorAll('a')], step);
-    else if (event.key === 'Enter' && event.target === input) results.querySelector('a')?.click();
-    else return;
-    event.preventDefault();
-  };
-  draw();
-}
-
-/** @param {Element[]} elements @param {number} step */
-function moveFocus(elements, step) {
-  const next = elements[elements.findIndex(one => one === document.activeElement) + step];
-  if (next instanceof HTMLElement) next.focus();
-}
+const search = () =>
+  goTo(
+    [...pages.map(page => [...page]), ['/deploy', 'Deploy']],
+    [...groups().flatMap(([, ids]) => ids), ...alsoSearched].filter(id => id !== 'events'),
+  );
 
 /** @param {KeyboardEvent} event */
 function shortcut(event) {
   const { target, key } = event;
   if (!(target instanceof Element) || target.closest('dialog, textarea') || event.altKey) return;
   const hasModifier = event.ctrlKey || event.metaKey;
-  if (key === 'k' && hasModifier) goTo();
+  if (key === 'k' && hasModifier) search();
   else if (hasModifier || target.closest('input, select')) return;
   else if (key === '/') moveFocus([...document.querySelectorAll('main [type=search]')], 1);
   else if (key === 'j' || key === 'k')
@@ -158,6 +133,12 @@ function namespacePicker(signal) {
   return { element, draw };
 }
 
+/**
+ * A narrow screen shows only the icon.
+ * @param {string} text
+ */
+const caption = text => h('span', 'caption', text);
+
 function switchTheme() {
   const { dataset } = document.documentElement;
   dataset.theme = dataset.theme === 'dark' ? 'light' : 'dark';
@@ -173,7 +154,7 @@ export function shell(user, signal) {
   const main = h('main', { tabindex: -1 });
   const links = h('nav', { 'aria-label': 'Main' });
   const [time, picker] = [timeBar(), namespacePicker(signal)];
-  const deploy = h('a', 'button primary', icon('plus'), 'Deploy');
+  const deploy = h('a', 'button primary', icon('plus'), caption('Deploy'));
   const banner = h(
     'div',
     { class: 'banner', role: 'alert', hidden: true },
@@ -225,8 +206,8 @@ export function shell(user, signal) {
         iconButton('menu', 'Menu', () => sidebar.classList.toggle('open')),
         picker.element,
         h('span', 'grow'),
-        button([icon('search'), 'Go to…', h('kbd', '', 'Ctrl K')], goTo, 'goto'),
-        button([icon('clock'), 'Time travel'], toggleTime),
+        button([icon('search'), caption('Search…'), h('kbd', '', 'Ctrl K')], search, 'goto'),
+        button([icon('clock'), caption('Time travel')], toggleTime),
         deploy,
       ),
       banner,
@@ -254,6 +235,10 @@ export function shell(user, signal) {
     refresh(links, navigation());
     picker.draw();
     deploy.href = href('/deploy', { at: '' });
+    const namespace = route().query.get('ns') || 'default';
+    Promise.all(
+      ['deployments.apps', 'configmaps'].map(id => may('create', { kind: kindOf(id), namespace })),
+    ).then(answers => (deploy.hidden = !answers.includes(true)));
   }
   return { element, main, time, draw };
 }

@@ -69,6 +69,18 @@ interface Change {
   fields: { path: string; before?: Json; after?: Json; hidden?: boolean }[];
 }
 
+/** The writes of one command. */
+interface Action {
+  revision: number;
+  /** The last revision without it. */
+  before: number;
+  time: string;
+  user: string;
+  command: string;
+  count: number;
+  objects: (Omit<Change, 'fields'> & { paths: string[]; helmRecord?: boolean })[];
+}
+
 declare const CodeMirror: any;
 declare const xtermModules: Record<
   string,

@@ -42,6 +42,9 @@ export function whenOnline() {
   })());
 }
 
+/** Writes with the same session are one entry in the list of changes. */
+export const newSession = () => crypto.getRandomValues(new Uint32Array(2)).join('-');
+
 /** @param {Query} query */
 export function search(query) {
   const result = new URLSearchParams();
@@ -52,14 +55,20 @@ export function search(query) {
 }
 
 /**
- * @typedef {{method?: string, query?: Query, body?: Json, accept?: string, signal?: AbortSignal}} Options
+ * @typedef {{method?: string, query?: Query, body?: Json, accept?: string, signal?: AbortSignal,
+ *   session?: string}} Options
  * @param {string} path @param {Options} options
  */
-export async function send(path, { method = 'GET', query = {}, body, accept, signal } = {}) {
+export async function send(path, options = {}) {
+  const { method = 'GET', query = {}, body, accept, signal, session = newSession() } = options;
   const headers = new Headers({ accept: accept ?? 'application/json' });
   if (token()) headers.set('authorization', `Bearer ${token()}`);
   const patchType = Array.isArray(body) ? 'json-patch+json' : 'merge-patch+json';
   if (body) headers.set('content-type', `application/${method === 'PATCH' ? patchType : 'json'}`);
+  if (method !== 'GET') {
+    headers.set('kubectl-session', session);
+    headers.set('kubectl-command', 'dashboard');
+  }
   const fieldManager = method === 'GET' ? undefined : 'martlet-dashboard';
   const response = await fetch(path + search({ ...query, fieldManager }), {
     method,

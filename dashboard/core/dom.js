@@ -60,7 +60,7 @@ export function refresh(parent, ...children) {
   const twin = [...parent.querySelectorAll(focused.tagName)].find(
     other =>
       other.textContent === focused.textContent &&
-      other.getAttribute('href') === focused.getAttribute('href'),
+      ['href', 'aria-label'].every(name => other.getAttribute(name) === focused.getAttribute(name)),
   );
   if (twin instanceof HTMLElement) twin.focus({ preventScroll: true });
 }

@@ -1,7 +1,10 @@
 // Why an object is failing. Each function returns nothing for a healthy object.
-import { items } from './format.js';
+import { counted, items } from './format.js';
 
-/** @typedef {{reason: string, message?: string} | undefined} Problem */
+/** @typedef {{reason: string, message?: string, since?: string} | undefined} Problem */
+
+export const workloads = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'];
+export const gatewayGroup = 'gateway.networking.k8s.io';
 
 /** @param {Json} object @param {string} type @param {string} status */
 export const condition = (object, type, status) =>
@@ -12,6 +15,20 @@ export const condition = (object, type, status) =>
  * @param {string} type
  */
 export const isNegative = type => /Pressure|Unavailable|Fail|Degraded|Stalled|Error/.test(type);
+
+/**
+ * The container that keeps a pod from being ready.
+ * @param {Json} pod @returns {string | undefined}
+ */
+export function failingContainer({ status }) {
+  const [init, main] = [status?.initContainerStatuses, status?.containerStatuses].map(items);
+  /** @param {Json} one */
+  const isDown = one => !one.ready && one.state?.terminated?.exitCode !== 0;
+  /** @param {Json} one */
+  const hasFailed = one => (one.state?.terminated ?? one.lastState?.terminated)?.exitCode;
+  const down = [...init, ...main].filter(isDown);
+  return (down.find(hasFailed) ?? down[0])?.name;
+}
 
 /** @param {Json} pod @param {Json} warning @returns {Problem} */
 function podProblem(pod, warning) {
@@ -57,22 +74,60 @@ function isIncomplete(id, { spec, status = {} }) {
 }
 
 /**
+ * Old pods may all be ready while the new ones never start, and only a Deployment reports that,
+ * after its deadline.
+ * @param {string} id @param {Json} object @returns {Problem}
+ */
+function rolloutProblem(id, { spec, status }) {
+  if (!workloads.includes(id) || !spec || !status || spec.updateStrategy?.type === 'OnDelete')
+    return undefined;
+  const wanted = spec.replicas ?? status.desiredNumberScheduled ?? 0;
+  const updated = status.updatedReplicas ?? status.updatedNumberScheduled ?? 0;
+  const old = (status.replicas ?? status.currentNumberScheduled ?? 0) - updated;
+  const held = Math.min(wanted, spec.updateStrategy?.rollingUpdate?.partition ?? 0);
+  if (old <= held) return undefined;
+  return {
+    reason: spec.paused ? 'RolloutPaused' : 'RolloutUnfinished',
+    message: `${counted(old, 'pod')} of an earlier version remain${old === 1 ? 's' : ''}.`,
+  };
+}
+
+/**
+ * A route has its conditions for each Gateway, and a Gateway also for each listener.
+ * @param {Json} object
+ */
+const gatewayCondition = ({ status }) =>
+  [status, ...items(status?.parents), ...items(status?.listeners)]
+    .flatMap(part => items(part?.conditions))
+    .find(one => /^(Accepted|Programmed|ResolvedRefs)$/.test(one.type) && one.status !== 'True');
+
+/**
  * @param {string} id @param {Json} object @param {Json} [warning] Its latest Warning event.
  * @returns {Problem}
  */
 export function problemOf(id, object, warning) {
-  if (id === 'pods') return podProblem(object, warning);
-  const found = items(object.status?.conditions).find(({ type, status }) =>
-    isNegative(type)
-      ? status === 'True'
-      : ['Ready', 'Progressing'].includes(type) && status !== 'True',
-  );
-  if (found) return { reason: found.reason ?? found.type, message: found.message };
+  if (id === 'pods') {
+    const problem = podProblem(object, warning);
+    const since = (condition(object, 'Ready', 'False') ?? condition(object, 'PodScheduled', 'False'))
+      ?.lastTransitionTime;
+    return problem && { reason: problem.reason, message: problem.message, since };
+  }
+  const found = id.endsWith(`.${gatewayGroup}`)
+    ? gatewayCondition(object)
+    : items(object.status?.conditions).find(({ type, status }) =>
+        isNegative(type)
+          ? status === 'True'
+          : ['Ready', 'Progressing'].includes(type) && status !== 'True',
+      );
+  if (found) {
+    const since = found.status === 'Unknown' ? undefined : found.lastTransitionTime;
+    return { reason: found.reason ?? found.type, message: found.message, since };
+  }
   if (warning && isIncomplete(id, object))
     return { reason: warning.reason ?? 'Warning', message: warning.message };
   return object.status?.phase === 'Lost'
     ? { reason: 'Lost', message: 'The volume is gone.' }
-    : undefined;
+    : rolloutProblem(id, object);
 }
 
 /** @param {Json} store The store page's report. @returns {{reason: string, message: string}[]} */

@@ -1,11 +1,15 @@
-import { call, codeOf, pathOf, sleep } from '../core/api.js';
+import { call, codeOf, newSession, pathOf, sleep } from '../core/api.js';
 import { fill, h } from '../core/dom.js';
 import { counted, dateTime, items } from '../core/format.js';
+import { workloads } from '../core/health.js';
 import { kindOf, selectorText } from '../core/kinds.js';
+import { permitted } from '../core/rights.js';
 import { objectHref } from '../core/route.js';
 import { button, field, messageOf, notice, select, toast } from '../widgets/basics.js';
+import { deletion, restartPatch } from '../widgets/bulk.js';
 import { ask } from '../widgets/dialog.js';
 import { objectDiff } from '../widgets/diff.js';
+import { rewindButton } from '../widgets/rewind.js';
 
 /** @param {Subject} subject @param {Json} body */
 const patch = (subject, body, subresource = '') =>
@@ -35,8 +39,7 @@ async function scale(subject) {
 function restart(subject) {
   const body = 'Its pods are replaced according to its update strategy.';
   ask({ title: `Restart ${subject.name}?`, body, verb: 'Restart' }, async () => {
-    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
-    await patch(subject, { spec: { template: { metadata: { annotations } } } });
+    await patch(subject, restartPatch());
     return `Restarting ${subject.name}`;
   });
 }
@@ -156,7 +159,8 @@ async function drain(subject) {
     progress,
   ];
   ask({ title: `Drain ${subject.name}?`, body, verb: 'Drain', danger: true }, async signal => {
-    await patch(subject, { spec: { unschedulable: true } });
+    const [session, cordon] = [newSession(), { spec: { unschedulable: true } }];
+    await call(pathOf(subject), { method: 'PATCH', body: cordon, session });
     let left = await remaining();
     // A replacement that tolerates the cordon is not evicted again.
     const uids = new Set(left.map(pod => pod.metadata.uid));
@@ -172,7 +176,7 @@ async function drain(subject) {
             deleteOptions: { preconditions: { uid } },
           };
           const path = pathOf({ kind: kindOf('pods'), namespace, name }, 'eviction');
-          return call(path, { method: 'POST', body: eviction, signal }).then(
+          return call(path, { method: 'POST', body: eviction, signal, session }).then(
             () => null,
             error => {
               if (![404, 409, 429].includes(codeOf(error))) throw error;
@@ -206,15 +210,9 @@ function remove(subject) {
     kind.id === 'namespaces'
       ? 'Everything in it is deleted too.'
       : 'Objects that it owns are deleted too.';
-  const body = `${scope} Objects can be restored from Recently deleted; data in volumes cannot.`;
+  const body = `${scope} Recently deleted can restore objects, and the data of local volumes.`;
   ask({ title: `Delete ${kind.kind} ${name}?`, body, verb: 'Delete', danger: true }, async () => {
-    const options = {
-      apiVersion: 'v1',
-      kind: 'DeleteOptions',
-      propagationPolicy: 'Background',
-      preconditions: { uid },
-    };
-    await call(pathOf(subject), { method: 'DELETE', body: options });
+    await call(pathOf(subject), { method: 'DELETE', body: deletion(uid) });
     return `Deleted ${name}`;
   });
 }
@@ -229,29 +227,38 @@ export function actions(subject) {
     name,
     object: { spec },
   } = subject;
-  /** @param {string} text @param {(subject: Subject) => unknown} run */
-  const action = (text, run, style = '') => button(text, () => run(subject), style);
+  /** @typedef {import('../core/rights.js').Right} Right */
+  /** @type {Right} */
+  const editing = ['patch', subject];
+  /** @param {string} text @param {(subject: Subject) => unknown} run @param {Right[]} rights */
+  const action = (text, run, rights = [editing], style = '') =>
+    permitted(
+      button(text, () => run(subject), style),
+      rights,
+    );
   /** @param {string} key @param {string} on @param {string} off */
   function toggle(key, on, off) {
     const text = spec?.[key] ? off : on;
-    return button(text, async () => {
+    return action(text, async () => {
       await patch(subject, { spec: { [key]: text === on } });
       toast(`${text.replace(/e?$/, 'ed')} ${name}`);
     });
   }
+  const jobs = { kind: kindOf('jobs.batch'), namespace: subject.namespace };
   return [
-    kind.subresources.includes('scale') && action('Scale', scale),
-    ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'].includes(kind.id) && [
-      action('Restart', restart),
-      action('Roll back', rollBack),
-    ],
+    kind.subresources.includes('scale') && action('Scale', scale, [['patch', subject, 'scale']]),
+    workloads.includes(kind.id) && [action('Restart', restart), action('Roll back', rollBack)],
     kind.id === 'cronjobs.batch' && [
-      action('Trigger', trigger),
+      action('Trigger', trigger, [['create', jobs]]),
       toggle('suspend', 'Suspend', 'Resume'),
     ],
-    kind.id === 'nodes' && [toggle('unschedulable', 'Cordon', 'Uncordon'), action('Drain', drain)],
+    kind.id === 'nodes' && [
+      toggle('unschedulable', 'Cordon', 'Uncordon'),
+      action('Drain', drain, [editing, ['create', { kind: kindOf('pods') }, 'eviction']]),
+    ],
+    kind.id === 'namespaces' && rewindButton('Rewind', name),
     kind.verbs.includes('patch') &&
-      h('a', { class: 'button', href: objectHref(kind.id, subject, 'yaml') }, 'Edit'),
-    kind.verbs.includes('delete') && action('Delete', remove, 'danger'),
+      action('Edit', () => (location.hash = objectHref(kind.id, subject, 'yaml'))),
+    kind.verbs.includes('delete') && action('Delete', remove, [['delete', subject]], 'danger'),
   ];
 }

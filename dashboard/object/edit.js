@@ -2,12 +2,14 @@
 import { call, codeOf, pathOf } from '../core/api.js';
 import { fill, h } from '../core/dom.js';
 import { isMap } from '../core/format.js';
+import { may } from '../core/rights.js';
 import { draft, redraw } from '../core/route.js';
 import { toYAML } from '../core/yaml.js';
 import { button, card, empty, notice, toast } from '../widgets/basics.js';
 import { ask } from '../widgets/dialog.js';
 import { objectDiff } from '../widgets/diff.js';
 import { editor } from '../widgets/editor.js';
+import { rewindButton } from '../widgets/rewind.js';
 
 /**
  * Undefined if the two are equal.
@@ -108,7 +110,7 @@ async function review(subject, original, text) {
 export function editTab(page, subject) {
   async function open() {
     const { kind, object } = subject;
-    const readOnly = !!page.revision || !kind.verbs.includes('patch');
+    const readOnly = !!page.revision || !kind.verbs.includes('patch') || !(await may('patch', subject));
     const view = await editor(`${toYAML({ ...editable(kind, object), ...object })}\n`, readOnly);
     return [
       !readOnly &&
@@ -116,6 +118,7 @@ export function editTab(page, subject) {
           'div',
           'toolbar',
           h('span', 'muted grow', 'You see the result of a dry run before anything is saved.'),
+          subject.namespace && rewindButton('Rewind namespace', subject.namespace),
           button('Reload', redraw),
           button(
             'Review changes',

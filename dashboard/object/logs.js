@@ -1,138 +1,143 @@
+// The log of a pod, or those of a workload's pods in the order of their times.
 import { codeOf, isTransient, lines, pathOf, send, sleep } from '../core/api.js';
-import { coalesced, fill, h } from '../core/dom.js';
+import { fill, h, refresh } from '../core/dom.js';
 import { counted, items } from '../core/format.js';
+import { failingContainer } from '../core/health.js';
+import { kindOf, selectorText } from '../core/kinds.js';
+import { live, objectsOf } from '../core/live.js';
 import { remember } from '../core/route.js';
 import {
   button,
   checkbox,
   field,
+  loading,
   messageOf,
   notice,
-  searchBox,
+  pending,
   select,
 } from '../widgets/basics.js';
+import { linesMax, logView } from '../widgets/log.js';
 
-const linesMax = 5000;
+const podsMax = 10;
 
-/** @param {Page} page @param {Json} pod @param {() => void} changed */
-export function containerMenu({ query }, { metadata, spec }, changed) {
+/**
+ * @param {Page} page @param {Json} pod @param {() => void} changed
+ * @param {string} [preferred] Unless the URL names a container.
+ */
+export function containerMenu({ query }, { metadata, spec }, changed, preferred) {
   const names = [spec.containers, spec.initContainers, spec.ephemeralContainers]
     .flatMap(items)
     .map(one => [one.name]);
   const chosen =
-    query.get('container') ?? metadata.annotations?.['kubectl.kubernetes.io/default-container'];
+    query.get('container') ??
+    preferred ??
+    metadata?.annotations?.['kubectl.kubernetes.io/default-container'];
   return select(names, chosen, container => {
     remember({ container });
     changed();
   });
 }
 
-/** @param {Page} page @param {Subject} subject */
-export function logsTab(page, subject) {
+/**
+ * Follows the logs of the pods that `update` is given. It opens on the container that fails.
+ * @param {Page} page @param {Subject} subject @param {Json} sample A pod or a template.
+ */
+function logPanel(page, subject, sample) {
+  const isShared = subject.kind.id !== 'pods';
   const options = { follow: true, previous: page.query.has('previous'), timestamps: false };
-  const output = h('div', {
-    class: 'console logs',
-    role: 'log',
-    tabindex: 0,
-    'aria-label': 'Log',
-    'aria-live': 'off',
-  });
-  const [problem, count] = [h('div'), h('span', 'muted grow', 'Loading…')];
-  /** @type {string[]} */
-  let log = [];
-  /** How many lines at the end of the log are not drawn yet. */
-  let fresh = 0;
-  const input = searchBox('Search the log', page.query.get('q') ?? '', () => {
-    remember({ q: input.value });
-    fill(output);
-    fresh = log.length;
-    draw();
-  });
+  const [view, problems] = [logView(page), h('div', 'stack')];
+  const menu = containerMenu(page, sample, restart, failingContainer(sample));
+  /** @type {Map<string, {reading: AbortController, run: string, error?: unknown}>} By pod. */
+  const streams = new Map();
+  /** @type {Json[]} */
+  let pods = [];
+  page.signal.addEventListener('abort', () => streams.forEach(one => one.reading.abort()));
 
-  function draw() {
-    const isAtEnd = output.scrollHeight - output.scrollTop - output.clientHeight < 40;
-    const pattern = new RegExp(`(${input.value.replace(/[^\w\s]/g, '\\$&')})`, 'i');
-    for (const line of log.slice(Math.max(0, log.length - fresh))) {
-      if (!pattern.test(line)) continue;
-      const parts = input.value ? line.split(pattern) : [line || ' '];
-      output.append(
-        h(
-          'div',
-          '',
-          parts.map((part, index) => (index % 2 ? h('mark', '', part) : part)),
-        ),
-      );
-    }
-    fresh = 0;
-    for (let surplus = output.childElementCount - linesMax; surplus > 0; surplus--)
-      output.firstChild?.remove();
-    fill(
-      count,
-      log.length
-        ? counted(output.childElementCount, input.value ? 'matching line' : 'line')
-        : 'No output',
+  /** @param {string} name */
+  const logPath = name =>
+    pathOf({ kind: kindOf('pods'), namespace: subject.namespace, name }, 'log');
+  const showProblems = () =>
+    refresh(
+      problems,
+      [...streams.values()].map(
+        ({ error }) => !!error && notice(messageOf(error), codeOf(error) === 403 ? 'bad' : 'warn'),
+      ),
     );
-    if (isAtEnd) output.scrollTop = output.scrollHeight;
+  /** @param {string} source @param {string} raw */
+  function lineOf(source, raw) {
+    const text = raw.slice(0, 20_000).replace(/\x1b\[[\d;?]*[A-Za-z]/g, '');
+    if (!isShared) return { source, label: '', time: 0, text };
+    const [stamp] = text.split(' ', 1);
+    const time = Date.parse(stamp);
+    const isCut = time && !options.timestamps;
+    return { source, label: source, time: time || 0, text: isCut ? text.slice(stamp.length + 1) : text };
   }
-  const later = coalesced(draw, 50);
 
-  let reading = new AbortController();
-  page.signal.addEventListener('abort', () => reading.abort());
-  /** @returns {Promise<void>} */
-  async function read() {
-    reading.abort();
-    const { signal } = (reading = new AbortController());
+  /** @param {string} name @param {string} run @returns {Promise<void>} */
+  async function read(name, run) {
+    streams.get(name)?.reading.abort();
+    /** @type {{reading: AbortController, run: string, error?: unknown}} */
+    const stream = { reading: new AbortController(), run };
+    const { signal } = stream.reading;
+    streams.set(name, stream);
     const query = {
-      ...options,
       follow: options.follow && !options.previous,
+      previous: options.previous,
+      timestamps: options.timestamps || isShared,
       container: menu.value,
-      tailLines: linesMax,
+      tailLines: Math.floor(linesMax / Math.max(1, pods.length)),
     };
     try {
-      const response = await send(pathOf(subject, 'log'), { query, signal });
-      log = [];
-      fill(problem);
-      fill(output);
-      later();
-      for await (const batch of lines(response, signal)) {
-        log = log
-          .concat(batch.map(line => line.slice(0, 20_000).replace(/\x1b\[[\d;?]*[A-Za-z]/g, '')))
-          .slice(-linesMax);
-        fresh += batch.length;
-        later();
-      }
+      const response = await send(logPath(name), { query, signal });
+      view.clear(name);
+      showProblems();
+      for await (const batch of lines(response, signal))
+        view.add(batch.map(raw => lineOf(name, raw)));
     } catch (error) {
       if (signal.aborted) return;
-      if (codeOf(error) !== 0)
-        fill(problem, notice(messageOf(error), codeOf(error) === 403 ? 'bad' : 'warn'));
-      later();
-      if (isTransient(error)) await sleep(1000).then(() => (signal.aborted ? undefined : read()));
+      if (codeOf(error) !== 0) stream.error = error;
+      showProblems();
+      view.add([]);
+      if (isTransient(error))
+        await sleep(1000).then(() => (signal.aborted ? undefined : read(name, run)));
     }
   }
-  function restart() {
-    log = [];
-    fill(output);
-    read();
+  /** @param {Json[]} current */
+  function update(current) {
+    pods = current;
+    for (const [name, { reading }] of streams) {
+      if (pods.some(pod => pod.metadata.name === name)) continue;
+      reading.abort();
+      streams.delete(name);
+    }
+    // Following continues with a container's next run.
+    for (const { metadata, status = {} } of pods) {
+      const own = [status.containerStatuses, status.initContainerStatuses]
+        .flatMap(items)
+        .find(one => one.name === menu.value);
+      const run = `${own?.containerID} ${own?.restartCount} ${!own?.state?.waiting}`;
+      const known = streams.get(metadata.name)?.run;
+      if (run !== known && (options.follow || !known)) read(metadata.name, run);
+    }
+    showProblems();
+    if (!pods.length) view.add([]);
   }
-  const menu = containerMenu(page, subject.object, restart);
-
-  // Following continues with the container's next run.
-  let run = '';
-  subject.observe(() => {
-    const { status = {} } = subject.object;
-    const own = [status.containerStatuses, status.initContainerStatuses]
-      .flatMap(items)
-      .find(one => one.name === menu.value);
-    const current = `${own?.containerID} ${own?.restartCount} ${!own?.state?.waiting}`;
-    if (current !== run && (options.follow || !run)) read();
-    run = current;
-  });
+  function restart() {
+    for (const { reading } of streams.values()) reading.abort();
+    streams.clear();
+    view.clear();
+    update(pods);
+  }
 
   async function download() {
-    const response = await send(pathOf(subject, 'log'), {
-      query: { ...options, follow: false, container: menu.value },
-    });
-    const href = URL.createObjectURL(new Blob([await response.blob()], { type: 'text/plain' }));
+    const query = { ...options, follow: false, container: menu.value };
+    const parts = [];
+    for (const { metadata } of pods) {
+      if (isShared) parts.push(`==> ${metadata.name} <==\n`);
+      const response = send(logPath(metadata.name), { query }).then(one => one.blob());
+      parts.push(await (isShared ? response.catch(error => `${messageOf(error)}\n`) : response));
+    }
+    const href = URL.createObjectURL(new Blob(parts, { type: 'text/plain' }));
     h('a', { href, download: `${subject.name}-${menu.value}.log` }).click();
     setTimeout(() => URL.revokeObjectURL(href), 10_000);
   }
@@ -143,19 +148,43 @@ export function logsTab(page, subject) {
       remember({ previous: options.previous });
       restart();
     });
-  return [
-    h(
-      'div',
-      'toolbar',
-      field('Container', menu),
-      option('Follow', 'follow'),
-      option('Previous', 'previous'),
-      option('Timestamps', 'timestamps'),
-      count,
-      input,
-      button('Download', download),
-    ),
-    problem,
-    output,
-  ];
+  const toolbar = h(
+    'div',
+    'toolbar',
+    field('Container', menu),
+    option('Follow', 'follow'),
+    option('Previous', 'previous'),
+    option('Timestamps', 'timestamps'),
+    view.count,
+    view.input,
+    button('Download', download),
+  );
+  return { update, content: [toolbar, problems, view.output] };
+}
+
+/** @param {Page} page @param {Subject} subject */
+export function logsTab(page, subject) {
+  const { update, content } = logPanel(page, subject, subject.object);
+  subject.observe(() => update([subject.object]));
+  return content;
+}
+
+/** @param {Page} page @param {Subject} subject */
+export function workloadLogsTab(page, subject) {
+  const [element, remark] = [h('div', 'stack', loading()), h('p', 'muted')];
+  const { selector, template } = subject.object.spec;
+  const query = { labelSelector: selectorText(selector) };
+  /** @type {ReturnType<typeof logPanel> | undefined} */
+  let panel;
+  live(page, { kind: kindOf('pods'), namespace: subject.namespace, query, whole: true }, list => {
+    if (list.error) fill(element, pending(list));
+    if (list.error || list.state !== 'ready') return;
+    const pods = objectsOf(list).sort((a, b) => +!failingContainer(a) - +!failingContainer(b));
+    panel ??= logPanel(page, subject, pods[0] ?? template);
+    if (!remark.isConnected) fill(element, remark, panel.content);
+    panel.update(pods.slice(0, podsMax));
+    const cut = pods.length > podsMax ? `${podsMax} of ` : '';
+    refresh(remark, `Logs of ${cut}${counted(pods.length, 'pod')}${cut && ', failing ones first'}`);
+  });
+  return element;
 }

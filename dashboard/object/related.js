@@ -2,13 +2,13 @@
 import { call, pathOf } from '../core/api.js';
 import { coalesced, h, refresh } from '../core/dom.js';
 import { items } from '../core/format.js';
+import { workloads } from '../core/health.js';
 import { kindOf, kinds, referencedKind, selectorText } from '../core/kinds.js';
 import { cellOf, live, objectsOf } from '../core/live.js';
-import { badge, button, card, icon, objectLink, toast } from '../widgets/basics.js';
+import { ingressID, routesOf, sliceID, trafficCheck } from '../core/traffic.js';
+import { badge, button, card, icon, objectLink, problemNotice, toast } from '../widgets/basics.js';
 import { referenceLink } from '../widgets/events.js';
 import { rowTable } from '../widgets/rows.js';
-
-const ingressID = 'ingresses.networking.k8s.io';
 
 /**
  * What the built-in controllers create.
@@ -92,7 +92,7 @@ export function dependents(page, subject) {
   function watch(kind, query, showsAll = false) {
     const [element, title] = [card(''), h('h2', '', kind.title)];
     const show = rowTable(kind, { size: 10, namespaces: kind.namespaced && !namespace });
-    const list = live(page, { kind, namespace, query }, draw);
+    const list = live(page, { kind, namespace, query, whole: workloads.includes(kind.id) }, draw);
     watched.set(kind, {
       list,
       draw(uids) {
@@ -143,20 +143,23 @@ export function dependents(page, subject) {
   return [cards, h('div', 'last', finder)];
 }
 
-/** @param {Json} ingress @returns {{service: string, text: string, ingress: Json}[]} */
-function routesOf(ingress) {
-  const { rules, defaultBackend } = ingress.spec ?? {};
-  const routes = items(rules).flatMap(rule =>
-    items(rule.http?.paths).map(({ path, backend }) => ({
-      service: backend.service?.name,
-      text: `${rule.host ?? '*'}${path ?? '/'}`,
-      ingress,
-    })),
+/**
+ * Says why requests to a Service or an Ingress would fail.
+ * @param {Page} page @param {Subject} subject
+ */
+export function trafficProblem(page, subject) {
+  const { kind, namespace } = subject;
+  if (kind.id !== 'services' && kind.id !== ingressID) return null;
+  const element = h('div');
+  const [services, slices] = ['services', sliceID].map(id =>
+    live(page, { kind: kindOf(id), namespace, whole: true }, draw),
   );
-  return [
-    ...routes,
-    { service: defaultBackend?.service?.name, text: 'default backend', ingress },
-  ].filter(one => one.service);
+  function draw() {
+    const problem = subject.object && trafficCheck(services, slices)(kind.id, subject.object);
+    refresh(element, problemNotice(problem, namespace));
+  }
+  subject.observe(draw);
+  return element;
 }
 
 /**

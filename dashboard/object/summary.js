@@ -3,10 +3,20 @@ import { dateTime, decoded, isMap, items, label } from '../core/format.js';
 import { isNegative, problemOf } from '../core/health.js';
 import { selectorText } from '../core/kinds.js';
 import { toYAML } from '../core/yaml.js';
-import { age, badge, button, card, notice, objectLink, prose, table } from '../widgets/basics.js';
+import {
+  age,
+  badge,
+  button,
+  card,
+  objectLink,
+  problemNotice,
+  prose,
+  table,
+} from '../widgets/basics.js';
 import { eventsCard, referenceLink } from '../widgets/events.js';
 import { usageCharts } from '../widgets/usage.js';
-import { dependents, owners, traffic } from './related.js';
+import { dependents, owners, traffic, trafficProblem } from './related.js';
+import { environment, probes } from './settings.js';
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Fields that name another object. */
@@ -217,8 +227,7 @@ export function summaryTab(page, subject) {
   function draw() {
     const { object } = subject;
     const { creationTimestamp, uid, labels, annotations, finalizers } = object.metadata;
-    const problem = problemOf(kind.id, object);
-    refresh(top, problem && notice([h('strong', '', problem.reason), ' ', problem.message]));
+    refresh(top, problemNotice(problemOf(kind.id, object), namespace));
     refresh(
       metadata,
       facts([
@@ -260,6 +269,8 @@ export function summaryTab(page, subject) {
     refresh(
       bottom,
       containers(object),
+      environment(podSpec(object.spec), namespace),
+      probes(podSpec(object.spec)),
       h('div', 'columns even', nestedFields(kind, object)),
       records(object),
       conditions(object),
@@ -275,6 +286,7 @@ export function summaryTab(page, subject) {
   subject.observe(draw);
   return [
     top,
+    trafficProblem(page, subject),
     h('div', 'columns even', card('Metadata', metadata, owners(page, subject)), details),
     kind.id === 'nodes' && usageCharts(page, `nodes/${name}`, () => [subject.object]),
     kind.id === 'pods' && usageCharts(page, `namespaces/${namespace}/pods/${name}`, () => []),

@@ -1,6 +1,7 @@
 import { call } from '../core/api.js';
 import { coalesced, fill, h, refresh } from '../core/dom.js';
 import { counted, dateTime } from '../core/format.js';
+import { permitted } from '../core/rights.js';
 import { button, card, checkbox, failure, icon, loading } from '../widgets/basics.js';
 import { disclosure, fieldDiff, operationBadge } from '../widgets/diff.js';
 import { undo } from '../widgets/undo.js';
@@ -29,7 +30,11 @@ export function timelineTab({ signal, revision: past }, subject) {
     const { operation, revision, fields, user, manager, time } = change;
     /** @param {Child} text @param {Query} target */
     const action = (text, target) =>
-      button(text, () => undo(change, { ...target, showSecrets: query.showSecrets }), 'small');
+      permitted(
+        button(text, () => undo(change, { ...target, showSecrets: query.showSecrets }), 'small'),
+        (subject.object ? ['update', 'patch'] : ['create']).map(verb => [verb, subject]),
+        'some',
+      );
     const isEdit =
       operation === 'updated' && fields.some(field => !field.path.startsWith('status'));
     const details = disclosure(

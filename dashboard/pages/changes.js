@@ -1,7 +1,9 @@
 import { call } from '../core/api.js';
-import { h } from '../core/dom.js';
+import { fill, h } from '../core/dom.js';
 import { counted, dateTime } from '../core/format.js';
-import { redraw, withQuery } from '../core/route.js';
+import { kinds } from '../core/kinds.js';
+import { permitted } from '../core/rights.js';
+import { href, redraw, withQuery } from '../core/route.js';
 import {
   age,
   button,
@@ -12,14 +14,141 @@ import {
   field,
   heading,
   icon,
+  notice,
   objectLink,
   table,
+  tabs,
 } from '../widgets/basics.js';
-import { changeList } from '../widgets/diff.js';
+import { changeList, operationBadge } from '../widgets/diff.js';
+import { rewindButton, undoChange } from '../widgets/rewind.js';
 import { undo } from '../widgets/undo.js';
+
+const objectsShownMax = 6;
+
+/**
+ * The rights that taking these writes back needs, as far as their kinds are still served.
+ * @param {{resource: string, namespace: string, operation: string}[]} changes
+ * @returns {import('../core/rights.js').Right[]}
+ */
+function undoRights(changes) {
+  const distinct = new Map(changes.map(one => [`${one.resource} ${one.namespace} ${one.operation}`, one]));
+  return [...distinct.values()].slice(0, 10).flatMap(({ resource, namespace, operation }) => {
+    const kind = kinds.get(resource);
+    const verb = { created: 'delete', deleted: 'create' }[operation] ?? 'patch';
+    return kind ? [[verb, { kind, namespace }]] : [];
+  });
+}
+
+/** @param {Page} page @param {Action} action */
+function actionCard({ namespace, revision: past }, action) {
+  const own = action.objects.filter(one => !one.helmRecord);
+  const objects = own.length ? own : action.objects;
+  const unlisted = action.count - action.objects.length;
+  const lines = objects.map(one =>
+    h(
+      'div',
+      'toolbar written',
+      operationBadge(one),
+      h('span', 'muted', one.kind),
+      objectLink(one.resource, one, 'timeline'),
+      !namespace && one.namespace && h('span', 'muted', `in ${one.namespace}`),
+      one.paths.length > 0 && h('code', 'muted clip grow', one.paths.join(', ')),
+    ),
+  );
+  const rest = lines.slice(objectsShownMax);
+  const homes = new Set(objects.map(one => one.namespace).filter(Boolean));
+  const home = namespace || (homes.size === 1 ? [...homes][0] : '');
+  return h(
+    'li',
+    'card',
+    h(
+      'div',
+      'toolbar',
+      h('strong', '', action.command),
+      h(
+        'span',
+        'muted grow byline',
+        `${action.user} · ${dateTime(action.time)} · change ${action.revision}`,
+      ),
+      !past && [
+        rewindButton('Rewind to before', home, action.before, 'small'),
+        permitted(
+          button([icon('undo'), 'Undo'], () => undoChange(action), 'small'),
+          undoRights(action.objects),
+        ),
+      ],
+    ),
+    lines.slice(0, objectsShownMax),
+    rest.length > 0 &&
+      h(
+        'details',
+        '',
+        h('summary', '', `${rest.length + unlisted} more`),
+        rest,
+        unlisted > 0 && h('p', 'muted', `and ${counted(unlisted, 'object')} not listed`),
+      ),
+  );
+}
+
+/** @param {Page} page */
+function actionList(page) {
+  const { query, namespace, signal, revision } = page;
+  const until = query.get('until');
+  const [list, footer] = [h('ol', 'timeline'), h('div', 'muted')];
+  /** @param {string | number | undefined} end */
+  async function read(end) {
+    const result = await call('/martlet/v1/changes', {
+      signal,
+      query: { namespace, since: 0, until: end, limit: 30 },
+    });
+    list.append(...result.items.map((/** @type {Action} */ one) => actionCard(page, one)));
+    fill(
+      footer,
+      result.continue
+        ? button('Show older changes', () => read(result.continue))
+        : result.since.time && `History is retained since ${dateTime(result.since.time)}.`,
+    );
+  }
+  return [
+    until &&
+      notice(
+        [
+          `The last changes before ${Date.parse(until) ? dateTime(until) : until}. `,
+          h('a', { href: withQuery({ until: '' }), class: 'causes' }, 'Show the latest'),
+        ],
+        'info',
+      ),
+    deferred(page, async () => {
+      await read(until ?? revision);
+      return [list.firstChild ? list : card('', empty('No changes', '', 'changes')), footer];
+    }),
+  ];
+}
 
 /** @param {Page} page */
 export function changesPage(page) {
+  const { query, namespace, revision } = page;
+  const isComparison = query.has('from');
+  return [
+    heading(
+      'Changes',
+      `What people and pipelines did in ${namespace || 'the cluster'}`,
+      button('Refresh', redraw),
+      !revision && rewindButton('Rewind', namespace),
+    ),
+    tabs(
+      [
+        ['Actions', href('/changes')],
+        ['Compare two times', href('/changes', { from: '10m' })],
+      ],
+      isComparison ? 'Compare two times' : 'Actions',
+    ),
+    isComparison ? comparison(page) : actionList(page),
+  ];
+}
+
+/** @param {Page} page */
+function comparison(page) {
   const { query, namespace, signal } = page;
   const from = h('input', { value: query.get('from') ?? '10m', required: true });
   const to = h('input', { value: query.get('to') ?? query.get('at') ?? '', placeholder: 'now' });
@@ -32,7 +161,6 @@ export function changesPage(page) {
   /** @param {Json} point */
   const describe = ({ time, revision }) => `${time ? dateTime(time) : ''} (revision ${revision})`;
   return [
-    heading('Changes', `What changed in ${namespace || 'the cluster'} between two points in time`),
     h(
       'form',
       { class: 'toolbar', onsubmit },
@@ -87,7 +215,10 @@ export function deletedPage(page) {
             [age(change.time), change.time && ' ago'],
             change.user ?? '–',
             !revision &&
-              button([icon('undo'), 'Restore'], () => undo(change, {}, redraw), 'small end'),
+              permitted(
+                button([icon('undo'), 'Restore'], () => undo(change, {}, redraw), 'small end'),
+                undoRights([change]),
+              ),
           ]),
         ),
       );

@@ -17,6 +17,7 @@ import {
 import { ask } from '../widgets/dialog.js';
 import { changeList } from '../widgets/diff.js';
 import { editor } from '../widgets/editor.js';
+import { rewindButton } from '../widgets/rewind.js';
 
 /** Passed from the form to the editor. */
 let carriedText = '';
@@ -242,6 +243,7 @@ async function yaml(page) {
         'muted grow',
         `Paste one or more manifests. Those without a namespace go to ${namespace}.`,
       ),
+      rewindButton('Rewind namespace', namespace),
       file,
       button('Open files', () => file.click()),
       button('Review changes', review, 'primary'),

@@ -1,5 +1,6 @@
 import { fill, h, refresh } from '../core/dom.js';
 import { counted } from '../core/format.js';
+import { workloads } from '../core/health.js';
 import { discover, kinds } from '../core/kinds.js';
 import { live } from '../core/live.js';
 import { href, remember } from '../core/route.js';
@@ -13,7 +14,9 @@ import {
   searchBox,
   table,
 } from '../widgets/basics.js';
+import { bulkActions } from '../widgets/bulk.js';
 import { rowTable } from '../widgets/rows.js';
+import { usageColumns } from '../widgets/usage.js';
 
 /** @type {WeakMap<Row, string>} */
 const texts = new WeakMap();
@@ -42,7 +45,10 @@ export function listPage(page, kind) {
       ? 'in all namespaces'
       : 'in the cluster';
   const isEvent = kind.kind === 'Event';
+  const bulk = bulkActions(kind, draw);
   const options = {
+    extra: usageColumns(page, kind, draw),
+    box: !page.revision && kind.verbs.includes('delete') ? bulk.box : undefined,
     size: 50,
     namespaces: kind.namespaced && !namespace,
     wide: query.has('wide'),
@@ -56,12 +62,13 @@ export function listPage(page, kind) {
     remember({ q: input.value });
     draw();
   });
-  const list = live(page, { kind, namespace, whole: isEvent }, draw);
+  const list = live(page, { kind, namespace, whole: isEvent || workloads.includes(kind.id) }, draw);
   function draw() {
     const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
     const rows = [...list.rows.values()].filter(row =>
       words.every(word => textOf(row).includes(word)),
     );
+    bulk.draw(rows);
     const isPartial = list.state === 'partial';
     fill(
       count,
@@ -89,7 +96,7 @@ export function listPage(page, kind) {
     remember({ wide: (options.wide = checked) });
     draw();
   });
-  return [heading(kind.title, count, wide, input), body];
+  return [heading(kind.title, count, wide, input), bulk.element, body];
 }
 
 /** @param {Page} page */

@@ -1,10 +1,12 @@
 import { codeOf } from '../core/api.js';
 import { fill, h, refresh } from '../core/dom.js';
+import { toneOf } from '../core/format.js';
+import { problemOf, workloads } from '../core/health.js';
 import { cellOf, live } from '../core/live.js';
 import { draft, href, objectHref } from '../core/route.js';
 import { actions } from '../object/actions.js';
 import { editTab } from '../object/edit.js';
-import { logsTab } from '../object/logs.js';
+import { logsTab, workloadLogsTab } from '../object/logs.js';
 import { summaryTab } from '../object/summary.js';
 import { terminalTab } from '../object/terminal.js';
 import { timelineTab } from '../object/timeline.js';
@@ -20,6 +22,7 @@ import {
   objectLink,
   tabs,
 } from '../widgets/basics.js';
+import { readyTone } from '../widgets/rows.js';
 
 /** @param {Page} page @param {Place & {name: string}} place */
 export function objectPage(page, place, tab = '') {
@@ -29,6 +32,8 @@ export function objectPage(page, place, tab = '') {
   if (kind.verbs.includes('watch')) views.Timeline = timelineTab;
   if (kind.id === 'pods' && !page.revision)
     Object.assign(views, { Logs: logsTab, Terminal: terminalTab });
+  if ([...workloads, 'replicasets.apps', 'jobs.batch'].includes(kind.id) && !page.revision)
+    views.Logs = workloadLogsTab;
   const title = Object.keys(views).find(one => one.toLowerCase() === tab) ?? 'Summary';
   const [status, buttons, body] = [h('span'), h('div', 'toolbar'), h('div', 'stack', loading())];
 
@@ -53,7 +58,7 @@ export function objectPage(page, place, tab = '') {
     // Unsaved text and a pod's last output outlive the object.
     const keepsView = draft.isDirty || (title === 'Logs' && subject.object && !row);
     if (row || !keepsView) subject.object = row?.object;
-    refresh(status, row ? statusBadge(list, row) : !error && badge('Absent'));
+    refresh(status, row ? statusBadge(kind, list, row) : !error && badge('Absent'));
     refresh(buttons, row && !page.revision && actions(subject));
     const identity = error ? 'error' : row ? row.object.metadata.uid : 'absent';
     if (identity === shown || keepsView) return listeners.forEach(listener => listener());
@@ -90,12 +95,11 @@ export function objectPage(page, place, tab = '') {
   ];
 }
 
-/** @param {LiveList} list @param {Row} row */
-function statusBadge(list, row) {
+/** @param {Kind} kind @param {LiveList} list @param {Row} row */
+function statusBadge(kind, list, row) {
   if (row.object.metadata.deletionTimestamp) return badge('Terminating');
   const [status, ready] = [cellOf(list, row, 'Status'), cellOf(list, row, 'Ready')];
-  if (status) return badge(status);
-  return (
-    ready.includes('/') && badge(`${ready} ready`, /^(\d+)\/\1$/.test(ready) ? 'good' : 'warn')
-  );
+  const isFailing = toneOf(status) === 'good' && problemOf(kind.id, row.object);
+  if (status) return isFailing ? badge(status, 'warn') : badge(status);
+  return ready.includes('/') && badge(`${ready} ready`, readyTone(ready, kind, row.object));
 }

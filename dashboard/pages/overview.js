@@ -1,14 +1,16 @@
 import { call, codeOf, pathOf, poll } from '../core/api.js';
 import { coalesced, h, refresh } from '../core/dom.js';
 import { counted } from '../core/format.js';
-import { condition, problemOf, storeProblems } from '../core/health.js';
-import { kindOf } from '../core/kinds.js';
+import { condition, gatewayGroup, problemOf, storeProblems, workloads } from '../core/health.js';
+import { kindOf, kinds } from '../core/kinds.js';
 import { cellOf, live, objectsOf } from '../core/live.js';
-import { href } from '../core/route.js';
+import { causesHref, href } from '../core/route.js';
+import { ingressID, sliceID, trafficCheck } from '../core/traffic.js';
 import {
   badge,
   button,
   card,
+  causesLink,
   empty,
   heading,
   loading,
@@ -21,7 +23,16 @@ import {
 import { eventsCard } from '../widgets/events.js';
 import { usageCharts } from '../widgets/usage.js';
 
-const workloads = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'];
+/** In the order in which their problems are listed. */
+const checked = [
+  'nodes',
+  ...workloads,
+  'jobs.batch',
+  'persistentvolumeclaims',
+  ...['gateways', 'httproutes', 'grpcroutes', 'tlsroutes'].map(one => `${one}.${gatewayGroup}`),
+  ingressID,
+  'services',
+];
 
 /** @param {Json} workload */
 const isAvailable = ({ spec, status = {} }) =>
@@ -31,13 +42,12 @@ const isAvailable = ({ spec, status = {} }) =>
 /** @param {Page} page */
 export function overviewPage(page) {
   const { namespace, signal, revision } = page;
-  const [verdict, tiles, problems] = [h('span'), h('div', 'tiles'), h('div', '', loading())];
+  const [verdict, tiles, problems] = [h('span'), h('div', 'tiles'), h('div', 'problems', loading())];
   const redraw = coalesced(draw, 50);
   const lists = Object.fromEntries(
-    ['nodes', ...workloads, 'jobs.batch', 'persistentvolumeclaims', 'pods'].map(id => [
-      id,
-      live(page, { kind: kindOf(id), namespace, whole: id !== 'pods' }, redraw),
-    ]),
+    [...checked, sliceID, 'pods']
+      .filter(id => kinds.has(id))
+      .map(id => [id, live(page, { kind: kindOf(id), namespace, whole: id !== 'pods' }, redraw)]),
   );
   const { pods } = lists;
   const events = live(
@@ -75,9 +85,9 @@ export function overviewPage(page) {
    */
   const wholePods = new WeakMap();
   /** @param {Row} row @param {Json} warning */
-  function podMessage(row, warning) {
+  function podProblem(row, warning) {
     const pod = wholePods.get(row);
-    if (wholePods.has(row)) return pod && problemOf('pods', pod, warning)?.message;
+    if (wholePods.has(row)) return pod && problemOf('pods', pod, warning);
     wholePods.set(row, undefined);
     const { metadata } = row.object;
     const query = {
@@ -92,7 +102,7 @@ export function overviewPage(page) {
       },
       () => wholePods.delete(row),
     );
-    return '';
+    return undefined;
   }
 
   /** @param {string} title @param {string} id @param {boolean[]} states */
@@ -118,6 +128,11 @@ export function overviewPage(page) {
       row => !/Completed|Terminating/.test(cellOf(pods, row, 'Status')),
     );
     const ready = active.map(row => /^(\d+)\/\1$/.test(cellOf(pods, row, 'Ready')));
+    const trafficProblem = trafficCheck(lists.services, lists[sliceID]);
+    /** @param {string} id @param {Json} object @param {Json} [warning] */
+    const check = (id, object, warning) =>
+      problemOf(id, object, warning) ?? trafficProblem(id, object);
+    const routeIDs = checked.filter(id => lists[id] && /networking|services/.test(id));
     refresh(
       tiles,
       ratio(
@@ -128,9 +143,14 @@ export function overviewPage(page) {
       ratio(
         'Workloads available',
         workloads[0],
-        workloads.flatMap(id => objectsOf(lists[id])).map(isAvailable),
+        workloads.flatMap(id => objectsOf(lists[id]).map(one => isAvailable(one) && !check(id, one))),
       ),
       ratio('Pods ready', 'pods', ready),
+      ratio(
+        'Services and routes working',
+        'services',
+        routeIDs.flatMap(id => objectsOf(lists[id]).map(one => !check(id, one))),
+      ),
       ratio(
         'Volume claims bound',
         'persistentvolumeclaims',
@@ -138,12 +158,13 @@ export function overviewPage(page) {
       ),
     );
 
-    /** @param {string} id @param {Json} object @param {Child} reason @param {Child} message */
-    const line = (id, { metadata }, reason, message) => [
+    /** @param {string} id @param {Json} object @param {Child} reason @param {Json} problem */
+    const line = (id, { metadata }, reason, problem) => [
       [h('span', 'muted', `${kindOf(id).kind} `), objectLink(id, metadata)],
       metadata.namespace ?? '–',
       reason,
-      prose(message),
+      prose(problem?.message),
+      causesLink(causesHref(metadata.namespace, problem?.since)),
     ];
     const warnings = new Map(
       objectsOf(events)
@@ -151,18 +172,16 @@ export function overviewPage(page) {
         .map(event => [event.involvedObject?.uid, event]),
     );
     const failing = Object.entries(lists)
-      .filter(([id]) => id !== 'pods')
+      .filter(([id]) => checked.includes(id))
       .flatMap(([id, list]) =>
         objectsOf(list).flatMap(object => {
-          const problem = problemOf(id, object, warnings.get(object.metadata.uid));
-          return problem
-            ? [() => line(id, object, badge(problem.reason, 'bad'), problem.message)]
-            : [];
+          const problem = check(id, object, warnings.get(object.metadata.uid));
+          return problem ? [() => line(id, object, badge(problem.reason, 'bad'), problem)] : [];
         }),
       );
     for (const { reason, message } of storeProblems(store)) {
       const link = h('a', { href: href('/store') }, 'Store');
-      failing.unshift(() => [link, '–', badge(reason, 'bad'), prose(message)]);
+      failing.unshift(() => [link, '–', badge(reason, 'bad'), prose(message), '']);
     }
     /** @param {Row} row */
     const isWaiting = row => +/Pending|Creating/.test(cellOf(pods, row, 'Status'));
@@ -174,27 +193,33 @@ export function overviewPage(page) {
           'pods',
           row.object,
           badge(cellOf(pods, row, 'Status').replace('Running', 'NotReady')),
-          podMessage(row, warnings.get(row.object.metadata.uid)),
+          podProblem(row, warnings.get(row.object.metadata.uid)),
         ),
       );
     }
     const isKnown =
       !pods.error && [events, ...Object.values(lists)].every(list => list.state === 'ready');
+    // Nodes are outside a namespace, and few users may read them.
+    const unread = Object.keys(lists).filter(id => id !== 'nodes' && lists[id].error);
     refresh(
       verdict,
       failing.length
         ? badge(counted(failing.length, 'problem'), 'bad')
-        : isKnown && badge('Healthy'),
+        : isKnown && badge(unread.length ? 'Partly checked' : 'Healthy'),
     );
     refresh(
       problems,
       failing.length
         ? table(
-            ['Object', 'Namespace', 'Reason', 'Detail'],
+            ['Object', 'Namespace', 'Reason', 'Detail', h('span', 'unseen', 'Cause')],
             failing.slice(0, problemsMax).map(make => make()),
           )
         : isKnown
-          ? empty('Nothing is failing', '', 'check')
+          ? empty(
+              'Nothing is failing',
+              unread.length > 0 && `Not checked: ${unread.map(id => kindOf(id).title).join(', ')}`,
+              'check',
+            )
           : pending(pods) || loading(),
     );
     const hidden = failing.length - problemsMax;

@@ -1,7 +1,7 @@
 import { codeOf, connection, isTransient } from '../core/api.js';
 import { fill, h, svg } from '../core/dom.js';
 import { dateTime, duration, toneOf } from '../core/format.js';
-import { objectHref, route } from '../core/route.js';
+import { causesHref, objectHref, route } from '../core/route.js';
 
 const circle = 'M21 12a9 9 0 1 1-18 0 9 9 0 0 1 18 0';
 const icons = {
@@ -18,6 +18,7 @@ const icons = {
   search: 'M17 10.5a6.5 6.5 0 1 1-13 0 6.5 6.5 0 0 1 13 0M15 15l5 5',
   plus: 'M12 5v14M5 12h14',
   undo: 'M9 14L4 9l5-5M4 9h10a5.5 5.5 0 0 1 0 11h-3',
+  rewind: 'M11 6l-8 6 8 6zM21 6l-8 6 8 6z',
   leave: 'M10 4H5v16h5M15 8l4 4-4 4M19 12H10',
   arrow: 'M4 12h16M15 7l5 5-5 5',
   menu: 'M4 6h16M4 12h16M4 18h16',
@@ -42,6 +43,18 @@ export const notice = (text, tone = 'warn') =>
     icon('alert'),
     h('div', '', text),
   );
+
+/** @param {string} href */
+export const causesLink = href => h('a', { href, class: 'causes' }, 'Changes before this');
+
+/** @param {import('../core/health.js').Problem} problem @param {string} [namespace] */
+export const problemNotice = (problem, namespace) =>
+  problem &&
+  notice([
+    h('strong', '', problem.reason),
+    ` ${problem.message ?? ''} `,
+    causesLink(causesHref(namespace, problem.since)),
+  ]);
 
 /** @param {unknown} error */
 export const messageOf = error => (error instanceof Error ? error.message : String(error));

@@ -99,10 +99,10 @@ const tones = {
   deleted: 'bad',
 };
 
-/** @param {Change} change */
+/** @param {{operation: string}} change */
 export const operationBadge = ({ operation }, isDone = true) =>
   badge(
-    capitalized(isDone ? operation : operation.replace(/ated$/, 'ate')),
+    capitalized(isDone ? operation : operation.replace(/(?<=[tc]e)d$/, '')),
     tones[operation] ?? 'plain',
   );
 
@@ -123,7 +123,7 @@ export function disclosure(summary, content, open) {
  * @param {{items: Change[], notes: string[]}} result
  */
 export const changeList = ({ items, notes }, isDone = false) => [
-  notes.length > 0 && notice(notes.map(note => h('p', '', `${capitalized(note)}.`))),
+  notes.length > 0 && notice(notes.map(note => h('p', '', `${/^\S+\//.test(note) ? note : capitalized(note)}.`))),
   items.length > 0 &&
     h(
       'div',
@@ -136,6 +136,7 @@ export const changeList = ({ items, notes }, isDone = false) => [
             h('strong', '', change.name),
             h('span', 'muted grow', change.namespace),
             h('span', 'muted clip paths', outline(change)),
+            change.user && h('span', 'clip', `by ${change.user}`),
           ],
           () => [
             fieldDiff(change),

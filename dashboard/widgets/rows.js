@@ -1,12 +1,17 @@
 // A sortable, paged table over the columns that the server prints for a kind.
 import { h, refresh } from '../core/dom.js';
 import { counted, lastSeen, quantity } from '../core/format.js';
+import { problemOf } from '../core/health.js';
 import { age, badge, button, objectLink, prose } from './basics.js';
 import { referenceLink } from './events.js';
 
 const collator = new Intl.Collator(undefined, { numeric: true });
 
 /** @typedef {{name: string, key: (row: Row) => string | number, cell: (row: Row) => Child}} Column */
+
+/** @param {string} ready Such as `2/3`. @param {Kind} kind @param {Json} object @returns {Tone} */
+export const readyTone = (ready, kind, object) =>
+  /^(\d+)\/\1$/.test(ready) && !problemOf(kind.id, object) ? 'good' : 'warn';
 
 /** @param {string} column @param {Json} value @returns {Child} */
 function cell(column, value) {
@@ -62,9 +67,9 @@ function columnsOf(kind, list, { namespaces, wide }) {
       columns.push({
         name,
         key: ({ cells }) => quantity(String(cells[index])) || String(cells[index] ?? ''),
-        cell: ({ cells }) =>
+        cell: ({ cells, object }) =>
           name === 'Ready' && !hasStatus && /^\d+\/\d+$/.test(cells[index])
-            ? badge(cells[index], /^(\d+)\/\1$/.test(cells[index]) ? 'good' : 'warn')
+            ? badge(cells[index], readyTone(cells[index], kind, object))
             : cell(name, cells[index]),
       });
     }
@@ -75,6 +80,7 @@ function columnsOf(kind, list, { namespaces, wide }) {
 /**
  * @param {Kind} kind
  * @param {{size: number, namespaces?: boolean, wide?: boolean, sort?: string, page?: number,
+ *   extra?: () => Column[], box?: (label: string, rows: Row[]) => Child,
  *   changed?: (state: {sort: string, page?: number}) => void}} options
  */
 export function rowTable(kind, options) {
@@ -103,6 +109,8 @@ export function rowTable(kind, options) {
   return function show(list, rows) {
     draw = () => show(list, rows);
     const columns = columnsOf(kind, list, options);
+    const ageIndex = columns.findIndex(column => column.name === 'Age');
+    columns.splice(ageIndex < 0 ? columns.length : ageIndex, 0, ...(options.extra?.() ?? []));
     const sign = sort.startsWith('-') ? -1 : 1;
     const by = columns.find(column => column.name === sort.replace(/^-/, '')) ?? columns[0];
     const sorted = rows
@@ -121,13 +129,18 @@ export function rowTable(kind, options) {
     const shown = sorted.slice(start, start + size);
     refresh(
       head,
-      columns.map(({ name }) =>
+      columns.map(({ name }, index) =>
         h(
           'th',
           {
             scope: 'col',
             'aria-sort': name === by.name && (sign > 0 ? 'ascending' : 'descending'),
           },
+          !index &&
+            options.box?.(
+              'Select all on this page',
+              shown.map(one => one.row),
+            ),
           h('button', { onclick: () => go(sort === name ? `-${name}` : name, 1) }, name),
         ),
       ),
@@ -138,7 +151,10 @@ export function rowTable(kind, options) {
         h(
           'tr',
           '',
-          columns.map(one => h('td', '', one.cell(row))),
+          columns.map((one, index) => {
+            const box = !index && options.box?.(`Select ${row.object.metadata.name}`, [row]);
+            return h('td', '', box ? h('div', 'chosen', box, one.cell(row)) : one.cell(row));
+          }),
         ),
       ),
     );

@@ -1,8 +1,9 @@
 import { call } from '../core/api.js';
 import { fill, h } from '../core/dom.js';
 import { dateTime } from '../core/format.js';
-import { href, redraw, remember, withQuery } from '../core/route.js';
+import { href, redraw, remember, route, withQuery } from '../core/route.js';
 import { icon } from './basics.js';
+import { rewindButton } from './rewind.js';
 
 /** The slider that shows the cluster at an earlier time. */
 export function timeBar() {
@@ -42,6 +43,7 @@ export function timeBar() {
       element.hidden = !at;
       clearTimeout(timer);
       if (!at) return undefined;
+      const rewind = h('span');
       fill(
         links,
         h(
@@ -49,6 +51,7 @@ export function timeBar() {
           { class: 'button small', href: href('/changes', { from: at, at: '' }) },
           'Changes since',
         ),
+        rewind,
         h('a', { class: 'button small primary', href: withQuery({ at: '' }) }, 'Back to live'),
       );
       const point = await call('/martlet/v1/revision', { query: { at }, signal });
@@ -59,6 +62,8 @@ export function timeBar() {
       slider.min = String(Math.ceil(start / 1000));
       slider.max = String(Math.ceil(Date.parse(point.now) / 1000));
       if (document.activeElement !== slider) slider.value = String(time / 1000);
+      const namespace = route().query.get('ns') ?? '';
+      fill(rewind, rewindButton('Rewind to here', namespace, point.revision, 'small'));
       oldest.textContent = dateTime(start);
       describe(
         point.notes.length ? 'The oldest time available' : `Revision ${point.revision}, read-only`,

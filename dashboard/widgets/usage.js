@@ -1,5 +1,5 @@
 // CPU and memory charts. The metrics API has no past, so samples accumulate in the page.
-import { call, codeOf, poll } from '../core/api.js';
+import { call, codeOf, poll, sleep } from '../core/api.js';
 import { h, refresh, svg } from '../core/dom.js';
 import { bytes, cores, items, quantity } from '../core/format.js';
 import { card, empty, failure, loading } from './basics.js';
@@ -61,6 +61,40 @@ function chart(samples, resource, capacity) {
       h('span', '', 'now'),
     ),
   );
+}
+
+/**
+ * Columns with the present usage of pods or nodes. There are none until some is reported.
+ * @param {Page} page @param {Kind} kind @param {() => void} changed
+ * @returns {() => import('./rows.js').Column[]}
+ */
+export function usageColumns({ signal, revision, namespace }, kind, changed) {
+  /** @type {Map<string, Json[]>} */
+  let usages = new Map();
+  /** @param {Json} object */
+  const keyOf = ({ metadata }) => `${metadata.namespace}/${metadata.name}`;
+  const scope = kind.namespaced && namespace ? `namespaces/${encodeURIComponent(namespace)}/` : '';
+  if (!revision && ['pods', 'nodes'].includes(kind.id)) {
+    poll(signal, 5, async () => {
+      const path = `/apis/metrics.k8s.io/v1beta1/${scope}${kind.id}`;
+      const list = await call(path, { signal }).catch(() => ({}));
+      usages = new Map(items(list.items).map(one => [keyOf(one), one.containers ?? [one]]));
+      if (!signal.aborted) changed();
+      // A large cluster's list is too costly to read often.
+      await sleep(Math.min(usages.size * 5, 55_000));
+    });
+  }
+  /** @param {string} name @param {string} resource @param {(amount: number) => string} format */
+  function column(name, resource, format) {
+    /** @param {Row} row */
+    const key = row =>
+      usages.get(keyOf(row.object))?.reduce((sum, one) => sum + quantity(one.usage?.[resource]), 0) ??
+      -1;
+    /** @param {Row} row */
+    const cell = row => (key(row) < 0 ? h('span', 'muted', '–') : format(key(row)));
+    return { name, key, cell };
+  }
+  return () => (usages.size ? [column('CPU', 'cpu', cores), column('Memory', 'memory', bytes)] : []);
 }
 
 /**

@@ -1,0 +1,86 @@
+// A searchable view of the last lines of one or several logs.
+import { coalesced, fill, h } from '../core/dom.js';
+import { counted } from '../core/format.js';
+import { remember } from '../core/route.js';
+import { searchBox } from './basics.js';
+
+export const linesMax = 5000;
+
+/** @typedef {{source: string, label: string, time: number, text: string}} Line */
+
+/** @param {Page} page */
+export function logView({ query }) {
+  const output = h('div', {
+    class: 'console logs',
+    role: 'log',
+    tabindex: 0,
+    'aria-label': 'Log',
+    'aria-live': 'off',
+  });
+  const count = h('span', 'muted grow', 'Loading…');
+  /** @type {Line[]} */
+  let log = [];
+  /** How many lines at the end of the log are not drawn yet. */
+  let fresh = 0;
+  const input = searchBox('Search the log', query.get('q') ?? '', () => {
+    remember({ q: input.value });
+    fresh = Infinity;
+    draw();
+  });
+
+  function draw() {
+    const isAtEnd = output.scrollHeight - output.scrollTop - output.clientHeight < 40;
+    const pattern = new RegExp(`(${input.value.replace(/[^\w\s]/g, '\\$&')})`, 'i');
+    if (fresh >= log.length) fill(output);
+    for (const { label, text } of log.slice(Math.max(0, log.length - fresh))) {
+      if (!pattern.test(text)) continue;
+      const parts = input.value ? text.split(pattern) : [text || ' '];
+      output.append(
+        h(
+          'div',
+          '',
+          label && h('span', 'source', `${label} `),
+          parts.map((part, index) => (index % 2 ? h('mark', '', part) : part)),
+        ),
+      );
+    }
+    fresh = 0;
+    for (let surplus = output.childElementCount - linesMax; surplus > 0; surplus--)
+      output.firstChild?.remove();
+    fill(
+      count,
+      log.length
+        ? counted(output.childElementCount, input.value ? 'matching line' : 'line')
+        : 'No output',
+    );
+    if (isAtEnd) output.scrollTop = output.scrollHeight;
+  }
+  const later = coalesced(draw, 50);
+
+  return {
+    output,
+    count,
+    input,
+    /**
+     * Removes the lines of one source, or all.
+     * @param {string} [source]
+     */
+    clear(source) {
+      const kept = log.filter(line => source && line.source !== source);
+      if (kept.length < log.length) [log, fresh] = [kept, Infinity];
+      later();
+    },
+    /**
+     * Lines that are more than a second late are sorted in.
+     * @param {Line[]} lines
+     */
+    add(lines) {
+      const isLate = lines[0]?.time < (log.at(-1)?.time ?? 0) - 1000;
+      log = log.concat(lines);
+      if (isLate) log.sort((a, b) => a.time - b.time);
+      log = log.slice(-linesMax);
+      fresh += isLate ? Infinity : lines.length;
+      later();
+    },
+  };
+}
