@@ -40,6 +40,19 @@ def new_page(browser, **options):
     return page
 
 
+def capture(page, name):
+    """Saves the page in both themes and at 390 px, if MARTLET_TEST_SCREENSHOTS names a folder."""
+    folder = os.environ.get("MARTLET_TEST_SCREENSHOTS")
+    if not folder:
+        return
+    size = page.viewport_size
+    for width, height in [(390, 844), (size["width"], size["height"])]:
+        page.set_viewport_size({"width": width, "height": height})
+        for theme in ("dark", "light"):
+            page.evaluate("theme => document.documentElement.dataset.theme = theme", theme)
+            page.screenshot(path=f"{folder}/{name}-{width}-{theme}.png")
+
+
 def sign_in_link(cluster, *flags):
     return run([MARTLET, "dashboard", "--no-browser", "--kubeconfig",
                 cluster.directory + "/kubeconfig", *flags]).out.strip()

@@ -16,7 +16,9 @@ from pods import IDLE, container, pod, resource
 MARKUP = "<img src=x onerror=alert(1)>"
 
 
-class Dashboard(unittest.TestCase):
+class DashboardTools:
+    """For a TestCase: one cluster, and one page that is signed in."""
+
     @classmethod
     def setUpClass(cls):
         keep_addresses_stable()
@@ -69,6 +71,8 @@ class Dashboard(unittest.TestCase):
             "({CodeMirror: view}, [a, b]) => view.setValue(view.getValue().replace(a, b))",
             [old, new])
 
+
+class Dashboard(DashboardTools, unittest.TestCase):
     def test_01_deploy_and_scale(self):
         self.assertIn(f"{self.origin}/dashboard/", self.output)
         self.click("Deploy", ".topbar", "link")
@@ -267,10 +271,7 @@ class Dashboard(unittest.TestCase):
         self.click("Sign in")
         self.click("ConfigMaps", "aside", "link")
         self.click("fixed", role="link")
-        self.click("Delete")
-        self.click("Delete", "dialog")
-        self.see("forbidden", "dialog")
-        self.get("cm fixed")
+        self.expect(self.page.get_by_title("You may not delete configmaps")).to_be_disabled()
         for path, text in [("/r/secrets", "cannot list"), ("/store", "cannot get path")]:
             self.go(path)
             self.see(text)

@@ -46,6 +46,13 @@ ANSWERS = {
     "curl http://localhost:8080/ # The backend says: Hello from Martlet.":
         r"\AThe backend says: Hello from Martlet\.$",
 
+    "date -u +%FT%T.%3NZ >good.time": r"\A\Z",
+    "kubectl delete -f examples/two-tier.yaml # a mistake": r'^deployment\.apps "frontend" deleted',
+    "martlet changes -n default # who did what, and when":
+        r"^\d+ +20\S+Z +kubernetes-admin +kubectl delete +deleted ",
+    'martlet undo -n default --to "$(cat good.time)" --yes # or --to 10m':
+        r"^deployment\.apps/frontend restored .*^\d+ objects written$",
+
     "alias e='etcdctl --endpoints https://127.0.0.1:2379 --cacert .martlet/pki/ca.crt"
     " --cert .martlet/pki/client.crt --key .martlet/pki/client.key'": r"\A\Z",
     "e put greeting hello": r"\AOK\n\Z",
@@ -321,6 +328,8 @@ class ReadmeTests(unittest.TestCase):
 
     def test_2_kubectl(self):
         self.paste("Run an application", 0)
+        self.paste("See what changed, and undo it", 0)
+        self.cluster().kubectl("rollout", "status", "deployment/frontend")
         self.cluster().kubectl("delete", "-f", str(ROOT / "examples/two-tier.yaml"))
         wait_for("its pods are gone", lambda: not self.cluster().get_json("pods")["items"])
 

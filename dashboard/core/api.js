@@ -102,7 +102,7 @@ export async function call(path, options = {}) {
   const isRepeatable =
     ['GET', 'PATCH'].includes(method) ||
     query?.dryRun ||
-    /(\/parse|\/eviction|reviews)$/.test(path);
+    /(\/parse|\/plan|\/eviction|reviews)$/.test(path);
   for (let attempt = 1; ; attempt++) {
     try {
       return await (await send(path, options)).json().catch(() => {

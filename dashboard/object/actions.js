@@ -9,6 +9,7 @@ import { button, field, messageOf, notice, select, toast } from '../widgets/basi
 import { deletion, restartPatch } from '../widgets/bulk.js';
 import { ask } from '../widgets/dialog.js';
 import { objectDiff } from '../widgets/diff.js';
+import { planPreview } from '../widgets/plan.js';
 import { rewindButton } from '../widgets/rewind.js';
 
 /** @param {Subject} subject @param {Json} body */
@@ -157,8 +158,10 @@ async function drain(subject) {
       pods.filter(pod => items(pod.spec.volumes).some(one => one.emptyDir)),
     ),
     progress,
+    planPreview({ drain: subject.name }),
   ];
-  ask({ title: `Drain ${subject.name}?`, body, verb: 'Drain', danger: true }, async signal => {
+  const title = `Drain ${subject.name}?`;
+  ask({ title, body, verb: 'Drain', danger: true, wide: true }, async signal => {
     const [session, cordon] = [newSession(), { spec: { unschedulable: true } }];
     await call(pathOf(subject), { method: 'PATCH', body: cordon, session });
     let left = await remaining();

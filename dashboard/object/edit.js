@@ -9,6 +9,7 @@ import { button, card, empty, notice, toast } from '../widgets/basics.js';
 import { ask } from '../widgets/dialog.js';
 import { objectDiff } from '../widgets/diff.js';
 import { editor } from '../widgets/editor.js';
+import { affectsPods, planPreview } from '../widgets/plan.js';
 import { rewindButton } from '../widgets/rewind.js';
 
 /**
@@ -80,6 +81,7 @@ async function review(subject, original, text) {
       'muted',
       'This is the result of a dry run on the server, with defaults and admission applied.',
     ),
+    affectsPods(kind.id) && planPreview({ replace: true }, editable(kind, preview)),
   ];
   ask(
     { title: `Save ${name}?`, body, verb: hasConflict ? 'Save anyway' : 'Save', wide: true },

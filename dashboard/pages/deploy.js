@@ -17,6 +17,7 @@ import {
 import { ask } from '../widgets/dialog.js';
 import { changeList } from '../widgets/diff.js';
 import { editor } from '../widgets/editor.js';
+import { affectsPods, planPreview } from '../widgets/plan.js';
 import { rewindButton } from '../widgets/rewind.js';
 
 /** Passed from the form to the editor. */
@@ -229,7 +230,11 @@ async function yaml(page) {
   const review = () =>
     view.attempt(async () => {
       const text = view.text();
-      const body = changeList(await apply(text, { namespace, dryRun: true }));
+      const preview = await apply(text, { namespace, dryRun: true });
+      const body = [
+        changeList(preview),
+        preview.items.some(one => affectsPods(one.resource)) && planPreview({ namespace }, text),
+      ];
       ask({ title: 'Apply these changes?', body, verb: 'Apply', wide: true }, async () =>
         finish(page, (await apply(text, { namespace })).items),
       );
