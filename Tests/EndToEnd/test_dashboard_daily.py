@@ -10,9 +10,10 @@ from test_dashboard import MARKUP, DashboardTools
 
 GATEWAY = "gateway.networking.k8s.io"
 # What sticks out to the right, apart from the contents of something that scrolls or clips.
-OVERFLOWING = """() => [...document.querySelectorAll('main, .topbar, .timebar, dialog, dialog .content')]
+OVERFLOWING = """() => [...document.querySelectorAll('main, .topbar, .timebar, dialog, .content')]
     .filter(one => one.scrollWidth > one.clientWidth + 1
-        || one.getBoundingClientRect().right > innerWidth).map(one => one.tagName + one.className)"""
+        || one.getBoundingClientRect().right > innerWidth)
+    .map(one => one.tagName + one.className)"""
 
 
 def deployment(name, *containers, replicas=1, **spec):
@@ -108,7 +109,8 @@ class Daily(DashboardTools, unittest.TestCase):
 
     def test_a_pods_log_opens_on_its_failing_init_container(self):
         self.start("init", pod("p", container(IDLE), initContainers=[
-            container("true", name="fine"), container("echo no such table; exit 2", name="schema")]))
+            container("true", name="fine"),
+            container("echo no such table; exit 2", name="schema")]))
         self.kubectl("-n init wait --for=jsonpath={.status.phase}=Failed pod/p")
         self.go("/r/pods/init/p/logs")
         self.see("no such table", ".logs")
@@ -200,7 +202,8 @@ class Daily(DashboardTools, unittest.TestCase):
 
     def test_buttons_follow_the_rights(self):
         self.start("team", deployment("web", container(IDLE), replicas=0))
-        for line in ["sa viewer", "rolebinding view --clusterrole=view --serviceaccount=team:viewer",
+        for line in ["sa viewer",
+                     "rolebinding view --clusterrole=view --serviceaccount=team:viewer",
                      "role scale --verb=patch --resource=deployments/scale",
                      "rolebinding scale --role=scale --serviceaccount=team:viewer"]:
             self.kubectl("-n team create " + line)

@@ -81,9 +81,9 @@ class OnAnyStore(RewindTools):
         self.apply(config("a", "one", "bad"), config("b", "one", "bad"), config("c", "one", "bad"))
         self.kubectl("-n one label cm a kept=yes --as ada --as-group system:masters")
         label, bad, first = self.items("changes -n one")
-        self.assertEqual([(one["user"], one["command"], one["count"]) for one in (label, bad, first)],
-                         [("ada", "kubectl label", 1), ("kubernetes-admin", "kubectl apply", 3),
-                          ("kubernetes-admin", "kubectl apply", 3)])
+        self.assertEqual(
+            [(one["user"], one["command"], one["count"]) for one in (label, bad, first)],
+            [("ada", "kubectl label", 1), *[("kubernetes-admin", "kubectl apply", 3)] * 2])
         self.assertRegex(
             self.martlet("changes -n one").out,
             rf"\n{bad['revision']} +20\S+Z +kubernetes-admin +kubectl apply +updated configmap/a, "
@@ -192,7 +192,7 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
         self.assertIn("changed since the preview", answer["message"])
         for line, message in [
             (f"-n stop --to {then}", "configmap/z: "), ("-n stop --to 9d", "oldest time available"),
-            ("-n stop --to 2999-01-01T00:00:00Z", "future"), ("-n stop --to soon", "not a revision"),
+            ("-n stop --to 2999-01-01T00:00:00Z", "future"), ("-n stop --to x", "not a revision"),
             (f"-n absent --to {then}", "did not exist"), ("--to 1s", "-A for the whole cluster"),
             ("cm/a --to 1s", "exactly one"), ("cm/a --prune", "--prune"),
             ("--change 9223372036854775807", "after the newest"), ("--change 1", "not a change"),
@@ -278,8 +278,8 @@ class WithData(RewindTools, unittest.TestCase):
         self.martlet(f"undo -n shop --to {time} --prune -y")
         self.assertEqual(self.shell("shop", "deploy/db", "cat /d/rows"), "ada\nbob\n")
         self.assertEqual(self.values("shop"), {"settings": "good", "for-good": "good"})
-        self.assertEqual([(one["revision"], one["status"])
-                          for one in json.loads(self.helm("history db -o json"))], [(1, "deployed")])
+        [record] = json.loads(self.helm("history db -o json"))
+        self.assertEqual((record["revision"], record["status"]), (1, "deployed"))
 
         self.helm("upgrade db ./db --set mode=next --wait")
         self.assertEqual(self.values("shop"), {"settings": "next", "for-next": "good"})

@@ -81,7 +81,8 @@ export async function send(path, options = {}) {
     throw lost(signal);
   });
   if (response.ok) return response;
-  if (response.status === 401 && !path.endsWith('/provider')) connection.dispatchEvent(new Event('expired'));
+  if (response.status === 401 && !path.endsWith('/provider'))
+    connection.dispatchEvent(new Event('expired'));
   const status = await response.json().catch(() => ({}));
   throw new ApiError(response.status, status.message ?? `HTTP status ${response.status}`);
 }

@@ -108,8 +108,9 @@ const gatewayCondition = ({ status }) =>
 export function problemOf(id, object, warning) {
   if (id === 'pods') {
     const problem = podProblem(object, warning);
-    const since = (condition(object, 'Ready', 'False') ?? condition(object, 'PodScheduled', 'False'))
-      ?.lastTransitionTime;
+    const since = (
+      condition(object, 'Ready', 'False') ?? condition(object, 'PodScheduled', 'False')
+    )?.lastTransitionTime;
     return problem && { reason: problem.reason, message: problem.message, since };
   }
   const found = id.endsWith(`.${gatewayGroup}`)

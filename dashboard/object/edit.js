@@ -112,7 +112,8 @@ async function review(subject, original, text) {
 export function editTab(page, subject) {
   async function open() {
     const { kind, object } = subject;
-    const readOnly = !!page.revision || !kind.verbs.includes('patch') || !(await may('patch', subject));
+    const readOnly =
+      !!page.revision || !kind.verbs.includes('patch') || !(await may('patch', subject));
     const view = await editor(`${toYAML({ ...editable(kind, object), ...object })}\n`, readOnly);
     return [
       !readOnly &&

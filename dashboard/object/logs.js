@@ -70,7 +70,12 @@ function logPanel(page, subject, sample) {
     const [stamp] = text.split(' ', 1);
     const time = Date.parse(stamp);
     const isCut = time && !options.timestamps;
-    return { source, label: source, time: time || 0, text: isCut ? text.slice(stamp.length + 1) : text };
+    return {
+      source,
+      label: source,
+      time: time || 0,
+      text: isCut ? text.slice(stamp.length + 1) : text,
+    };
   }
 
   /** @param {string} name @param {string} run @returns {Promise<void>} */

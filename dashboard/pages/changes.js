@@ -31,7 +31,9 @@ const objectsShownMax = 6;
  * @returns {import('../core/rights.js').Right[]}
  */
 function undoRights(changes) {
-  const distinct = new Map(changes.map(one => [`${one.resource} ${one.namespace} ${one.operation}`, one]));
+  const distinct = new Map(
+    changes.map(one => [`${one.resource} ${one.namespace} ${one.operation}`, one]),
+  );
   return [...distinct.values()].slice(0, 10).flatMap(({ resource, namespace, operation }) => {
     const kind = kinds.get(resource);
     const verb = { created: 'delete', deleted: 'create' }[operation] ?? 'patch';

@@ -42,7 +42,11 @@ const isAvailable = ({ spec, status = {} }) =>
 /** @param {Page} page */
 export function overviewPage(page) {
   const { namespace, signal, revision } = page;
-  const [verdict, tiles, problems] = [h('span'), h('div', 'tiles'), h('div', 'problems', loading())];
+  const [verdict, tiles, problems] = [
+    h('span'),
+    h('div', 'tiles'),
+    h('div', 'problems', loading()),
+  ];
   const redraw = coalesced(draw, 50);
   const lists = Object.fromEntries(
     [...checked, sliceID, 'pods']
@@ -143,7 +147,9 @@ export function overviewPage(page) {
       ratio(
         'Workloads available',
         workloads[0],
-        workloads.flatMap(id => objectsOf(lists[id]).map(one => isAvailable(one) && !check(id, one))),
+        workloads.flatMap(id =>
+          objectsOf(lists[id]).map(one => isAvailable(one) && !check(id, one)),
+        ),
       ),
       ratio('Pods ready', 'pods', ready),
       ratio(

@@ -123,7 +123,8 @@ export function disclosure(summary, content, open) {
  * @param {{items: Change[], notes: string[]}} result
  */
 export const changeList = ({ items, notes }, isDone = false) => [
-  notes.length > 0 && notice(notes.map(note => h('p', '', `${/^\S+\//.test(note) ? note : capitalized(note)}.`))),
+  notes.length > 0 &&
+    notice(notes.map(note => h('p', '', `${/^\S+\//.test(note) ? note : capitalized(note)}.`))),
   items.length > 0 &&
     h(
       'div',

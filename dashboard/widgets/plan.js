@@ -30,7 +30,8 @@ function fates(pods) {
   }
   return [...groups.values()].map(group => {
     const { effect, name, from, to, reason } = group[0];
-    const place = from && to && from !== to ? `from ${from} to ${to}` : (from ?? to) && `on ${from ?? to}`;
+    const place =
+      from && to && from !== to ? `from ${from} to ${to}` : (from ?? to) && `on ${from ?? to}`;
     return h(
       'div',
       'toolbar written',
@@ -76,7 +77,9 @@ export function planPreview(query, body) {
   call('/martlet/v1/plan', { method: 'POST', query, body, signal: closed.signal }).then(
     report => {
       const workloads = items(report.items).sort((a, b) => a.settles - b.settles);
-      verdict.replaceWith(report.settles ? badge('Settles', 'good') : badge('Does not settle', 'bad'));
+      verdict.replaceWith(
+        report.settles ? badge('Settles', 'good') : badge('Does not settle', 'bad'),
+      );
       fill(
         content,
         items(report.notes).map(note => notice(`${capitalized(note)}.`)),
@@ -91,7 +94,12 @@ export function planPreview(query, body) {
       fill(content, notice(`This cannot be previewed: ${messageOf(error)}`));
     },
   );
-  const element = h('section', 'stack plan', h('h3', 'toolbar', 'What would happen', verdict), content);
+  const element = h(
+    'section',
+    'stack plan',
+    h('h3', 'toolbar', 'What would happen', verdict),
+    content,
+  );
   setTimeout(() => element.closest('dialog')?.addEventListener('close', () => closed.abort()));
   return element;
 }
@@ -101,4 +109,6 @@ export function planPreview(query, body) {
  * @param {string} id
  */
 export const affectsPods = id =>
-  /\.(apps|batch|policy)$|^(pods|nodes|replicationcontrollers|resourcequotas|limitranges)$/.test(id);
+  /\.(apps|batch|policy)$|^(pods|nodes|replicationcontrollers|resourcequotas|limitranges)$/.test(
+    id,
+  );

@@ -88,13 +88,15 @@ export function usageColumns({ signal, revision, namespace }, kind, changed) {
   function column(name, resource, format) {
     /** @param {Row} row */
     const key = row =>
-      usages.get(keyOf(row.object))?.reduce((sum, one) => sum + quantity(one.usage?.[resource]), 0) ??
-      -1;
+      usages
+        .get(keyOf(row.object))
+        ?.reduce((sum, one) => sum + quantity(one.usage?.[resource]), 0) ?? -1;
     /** @param {Row} row */
     const cell = row => (key(row) < 0 ? h('span', 'muted', '–') : format(key(row)));
     return { name, key, cell };
   }
-  return () => (usages.size ? [column('CPU', 'cpu', cores), column('Memory', 'memory', bytes)] : []);
+  return () =>
+    usages.size ? [column('CPU', 'cpu', cores), column('Memory', 'memory', bytes)] : [];
 }
 
 /**

@@ -1,4 +1,4 @@
-"""The rewind of a namespace in which every object was edited or deleted, and its list of changes."""
+"""The rewind of a namespace in which every object was edited or deleted."""
 
 import argparse
 import statistics
