@@ -31,6 +31,7 @@ package enum LocalImages {
         case .process:
             throw CommandError(
                 "the process runtime has no images; start the cluster with --runtime containerd")
+        case .simulated: throw CommandError("the simulated runtime has no images")
         case .cri:
             let store = ImageStore(socketPath: settings.socketPath, group: group)
             return [(layout.nodes.joined(separator: ","), store)]
