@@ -49,9 +49,14 @@ struct StatefulRollout {
         history.prune(limit: members.spec.revisionHistoryLimit, &work) {
             $0.name == current.name || used.contains($0.name)
         }
-        // A claim must name its pod as the owner before that pod is deleted.
-        guard members.applyRetention(ascending, &work) else { return }
-        repair(&work)
+        // The first ordinal of an ordered set that holds up those after it.
+        let turn: Int64? =
+            isOrdered ? members.ordinals.first { !available.contains(pods[$0]?.uid ?? "") } : nil
+        // A claim must name its pod as the owner before that pod is deleted, but not while the
+        // scale-down cannot begin.
+        let reached = ascending.filter { turn == nil || members.ordinals.contains($0.key) }
+        guard members.applyRetention(reached, &work) else { return }
+        repair(turn: turn, &work)
         let isFilled: Bool = scaleUp(&work)
         if isOrdered, !isFilled { return }
         let surplus: [Object] = ascending.filter { !members.ordinals.contains($0.key) }.map(\.value)
@@ -60,10 +65,8 @@ struct StatefulRollout {
         if members.spec.updateStrategy.type != "OnDelete" { update(&work) }
     }
 
-    private func repair(_ work: inout WorkloadPlan) {
-        // In an ordered set, a failed pod keeps its logs until its replacement can be created.
-        let turn: Int64? =
-            isOrdered ? members.ordinals.first { !available.contains(pods[$0]?.uid ?? "") } : nil
+    /// A failed pod keeps its logs until it is its turn to be replaced.
+    private func repair(turn: Int64?, _ work: inout WorkloadPlan) {
         for (ordinal, pod) in ascending where !pod.isBeingDeleted {
             if pod.podHasEnded {
                 guard turn == nil || turn == ordinal else { continue }
