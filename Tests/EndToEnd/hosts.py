@@ -1,5 +1,6 @@
 """Machines on one switch, made of network namespaces inside the test's own."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -8,7 +9,7 @@ import signal
 import subprocess
 import tempfile
 
-from cluster import KUBECTL, MARTLET, run, wait_for
+from cluster import KUBECTL, MARTLET, is_gone, run, wait_for
 from network import HOST, SERVER, Place, require_isolated_root
 
 SWITCH = "192.0.2.254"
@@ -22,6 +23,11 @@ class Machine(Place):
         self.home = lan.folder / name
         self.data = self.home / "lib" / "martlet"
         self.data.parent.mkdir(parents=True)
+        self.mac = f"02:00:00:00:01:{len(lan.machines):02x}"
+        self.boot(address)
+
+    def boot(self, address):
+        lan, name = self.lan, self.name
         script = ('hostname "$0" && mount --bind "$1" /var/lib && mount -t tmpfs tmpfs /run'
                   " && echo ok && exec sleep infinity")
         self.holder = subprocess.Popen(
@@ -37,9 +43,36 @@ class Machine(Place):
                       "KUBECONFIG=/var/lib/martlet/kubeconfig",
                       f"PATH={lan.programs}:{os.path.dirname(KUBECTL)}:{os.environ['PATH']}"]
         HOST.run("ip", "link", "add", self.port, "up", "master", "switch", "type", "veth",
-                 "peer", "eth0", "netns", str(self.pid))
+                 "peer", "eth0", "address", self.mac, "netns", str(self.pid))
         self.run("ip", "-batch", "-",
                  input=f"link set lo up\naddress add {address}/24 dev eth0\nlink set eth0 up\n")
+
+    def reboot(self):
+        """Loses every process, mount, link and rule at once. Martlet is not started."""
+        own, parents, doomed = os.readlink(f"/proc/{self.pid}/ns/uts"), {}, set()
+        for path in pathlib.Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                pid = int(path.name)
+                parents[pid] = int((path / "stat").read_text().rsplit(")", 1)[1].split()[1])
+                if os.readlink(path / "ns/uts") == own:
+                    doomed.add(pid)
+        while more := {pid for pid, parent in parents.items() if parent in doomed} - doomed:
+            doomed |= more
+        HOST.run("ip", "link", "delete", self.port)
+        for number in signal.SIGSTOP, signal.SIGKILL:
+            for pid in doomed:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, number)
+        self.process.wait()
+        self.holder.wait()
+        wait_for("its processes to end", lambda: all(map(is_gone, doomed)))
+        self.boot(self.address)
+
+    def move(self, address):
+        """Gives the machine another address, as a new DHCP lease does."""
+        self.run("ip", "-batch", "-", input=f"address delete {self.address}/24 dev eth0\n"
+                 f"address add {address}/24 dev eth0\n")
+        self.address, self.url = address, f"https://{address}:6443"
 
     def run(self, *command, **options):
         return run([*self.enter, *command], **options)

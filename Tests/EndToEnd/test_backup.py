@@ -9,10 +9,12 @@ import shutil
 import ssl
 import tarfile
 import tempfile
+import time
 import unittest
 import urllib.request
 
 from cluster import MARTLET, ROOT, Cluster, run, wait_for
+from network import require_isolated_root
 from prometheus import Metrics
 
 FLAGS = ["--disable", "proxy,dns,ingress"]
@@ -39,7 +41,7 @@ class BackupTests(unittest.TestCase):
         cls.cluster = Cluster(cls.data, replicas=1, nodes=2, flags=[
             *FLAGS, "--secrets-encryption", "--service-cidr=10.77.0.0/20", "--backup-every=2s",
             "--backup-keep=2", f"--backup-remote={cls.remote}", f"--manifests={cls.manifests}",
-            f"--backup-recipient={cls.recipient}"])
+            f"--backup-recipient={cls.recipient}", "--archive"])
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.up()
 
@@ -68,11 +70,18 @@ class BackupTests(unittest.TestCase):
         (volume / "rows").write_bytes(os.urandom(700_000))
         (volume / "rows").chmod(0o640)
         (volume / "link").symlink_to("/etc")
+        (volume / ".hidden").touch()
+        for node in "node-1", "node-2":
+            (self.data / node / f"storage/.trash/{int(time.time())}/pvc-0").mkdir(parents=True)
         done = martlet("backup", "save", self.file, "--with-volumes", "--data-dir", self.data)
-        self.assertIn("with the volumes of node-2", done.out)
+        self.assertIn("with the volumes of node-2 to", done.out)
         self.assertEqual(self.file.stat().st_mode & 0o777, 0o600)
         self.assertIn("is in order", martlet("backup", "verify", self.file).out)
         self.cluster.store("snapshot", "save", str(self.folder / "bare.snapshot"))
+        martlet("backup", "save", self.data / "snapshots/before", "--data-dir", self.data)
+        kubectl("create", "configmap", "archived")
+        type(self).after = now()
+        kubectl("delete", "configmap", "archived")
 
     def test_1_the_schedule_is_bounded_and_encrypted(self):
         first = wait_for("a remote copy", lambda: sorted(self.remote.glob("*.age"))[0])
@@ -149,7 +158,9 @@ class BackupTests(unittest.TestCase):
         self.assertEqual(self.cluster.stop(), 0)
         whole, bad = self.file.read_bytes(), self.folder / "bad"
         changed = whole[:-999] + bytes([whole[-999] ^ 1]) + whole[-998:]
-        for cause, content in (("is cut off", whole[:-100_000]), ("checksum", changed)):
+        newer = whole[:8] + b"\x63" + whole[9:]
+        for cause, content in (
+                ("is cut off", whole[:-100_000]), ("checksum", changed), ("format 99", newer)):
             bad.write_bytes(content)
             self.assertIn(cause, martlet("backup", "verify", bad, check=False).err)
             self.refused(cause, bad)
@@ -165,6 +176,22 @@ class BackupTests(unittest.TestCase):
             done = martlet("up", "--data-dir", target, "--restore", self.file, check=False)
             self.assertIn(cause, done.err)
         self.assertEqual(sorted(os.listdir(self.data)), before)
+
+    def test_2_a_full_disk_keeps_what_was_there(self):
+        require_isolated_root()
+        disk = self.folder / "small"
+        disk.mkdir()
+        run(["mount", "-t", "tmpfs", "-o", "size=600k", "tmpfs", str(disk)])
+        self.addCleanup(run, ["umount", str(disk)])
+        (disk / "file").write_text("earlier")
+        for command in (["backup", "save", disk / "file", "--with-volumes", "--data-dir", self.data],
+                        ["up", "--data-dir", disk / "data", "--restore", self.file]):
+            done = martlet(*command, check=False)
+            self.assertEqual((done.code, len(done.err.splitlines())), (1, 1), done)
+            self.assertRegex(done.err, "(?i)no space|no room")
+        self.assertEqual({str(path.relative_to(disk)) for path in disk.rglob("*")},
+                         {"file", "data", "data/lock"})
+        self.assertEqual((disk / "file").read_text(), "earlier")
 
     def test_3_a_stopped_cluster_comes_back_whole(self):
         file = self.folder / "stopped.backup"
@@ -183,6 +210,8 @@ class BackupTests(unittest.TestCase):
             self.assertEqual((target / name).read_bytes(), (self.data / name).read_bytes())
         self.assertEqual((target / "node-2/storage/pvc-1/rows").stat().st_mode & 0o777, 0o640)
         self.assertEqual(os.readlink(target / "node-2/storage/pvc-1/link"), "/etc")
+        self.assertEqual(os.listdir(target / "node-2/storage"), ["pvc-1"])
+        self.assertTrue((target / "node-2/storage/pvc-1/.hidden").exists())
         wait_for("backups go on, beside the old cluster's",
                  lambda: set(self.remote.glob("*.age")) > earlier)
         cluster.stop()
@@ -193,6 +222,12 @@ class BackupTests(unittest.TestCase):
                                   "--nodes=0", "--backup-every=0")
         names = cluster.kubectl("get", "configmaps", "-o", "name").out.split()
         self.assertEqual({"configmap/early", "configmap/late"} & set(names), {"configmap/early"})
+
+    def test_3_to_a_time_in_the_log_archive(self):
+        cluster, _ = self.started("later", "--restore", f"{self.data}/snapshots/before",
+                                  "--to-time", self.after, "--nodes=0", "--backup-every=0")
+        names = set(cluster.kubectl("get", "configmaps", "-o", "name").out.split())
+        self.assertLessEqual({"configmap/late", "configmap/archived"}, names)
 
     def test_3_a_bare_snapshot_names_what_it_lacks(self):
         target = self.folder / "bare"

@@ -6,7 +6,7 @@ import os
 import shutil
 import socket
 import subprocess
-import tarfile
+import threading
 import unittest
 from unittest import mock
 
@@ -17,6 +17,7 @@ from test_join import PROCESS, long
 from test_runbooks import blocks
 
 PREVIOUS = os.environ.get("MARTLET_TEST_PREVIOUS")
+EXTRA_SECONDS = 600 if PREVIOUS else 0
 MOTO = os.environ.get("MARTLET_TEST_MOTO")
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
 # Adds a row at each start, and prints how many there are.
@@ -154,16 +155,23 @@ class HostRunbookTests(Runbook):
         self.s1.create("PersistentVolumeClaim", "data", CLAIM)
         self.s1.create("Pod", "db", {"nodeSelector": {"kubernetes.io/hostname": "a1"}, **WRITER})
         wait_for("rows", lambda: self.s1.kubectl("logs", "db").out)
+        kept = self.agent.data / "node/storage/kept/file"
+        kept.parent.mkdir()
+        kept.write_text("older")
         wait_for("the backups of both servers", lambda: {"s1", "s2"} <= set(
             self.s1.run("martlet", "backup", "list").out.split()))
         wait_for("a context for s2", lambda: self.s1.get("node", "a1", "--context=server-s2"))
         self.paste("restore-cluster.md", 0, self.s1)
         self.lan.add("late").join("agent", self.s1, *PROCESS).ready()
+        [rows] = self.agent.data.glob("node/storage/*/rows")
+        shutil.rmtree(rows.parent)
+        kept.write_text("newer")
         new = self.restore(self.s1.address)
         self.paste("restore-cluster.md", 3, new)
-        with tarfile.open(new.data / "restored-volumes/a1.tar") as archive:
-            rows = [archive.extractfile(entry).read() for entry in archive if entry.isfile()]
-        self.assertEqual(rows, [b"row\n"])
+        wait_for("the lost volume", lambda: rows.exists() and rows.read_text() == "row\n")
+        unused = new.data / "restored-volumes/a1_unused"
+        wait_for("the other volume to be set aside", unused.exists)
+        self.assertEqual((kept.read_text(), os.listdir(unused)), ("newer", ["kept"]))
         self.assertEqual(new.get("secret", "kept")["data"], {"a": "Yg=="})
         self.check_agent(new)
         wait_for("all nodes", lambda: new.nodes() == {"s1": True, "a1": True, "late": True})
@@ -238,6 +246,64 @@ class MixedReleaseTests(unittest.TestCase):
             for leader in servers:
                 write_and_read(servers)
                 cluster.store("transfer-leader", str(leader))
+
+    def test_three_servers_and_an_agent_upgrade_under_traffic(self):
+        require_containerd()
+        lan = Lan()
+        self.addCleanup(lan.close)
+        s1, s2, s3, agent = hosts = [lan.add(name) for name in ("s1", "s2", "s3", "a1")]
+        for host in hosts:
+            host.install(PREVIOUS)
+        s1.start("server", "--cluster-init").ready()
+        for host, role in (s2, "server"), (s3, "server"), (agent, "agent"):
+            host.join(role, s1).ready()
+        wait_for("three voters", lambda: len(s1.voters()) == 3)
+        script = "mkdir /tmp/www; hostname >/tmp/www/index.html; exec httpd -f -p 8080 -h /tmp/www"
+        for host in hosts:
+            s1.create("Pod", host.name, {"nodeName": host.name, "containers": [
+                {"name": "main", "image": BUSYBOX, "command": ["sh", "-c", script]}]})
+        s1.kubectl("label", "pods", "--all", "tier=web")
+        address = s1.create("Service", "web", {
+            "selector": {"tier": "web"}, "ports": [{"port": 80, "targetPort": 8080}],
+        })["spec"]["clusterIP"]
+
+        def fetch(host):
+            try:
+                with host.open_socket() as client:
+                    client.connect((address, 80))
+                    client.sendall(b"GET / HTTP/1.0\r\n\r\n")
+                    return client.makefile().read().split()[-1]
+            except (OSError, IndexError) as error:
+                return f"{error!r} on {host.name}"
+
+        def containers():
+            return [(status["containerID"], status["restartCount"], status["ready"])
+                    for pod in s1.get("pods")["items"]
+                    for status in pod["status"]["containerStatuses"]]
+
+        def send():
+            while not done.wait(0.05):
+                answers.update(map(fetch, hosts))
+
+        names, answers, done = {host.name for host in hosts}, set(), threading.Event()
+        for host in hosts:
+            wait_for("all pods", lambda host=host: {fetch(host) for _ in range(30)} == names)
+        before = containers()
+        traffic = threading.Thread(target=send)
+        traffic.start()
+        self.addCleanup(traffic.join)
+        self.addCleanup(done.set)
+        for host in hosts:
+            host.stop()
+            other = s2 if host is s1 else s1
+            wait_for("a write", lambda host=host, other=other: other.kubectl(
+                "annotate", "service", "web", f"upgrading={host.name}", "--overwrite"))
+            host.install(MARTLET)
+            host.start().ready()
+        wait_for("a healthy cluster", lambda: s1.run("martlet", "status"))
+        done.set()
+        traffic.join()
+        self.assertEqual((answers, containers()), (names, before))
 
     def upgrade_hosts(self, order):
         lan = Lan()

@@ -1,12 +1,15 @@
 """A node whose server is away."""
 
+import contextlib
 import json
 import os
 import signal
+import ssl
 import unittest
 
 from cluster import wait_for
 from hosts import Lan
+from images import require_containerd
 from pods import container, mount, pod, resource
 
 SCRIPT = """echo $WORD `cat /secret/word /claim/note; echo; stat -f -c %T /ram` \\
@@ -15,6 +18,13 @@ SCRIPT = """echo $WORD `cat /secret/word /claim/note; echo; stat -f -c %T /ram` 
   >>/claim/starts
 until rm /claim/crash 2>/dev/null; do sleep 0.1; done; exit 1"""
 START = "plum plum kept tmpfs api ok\n"
+
+SERVE = """mkdir /tmp/www; echo $HOSTNAME >/tmp/www/index.html; httpd -p 8080 -h /tmp/www
+echo start >>/out/$HOSTNAME; until rm /out/crash-$HOSTNAME 2>/dev/null; do sleep 0.2; done"""
+# Adds a line with the Services that answer.
+VISIT = """while :; do
+echo $(for name in web private; do timeout 2 wget -qO- http://$name/; done) >>/out/seen; sleep 1
+done"""
 
 
 class NodeAlone(unittest.TestCase):
@@ -59,6 +69,71 @@ class NodeAlone(unittest.TestCase):
         self.assertTrue(list(known.iterdir()))
         server.kubectl("delete", "pod", "p")
         wait_for("the Secret is gone from the node", lambda: not list(known.iterdir()))
+
+    def test_containers_and_their_network_come_back_without_a_server(self):
+        require_containerd()
+        lan = Lan()
+        self.addCleanup(lan.close)
+        server, node = lan.add("server"), lan.add("node")
+        server.start("server", "--cluster-init", "--runtime", "process").ready()
+        node.join("agent", server).ready()
+        out = lan.folder / "out"
+        out.mkdir()
+        services = self.create_application(server, out)
+
+        def until(what, condition):
+            try:
+                wait_for(what, condition, seconds=90, every=0.3)
+            except AssertionError as error:
+                raise AssertionError(f"{error}{node.logs()}") from None
+
+        def lines(name):
+            return (out / name).read_text().splitlines() if (out / name).exists() else []
+
+        def fetch(address):
+            return node.run("curl", "-s", "-m", "2", "--noproxy", "*", "-H", "Host: web.test",
+                            f"http://{address}/").out.strip()
+
+        def check():
+            # Policies always let a pod's own node through.
+            until("the Services", lambda: list(map(fetch, services)) == ["web", "private"])
+            until("the ingress", lambda: fetch("127.0.0.1") == "web")
+            seen = len(lines("seen"))
+            until("a visit by name", lambda: "web" in lines("seen")[seen + 1:])
+            self.assertNotIn("private", " ".join(lines("seen")))
+        check()
+
+        relayed = self.enterContext(node.open_socket(seconds=90))
+        relayed.connect(("10.96.0.1", 443))
+        context = ssl.create_default_context(cafile=node.data / "pki/api-ca.crt")
+        relayed = self.enterContext(context.wrap_socket(relayed, server_hostname="kubernetes"))
+        server.connect(False)
+        (out / "crash-web").touch()
+        until("a second start", lambda: len(lines("web")) == 2)
+        check()
+        # The relay passes the silence of its server on, and does not let this time out.
+        with contextlib.suppress(ConnectionError):
+            self.assertEqual(relayed.recv(1), b"")
+
+        server.stop()
+        server.connect(True)
+        node.reboot()
+        node.start()
+        until("a third start", lambda: len(lines("web")) == 3)
+        check()
+
+    def create_application(self, server, out):
+        """Returns the addresses of the Services `web` and `private`."""
+        server.create("NetworkPolicy", "private", {
+            "podSelector": {"matchLabels": {"app": "private"}}}, "networking.k8s.io/v1")
+        server.kubectl("create", "ingress", "web", "--rule", "web.test/*=web:80")
+        for name, script in ("web", SERVE), ("private", SERVE), ("visitor", VISIT):
+            server.create("Pod", name, {
+                "nodeName": "node", "volumes": [{"name": "out", "hostPath": {"path": str(out)}}],
+                "containers": [container(script, volumeMounts=[mount("out", "/out")])]})
+        return [server.create("Service", name, {
+            "selector": {"app": name}, "ports": [{"port": 80, "targetPort": 8080}],
+        })["spec"]["clusterIP"] for name in ("web", "private")]
 
     def create_pod(self, server, disk):
         size = {"storage": "1Mi"}

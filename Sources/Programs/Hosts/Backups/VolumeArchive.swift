@@ -1,8 +1,8 @@
 import Backup
-import Basics
+package import Basics
 
 /// A node's local volumes as a stream of GNU tar, with owners, modes, links and attributes.
-enum VolumeArchive {
+package enum VolumeArchive {
     private static let shared: [String] = [
         "--file=-", "--numeric-owner", "--xattrs", "--xattrs-include=*", "--no-unquote",
     ]
@@ -24,7 +24,7 @@ enum VolumeArchive {
 
     /// The folder must be empty. Then no member can leave it: tar refuses `..`, strips a leading
     /// slash, and makes the links that point outside only after all files.
-    static func unpack(into folder: String, _ next: () throws -> Bytes?) throws {
+    package static func unpack(into folder: String, _ next: () throws -> Bytes?) throws {
         let tar = try HostProgram(
             "tar",
             ["--extract", "--same-permissions", "--read-full-records", "--directory=\(folder)"]

@@ -6,9 +6,9 @@ import Supervisor
 
 /// The cluster's authorities and certificates under `DATA-DIR/pki`.
 ///
-/// Authorities stay until they are rotated. Everything they sign is issued anew on each start, and now and then
-/// while `martlet up` runs (`CertificateRenewal`): it costs milliseconds, never expires under a
-/// user's feet, and brings back a file that was lost.
+/// Authorities stay until they are rotated. Everything they sign is issued anew on each start, and
+/// now and then while `martlet up` runs (`CertificateRenewal`): it costs milliseconds, never
+/// expires under a user's feet, and brings back a file that was lost.
 package struct ClusterPKI {
     package let directory: DataDirectory
     package let store: CertificateAuthority

@@ -1,0 +1,76 @@
+"""Time from `martlet up --restore` to a serving API, and the memory of `backup save` by the size
+of the volumes."""
+
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import statistics
+import subprocess
+import tempfile
+import time
+
+from cluster import MARTLET, Cluster, run
+
+BATCH = 500
+
+
+def fill(cluster: Cluster, count: int) -> None:
+    """Creates ConfigMaps of 1 kB."""
+    for first in range(0, count, BATCH):
+        items = [{"apiVersion": "v1", "kind": "ConfigMap", "data": {"text": os.urandom(500).hex()},
+                  "metadata": {"name": f"object-{number}", "labels": {"bench": "backup"}}}
+                 for number in range(first, min(count, first + BATCH))]
+        run([MARTLET, "apply", "-f", "-", "--kubeconfig", f"{cluster.directory}/kubeconfig"],
+            input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
+
+
+def save(cluster: Cluster, file: pathlib.Path) -> float:
+    """Returns the peak resident megabytes of the command, or of its tar if that is larger."""
+    with subprocess.Popen([MARTLET, "backup", "save", file, "--with-volumes", "--data-dir",
+                           cluster.directory], stdout=subprocess.DEVNULL) as process:
+        _, status, usage = os.wait4(process.pid, 0)
+        process.returncode = status
+    if status != 0:
+        raise RuntimeError("backup save failed")
+    return usage.ru_maxrss * 1024 / 1e6
+
+
+def restore(file: pathlib.Path, replicas: int, count: int) -> float:
+    with contextlib.closing(Cluster(replicas=replicas, flags=["--restore", str(file)])) as cluster:
+        start = time.monotonic()
+        cluster.up()
+        seconds = time.monotonic() - start
+        found = cluster.kubectl("get", "configmaps", "-l", "bench", "-o", "name").out.split()
+    if len(found) != count:
+        raise RuntimeError(f"{len(found)} of {count} objects were restored")
+    return seconds
+
+
+def main(arguments: list[str]) -> int:
+    parser = argparse.ArgumentParser(prog="tools/bench backup", description=__doc__)
+    parser.add_argument("--objects", type=int, default=10_000)
+    parser.add_argument("--megabytes", type=int, nargs="+", default=[10, 100, 1000])
+    parser.add_argument("--replicas", type=int, default=3)
+    parser.add_argument("--rounds", type=int, default=3)
+    options = parser.parse_args(arguments)
+    with tempfile.TemporaryDirectory(prefix="martlet-bench-") as scratch:
+        objects = pathlib.Path(scratch, "objects.backup")
+        with contextlib.closing(Cluster(replicas=1)) as cluster:
+            cluster.up()
+            fill(cluster, options.objects)
+            save(cluster, objects)
+            volume = pathlib.Path(cluster.directory, "node-1/storage/volume")
+            volume.mkdir(parents=True)
+            for megabytes in options.megabytes:
+                with (volume / "data").open("wb") as data:
+                    for _ in range(megabytes):
+                        data.write(os.urandom(1_000_000))
+                peak = save(cluster, pathlib.Path(scratch, "volumes.backup"))
+                print(f"backup with {megabytes} MB of volumes: peak resident memory {peak:.1f} MB")
+        seconds = [restore(objects, options.replicas, options.objects)
+                   for _ in range(options.rounds)]
+    print(f"restore of {options.objects} objects to {options.replicas} replicas, until ready:"
+          f" median {statistics.median(seconds):.2f} s, slowest {max(seconds):.2f} s")
+    return 0
