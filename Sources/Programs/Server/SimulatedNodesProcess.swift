@@ -11,7 +11,7 @@ package import Supervisor
 /// The one process that stands in for all agents under `--runtime simulated`. Its nodes need not be
 /// those of the data directory, so it uses the store's own credentials.
 package struct SimulatedNodesProcess {
-    package static let name: String = "simulated-nodes"
+    package static let name: String = DataDirectory.simulatedNodesName
 
     private let directory: DataDirectory
 

@@ -75,7 +75,7 @@ struct APIConnection {
             }
             response = try await connection.request(request, body: body, bodyBytesMax: 1 << 30)
         } catch {
-            if "\(error)".hasSuffix("connection refused") {
+            if "\(error)".lowercased().contains("connection refused") {
                 throw CommandError(
                     "no cluster is running at \(server); start it with `martlet start`")
             }

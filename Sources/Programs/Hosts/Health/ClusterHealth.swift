@@ -67,6 +67,9 @@ package struct ClusterHealth {
         var names: [String] = layout.replicas.map(\.name) + layout.nodes
         if let host { names = host.identity.role == .server ? ["server", "agent"] : ["agent"] }
         if !layout.isStoreOnly { names.append(DataDirectory.networkName) }
+        if !layout.isStoreOnly, try RuntimeSettings.read(directory).kind == .simulated {
+            names = layout.replicas.map(\.name) + [DataDirectory.simulatedNodesName]
+        }
         let missing: [String] = names.filter { name in
             let pid: String = (Files.readText(directory.pidPath(name)) ?? "").filter(\.isNumber)
             return pid.isEmpty || !Files.exists("/proc/\(pid)")

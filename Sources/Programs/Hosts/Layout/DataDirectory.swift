@@ -7,6 +7,8 @@ package import Supervisor
 package struct DataDirectory: Sendable, Hashable {
     /// Names the network process, its folder and its certificate.
     package static let networkName: String = "network"
+    /// Names the one process that stands for all nodes of the simulated runtime.
+    package static let simulatedNodesName: String = "simulated-nodes"
 
     /// Absolute path without a slash at the end.
     package let path: String

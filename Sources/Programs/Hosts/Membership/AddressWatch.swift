@@ -57,6 +57,9 @@ package struct AddressWatch {
         }
         host.identity.address = found.address
         host.mtu = found.mtu
+        if let old = host.ipv6Address, HostLink.holding(old) == nil {
+            host.ipv6Address = HostLink.holding(found.address)?.ipv6Addresses.first ?? old
+        }
         var layout: ClusterLayout = try directory.readLayout()
         layout.replicas[0].host = "\(found.address)"
         try directory.write(layout)

@@ -10,7 +10,7 @@ package struct RememberedFlags: Sendable {
     private static let omitted: Set<String> = [
         "data-dir", "restore", "to-time", "without-volumes", "no-backup-volumes", "replicas",
         "nodes", "runtime", "container-runtime-endpoint", "registry-mirror", "service-cidr",
-        "cluster-cidr", "proxy-mode", "secrets-encryption",
+        "cluster-cidr", "proxy-mode", "secrets-encryption", "write-cni-config",
     ]
     /// How the names of the flags end whose value is a path.
     private static let pathEndings: [String] = [
