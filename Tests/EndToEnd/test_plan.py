@@ -96,7 +96,8 @@ class PlanTests(Simulated):
         new["spec"]["strategy"] = {"type": "Recreate", "rollingUpdate": None}
         self.assertEqual(self.plan(objects=[new])["web"]["ready"]["lowest"], 0)
 
-        done = self.martlet("plan", "-f", "-", input=text(workload("web", 3, "99", namespace=space)))
+        huge = workload("web", 3, "99", namespace=space)
+        done = self.martlet("plan", "-f", "-", input=text(huge))
         self.assertEqual(done.code, 1, done)
         self.assertRegex(done.out, r"pending web-\w+-\*: .*Insufficient cpu")
         self.assertIn("assumed: containers that start become ready", done.out)
@@ -308,7 +309,8 @@ class RuntimeTests(unittest.TestCase):
         as_nobody = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "sh", "-c",
                      f'shift; exec {program} "$@"', "sh"]
         cluster.up(prefix=as_nobody)
-        database = workload("db", 2, kind="StatefulSet", initContainers=[{"name": "i", "image": "i"}])
+        database = workload("db", 2, kind="StatefulSet",
+                            initContainers=[{"name": "i", "image": "i"}])
         database["spec"]["volumeClaimTemplates"] = [{"metadata": {"name": "data"}, "spec": {
             "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}]
         cluster.kubectl("apply", "-f", "-", input=text(database))

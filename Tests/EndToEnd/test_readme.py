@@ -21,6 +21,8 @@ NOT_RUN = {
         ("changes the machine; tools/test does it", "tools/clients", " etcd-client "),
     "tools/build --product raft-fuzz":
         ("CI has just built it", "Package.swift", '.executable(name: "raft-fuzz"'),
+    "tools/build --product cluster-fuzz":
+        ("CI has just built it", "Package.swift", '.executable(name: "cluster-fuzz"'),
     "apt-get install -y nghttp2-client":
         ("changes the machine", "tools/benchmarks/bench_etcd.py", "apt-get install nghttp2-client"),
     "tools/build --product store-bench":
@@ -105,6 +107,7 @@ ANSWERS = {
         r"^exported revision \d+, .* to for-etcd\.db$",
 
     "raft-fuzz --seeds 200": r"^10 seeds from 1: ok, \d+ steps",
+    "cluster-fuzz --seeds 200": r"^crash +\d+ .*^10 seeds from 1: ok, \d+ commits",
     "raft-fuzz --seed 7 --trace | less": r"^0 0\.000 ms: seed 7: .*^1 seeds from 7: ok, \d+ steps",
 
     'kill -9 "$(cat .martlet/replica-1.pid)" # it is restarted and catches up': r"\A\Z",
@@ -418,7 +421,7 @@ class ReadmeTests(unittest.TestCase):
             self.assertTrue(os.path.exists(f"{self.folder}/{file}.etcd/member/snap/db"))
 
     def test_6_simulated_faults(self):
-        self.paste("Fuzz Raft", 0)
+        self.paste("Fuzz it", 0)
 
     def test_7_pull_the_plug(self):
         old = self.cluster().pid("replica-1")

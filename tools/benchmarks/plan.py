@@ -10,7 +10,7 @@ from api_client import Client
 from cluster import MARTLET, Cluster, run, wait_for
 
 
-def deployment(number: int, replicas: int, image: str) -> dict:
+def deployment(number: int, replicas: int, image: str) -> dict[str, object]:
     labels = {"app": f"web-{number}"}
     container = {"name": "web", "image": image, "resources": {"requests": {"cpu": "100m"}}}
     return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": labels["app"]},

@@ -24,7 +24,7 @@ public final class TestCluster {
         user: UserInfo(name: "kubernetes-admin", groups: [UserInfo.mastersGroup]),
         fieldManager: "kubectl")
 
-    /// Returns with the nodes `node-1` to `node-N` ready. Another seed gives other names and timing.
+    /// Returns with the nodes `node-1` to `node-N` ready. The seed decides names and timing.
     public init(nodes: Int = 1, seed: UInt64 = 1) async throws {
         sandbox = try Sandbox(seed: seed)
         var controllers = ControllerService.Configuration()

@@ -30,7 +30,7 @@ package final class Rehearsal {
     package static let realSecondsMax: UInt64 = 60
     private static let assumptions: [JSON] = [
         "containers that start become ready and keep running; running pods stay as they are",
-        "operators, autoscalers, CronJobs and scheduler extenders do not run",
+        "operators, autoscalers, CronJobs, CSI drivers and scheduler extenders do not run",
         "admission webhooks see only the manifests, as a dry run",
         "where the scheduler has a free choice, it may choose another node",
     ]

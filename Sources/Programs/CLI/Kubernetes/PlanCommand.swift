@@ -65,8 +65,8 @@ struct PlanCommand: AsyncParsableCommand {
             let name: String = ["kind", "name"].compactMap { item[$0]?.stringValue }.joined(
                 separator: "/")
             lines.append(
-                "\(name.lowercased()) in \(item["namespace"]?.stringValue ?? ""): \(ready[0]) ready now, "
-                    + "\(ready[1]) at the lowest, \(ready[2]) in the end")
+                "\(name.lowercased()) in \(item["namespace"]?.stringValue ?? ""): "
+                    + "\(ready[0]) ready now, \(ready[1]) at the lowest, \(ready[2]) in the end")
             for pod in item["pods"]?.elements ?? [] {
                 var line: String =
                     "  "
