@@ -227,6 +227,7 @@ extension ClusterSimulation {
             note("back up at revision \(sandbox.store.revision)")
             return backup = sandbox.store.backup()
         }
+        // The plugins are children of the servers, and start again with them.
         stopServers(for: length)
         do { try sandbox.store.restore(saved) } catch { return fail("store", "\(error)") }
         note("restored to revision \(sandbox.store.revision)")
@@ -236,7 +237,7 @@ extension ClusterSimulation {
         view = ClusterView(kinds: view.kinds)
         _ = view.apply(.snapshot(listed, revision: sandbox.store.revision))
         memory.restored()
-        reached(.restore, .server)
+        reached(.restore, .server, .controllers, .scheduler)
     }
 
     /// Admission rejects a third of all writes, as a failing webhook would.
