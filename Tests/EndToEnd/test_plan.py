@@ -93,8 +93,8 @@ class PlanTests(Simulated):
         web = self.plan(objects=[new])["web"]
         self.assertEqual(self.effects(web), ["restarted"] * 3)
         self.assertEqual(web["ready"], {"before": 3, "lowest": 3, "after": 3})
-        new["spec"]["strategy"] = {"type": "Recreate", "rollingUpdate": None}
-        self.assertEqual(self.plan(objects=[new])["web"]["ready"]["lowest"], 0)
+        new["spec"]["strategy"] = {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 2}}
+        self.assertEqual(self.plan(objects=[new])["web"]["ready"]["lowest"], 1)
 
         huge = workload("web", 3, "99", namespace=space)
         done = self.martlet("plan", "-f", "-", input=text(huge))
@@ -217,7 +217,7 @@ class ComparisonTests(Simulated):
                 pending = sum(pod["effect"] == "pending" for pod in item["pods"])
                 expected[item["name"]] = [item["ready"]["after"], pending]
             expected = {key: counts for key, counts in expected.items() if any(counts)}
-            with self.subTest(seed=seed, change=spec):
+            with self.subTest(seed=seed, change=dict(spec)):
                 really = self.really(change, expected)
                 self.assertEqual(named, really)
                 seen |= {effect for _, effect in named}

@@ -42,6 +42,7 @@ final class Effects {
             (workload.first[pod.uid], workload.present[pod.uid]) = (pod, pod)
             let ready: Int = workload.ready.now + (pod.serves ? 1 : 0)
             workload.ready = (ready, ready, ready)
+            if pod.node == nil { workload.isTouched = true }
         }
     }
 
@@ -145,8 +146,10 @@ final class Effects {
             // A DaemonSet has no business on a node that is gone.
             let bad: [JSON] =
                 ["pending", "unready", "blocked"] + (item["kind"] == "DaemonSet" ? [] : ["lost"])
-            item["settles"] = .bool(
-                messages.isEmpty && !pods.contains { bad.contains($0["effect"] ?? .null) })
+            let fails: Bool = pods.contains {
+                bad.contains($0["effect"] ?? .null) && $0["already"] == nil
+            }
+            item["settles"] = .bool(messages.isEmpty && !fails)
             let order: [String] = ["namespace", "name", "kind"].compactMap { item[$0]?.stringValue }
             items.append((order.joined(separator: " "), item))
         }
@@ -199,8 +202,10 @@ final class Effects {
             return Self.fate("lost", pod, from: node)
         }
         if before.node == nil {
-            guard let node: String = pod.node else { return Self.fate("pending", pod, pod.trouble) }
-            return Self.fate("scheduled", pod, to: node)
+            if let node: String = pod.node { return Self.fate("scheduled", pod, to: node) }
+            var fate: JSON = Self.fate("pending", pod, pod.trouble)
+            fate["already"] = true
+            return fate
         }
         guard pod.restarts > before.restarts else { return nil }
         return Self.fate("restarted", pod, from: pod.node, to: pod.node)

@@ -71,6 +71,7 @@ struct PlanCommand: AsyncParsableCommand {
                 var line: String =
                     "  "
                     + ["effect", "name"].compactMap { pod[$0]?.stringValue }.joined(separator: " ")
+                if pod["already"] == true { line += ", as now" }
                 let nodes: [String] = ["from", "to"].compactMap { pod[$0]?.stringValue }
                 if let first = nodes.first, let last = nodes.last {
                     line += first == last ? " on \(first)" : " from \(first) to \(last)"
