@@ -202,7 +202,9 @@ class ComparisonTests(Simulated):
             choice = random.Random(seed)
             number = choice.randrange(6)
             name, spec = f"w{number}", specs.setdefault(number, {"replicas": 1, "image": "web:0"})
-            if choice.random() < 0.35:
+            # A waiting pod of lower priority would race with the restarted ones for their room.
+            races = any(expected.get(f"w{lower}", [0, 0])[1] for lower in range(number - 2, -1, -2))
+            if choice.random() < 0.4 and not races:
                 spec["image"] = f"web:{seed}"
             else:
                 spec["replicas"] = choice.randrange(4)
@@ -212,7 +214,8 @@ class ComparisonTests(Simulated):
             status, plan = self.api.ask("POST", "/martlet/v1/plan", change)
             self.assertEqual((status, plan.get("quiet")), (200, True), plan)
             named = {(item["name"], pod["effect"]) for item in plan["items"] for pod in item["pods"]
-                     if pod["effect"] in ("restarted", "preempted", "pending")}
+                     if pod["effect"] == "pending"
+                     or pod["effect"] in ("restarted", "preempted") and "from" in pod}
             for item in plan["items"]:
                 pending = sum(pod["effect"] == "pending" for pod in item["pods"])
                 expected[item["name"]] = [item["ready"]["after"], pending]
@@ -241,12 +244,11 @@ class ComparisonTests(Simulated):
         def apps(pods, uids):
             return {pods[uid]["metadata"]["labels"]["app"] for uid in uids}
 
-        gone = before.keys() - after.keys()
+        gone = {uid for uid in before.keys() - after.keys() if is_ready(before[uid])}
         started = [uid for uid in after.keys() - before.keys() if is_ready(after[uid])]
-        stopped = [uid for uid in gone - preempted if is_ready(before[uid])]
         waiting = [uid for uid in after if not is_ready(after[uid])]
         return {(app, effect) for effect, found in (
-            ("restarted", apps(before, stopped) & apps(after, started)),
+            ("restarted", apps(before, gone - preempted) & apps(after, started)),
             ("preempted", apps(before, gone & preempted)),
             ("pending", apps(after, waiting))) for app in found}
 

@@ -162,7 +162,9 @@ final class Effects {
             workload.present.values.filter { workload.first[$0.uid] == nil && !$0.hasEnded })
         var replacements: [Object] = new.filter(\.serves)
         var fates: [JSON] = []
-        for before in sorted(workload.first.values) where !before.hasEnded {
+        // A replacement counts for a pod that had a node, before one that was Pending.
+        let first: [Object] = sorted(workload.first.values.filter { !$0.hasEnded })
+        for before in first.filter({ $0.node != nil }) + first.filter({ $0.node == nil }) {
             let now: Object? = workload.present[before.uid]
             let last: Object = now ?? workload.gone[before.uid] ?? before
             let isLeaving: Bool = now?.isBeingDeleted != false || last.hasEnded
