@@ -14,7 +14,7 @@ import Store
 /// One seed: a cluster, users who change it, faults, and the checks. See docs/SIMULATOR.md.
 public final class ClusterSimulation {
     public struct Options: Sendable {
-        public static let usualSteps: Int = 30
+        public static let usualSteps: Int = 60
 
         public var seed: UInt64
         /// Faults and user actions.

@@ -63,9 +63,9 @@ struct Scenario {
         let faults: [Fault] = Fault.allCases.filter { _ in random.chance(2, in: 5) }
         let actions: [Action] = Action.allCases.filter { $0 == .apply || random.chance(1, in: 2) }
         let opening: [Action] =
-            [.quota, .policy, .budget].filter(actions.contains) + [.apply, .apply, .apply]
+            [.quota, .policy, .budget].filter(actions.contains) + Array(repeating: .apply, count: 6)
         steps = (0..<count).map { number in
-            var deed: Deed = .action(random.pick(actions))
+            var deed: Deed = .action(random.pick(actions + [.apply]))
             if number < opening.count {
                 deed = .action(opening[number])
             } else if !faults.isEmpty, random.chance(1, in: 2) {
