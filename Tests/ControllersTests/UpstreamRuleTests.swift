@@ -95,6 +95,36 @@ struct UpstreamRuleTests {
         #expect(cluster.activePods.isEmpty)
     }
 
+    @Test mutating func aDeadlineFailsNoIndex() {
+        let spec: JSON = [
+            "completionMode": "Indexed", "completions": 1, "backoffLimitPerIndex": 0,
+            "activeDeadlineSeconds": 5,
+        ]
+        cluster.create(.job, Samples.job(spec))
+        cluster.converge()
+        cluster.wait(seconds: 6)
+        cluster.converge()
+        let status = cluster.get(.job, "work")?.status
+        #expect(status?["failed"] == 1 && status?["failedIndexes"]?.stringValue ?? "" == "")
+    }
+
+    @Test func anEvictionThatIsCalledOffSaysSo() {
+        var cluster = TestCluster([TaintEvictionController()])
+        let taints: JSON = [["key": "k", "effect": "NoExecute"]]
+        cluster.create(.node, ["metadata": ["name": "n"], "spec": ["taints": taints]], in: "")
+        var pod = Samples.pod("p")
+        pod.set("n", at: "spec", "nodeName")
+        let toleration: JSON = [
+            "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 9,
+        ]
+        pod.set([toleration], at: "spec", "tolerations")
+        cluster.create(.pod, pod)
+        cluster.settle()
+        cluster.setSpec(.node, "n", "taints", nil)
+        cluster.wait(seconds: 20)
+        #expect(cluster.events == ["TaintManagerEviction The eviction was cancelled"])
+    }
+
     @Test mutating func aCronJobReportsMissedStartsAndLostJobs() throws {
         let spec: JSON = [
             "schedule": "* * * * *", "jobTemplate": ["spec": Samples.job([:])["spec"] ?? [:]],

@@ -1,6 +1,5 @@
 """Autoscalers and the garbage collector on aggregated APIs, and `kubectl top` beside one."""
 
-import json
 import pathlib
 import unittest
 
@@ -126,7 +125,7 @@ class AggregatedControllers(unittest.TestCase):
         wait_for("the dependent to go", lambda: self.widget("Background") is None)
         for how in "Background", "Foreground", "Orphan":
             wait_for(f"one owner after {how}",
-                     lambda: self.widget(how + "-shared")["ownerReferences"] == [keeper])
+                     lambda how=how: self.widget(how + "-shared")["ownerReferences"] == [keeper])
 
     def test_an_aggregated_owner_takes_its_dependents_along_unless_it_orphans_them(self):
         self.server.unlisted.add("new")
@@ -164,7 +163,7 @@ class AggregatedControllers(unittest.TestCase):
             path = f"{SERVICES}/{made['metadata']['name']}"
             self.addCleanup(self.api.ask, "DELETE", path)
             wait_for("its status",
-                     lambda: "MissingEndpoints" in json.dumps(self.api.ask("GET", path)))
+                     lambda path=path: "MissingEndpoints" in str(self.api.ask("GET", path)))
         wait_for("the node's usage", lambda: "node-1" in self.kubectl("top", "nodes").out)
         self.config_map("owner")
         self.delete_map("owner", "Foreground")

@@ -17,10 +17,12 @@ struct DaemonRollout {
         let surge: Int64 =
             isRolling ? Share.scaled(rolling.maxSurge ?? 0, of: total, roundingUp: true) : 0
         deleteSurplus(surges: surge > 0, &work)
-        var targets: [String] = roster.nodes { slot in
+        let empty: [String] = roster.nodes { slot in
             guard slot.placement == .wanted else { return false }
             return surge > 0 ? slot.active.isEmpty && !slot.hasEnded : slot.podCount == 0
         }
+        // While new pods are refused, no old one is given up for them.
+        guard create(on: empty, &work) else { return }
         if surge > 0 {
             retireStranded(&work)
             // An old pod that is still terminating holds up nothing.
@@ -31,9 +33,10 @@ struct DaemonRollout {
                 }
                 return !new.isAvailable
             }
-            targets += outdated(spare: surge - busy) {
+            let next: [String] = outdated(spare: surge - busy) {
                 $0.placement == .wanted && !$0.hasEnded && !$0.revisions.contains(hash)
             }
+            _ = create(on: next, after: empty.count, &work)
         } else if isRolling {
             let limit = Share.scaled(rolling.maxUnavailable ?? 1, of: total, roundingUp: true)
             let spare: Int64 = max(1, limit) - countWanted { !$0.isServed }
@@ -46,13 +49,20 @@ struct DaemonRollout {
                 }
             }
         }
-        var existing: Int = 0
+    }
+
+    /// Returns false if a pod was refused or the plan is full. `planned` pods are already in it.
+    private func create(on targets: [String], after planned: Int = 0, _ work: inout WorkloadPlan)
+        -> Bool
+    {
+        var existing: Int = planned
         for (slot, nodes) in roster.groups where slot.placement != nil {
             existing += slot.podCount * nodes.count
         }
         for node in targets.prefix(work.allowedPods(existing: existing, wanted: targets.count)) {
-            if work.create(.pod, roster.template.pod(on: node)) == nil { break }
+            if work.create(.pod, roster.template.pod(on: node)) == nil { return false }
         }
+        return true
     }
 
     /// An old pod behind a `NoSchedule` taint cannot be surged. It goes when the set can spare it.

@@ -80,7 +80,9 @@ struct JobLedger {
         lost = found.map(\.pod).filter(\.podIsTerminating)
         fatal = found.first { $0.action == "FailJob" }
         if let limit: Int64 = spec.backoffLimitPerIndex {
-            judgeIndexes(found, pods: candidates, limit: limit)
+            // A pod that is stopped because of the verdict does not fail its index.
+            let judged: [PodFailure] = found.filter { !isDecided || !$0.pod.isBeingDeleted }
+            judgeIndexes(judged, pods: candidates, limit: limit)
             if isDecided { retries = [:] }
         }
         let held: Set<String> = Set(retries.values.map(\.pod.uid))

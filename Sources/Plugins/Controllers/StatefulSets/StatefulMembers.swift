@@ -102,7 +102,11 @@ struct StatefulMembers {
                 let name: String = claimName(template, ordinal)
                 guard let claim = work.view.object(.persistentVolumeClaim, set.namespace, name)
                 else { continue }
-                if assign(claim, to: owner, from: [set.uid, pod.uid], &work) { isSettled = false }
+                guard assign(claim, to: owner, from: [set.uid, pod.uid], &work) else { continue }
+                isSettled = false
+                if ordinals.contains(ordinal), pod.podPhase == "Running" {
+                    work.record(.normal, "SuccessfulUpdate", "Updated the owner of claim \(name)")
+                }
             }
         }
         if isSettled, !deletesClaimsWithSet {
