@@ -16,20 +16,21 @@ SWITCH = "192.0.2.254"
 
 
 class Machine(Place):
-    """Has its own network, host name, mounts and /var/lib/martlet."""
+    """Has its own network, host name, mounts, /var/log and /var/lib."""
 
     def __init__(self, lan, name, address):
         self.lan, self.name, self.process, self.arguments = lan, name, None, ()
         self.home = lan.folder / name
         self.data = self.home / "lib" / "martlet"
         self.data.parent.mkdir(parents=True)
+        (self.home / "log").mkdir()
         self.mac = f"02:00:00:00:01:{len(lan.machines):02x}"
         self.boot(address)
 
     def boot(self, address):
         lan, name = self.lan, self.name
         script = ('hostname "$0" && mount --bind "$1" /var/lib && mount -t tmpfs tmpfs /run'
-                  " && echo ok && exec sleep infinity")
+                  ' && mount --bind "$1/../log" /var/log && echo ok && exec sleep infinity')
         self.holder = subprocess.Popen(
             ["unshare", "--net", "--uts", "--mount", "sh", "-c", script, name, self.data.parent],
             stdout=subprocess.PIPE)

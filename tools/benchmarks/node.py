@@ -18,49 +18,19 @@ import time
 
 from cluster import Cluster, wait_for
 from images import BUSYBOX
+from kubelets import SETTINGS, private_cgroups, sysctl_mounts
 
 from bench_store import cpu_seconds
 from service_load import Client
 
 PODS = "/api/v1/namespaces/default/pods"
-CGROUPS = pathlib.Path("/sys/fs/cgroup")
 COMMAND = ["sleep", "86399"]
-# The kubelet would set these for the whole host, so it gets files that have the values already.
-SYSCTLS = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10,
-           "kernel/panic_on_oops": 1, "kernel/keys/root_maxkeys": 1_000_000,
-           "kernel/keys/root_maxbytes": 25_000_000}
 
 
 def run_confined(arguments: list[str]) -> int:
-    """Runs the benchmark in a cgroup namespace, because the kubelet takes over /kubepods."""
-    name = f"martlet-bench-{os.urandom(4).hex()}"
-    mounts: dict[pathlib.Path, str] = {}
-    if (CGROUPS / "cgroup.controllers").exists():
-        mounts[CGROUPS / name] = (f"umount -l {CGROUPS}; mount -t cgroup2 none {CGROUPS};"
-                                  f" mkdir {CGROUPS}/own; echo 0 >{CGROUPS}/own/cgroup.procs")
-    else:
-        for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines():
-            _, controllers, path = line.split(":")
-            root = CGROUPS / (controllers.removeprefix("name=") or "unified")
-            kind = f"cgroup -o {controllers}" if controllers else "cgroup2"
-            if root.exists():
-                mounts[root / path[1:] / name] = f"umount -l {root}; mount -t {kind} none {root}"
-    try:
-        for folder in mounts:
-            folder.mkdir()
-            for file in ("cpuset.cpus", "cpuset.mems"):
-                if (folder.parent / file).exists() and (folder / file).exists():
-                    (folder / file).write_text((folder.parent / file).read_text())
-        enter = "".join(f"echo 0 >'{folder}/cgroup.procs'; " for folder in mounts)
-        return subprocess.call(
-            ["sh", "-ec", enter + 'exec unshare --cgroup --mount "$@"', "-",
-             "sh", "-ec", "; ".join(mounts.values()) + '; exec "$@"', "-",
-             pathlib.Path(__file__).parents[1] / "isolated",
-             sys.executable, sys.argv[0], "node", "--confined", *arguments])
-    finally:
-        for folder in mounts:
-            for directory, _, _ in os.walk(folder, topdown=False):
-                os.rmdir(directory)
+    with private_cgroups() as prefix:
+        return subprocess.call([*prefix, pathlib.Path(__file__).parents[1] / "isolated",
+                                sys.executable, sys.argv[0], "node", "--confined", *arguments])
 
 
 def sleepers() -> list[int]:
@@ -112,17 +82,13 @@ def start_kubelet(program: pathlib.Path, folder: pathlib.Path, socket: str,
     (folder / "manifests").mkdir(parents=True)
     for number in range(pods):
         (folder / f"manifests/{number}.json").write_text(json.dumps(pod(number)))
-    for name, value in SYSCTLS.items():
-        file = folder / name.replace("/", ".")
-        file.write_text(f"{value}\n")
-        subprocess.run(["mount", "--bind", file, "/proc/sys/" + name], check=True)
+    for command in sysctl_mounts(folder):
+        subprocess.run(command, check=True)
     (folder / "config").write_text(json.dumps({
-        "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
+        **SETTINGS, "enableServer": False, "volumePluginDir": str(folder / "plugins"),
         "staticPodPath": str(folder / "manifests"), "containerRuntimeEndpoint": "unix://" + socket,
-        "authentication": {"webhook": {"enabled": False}}, "authorization": {"mode": "AlwaysAllow"},
-        "enableServer": False, "protectKernelDefaults": True, "failSwapOn": False,
-        "failCgroupV1": False, "oomScoreAdj": 0, "imageGCHighThresholdPercent": 100,
-        "evictionHard": {"memory.available": "100Mi"}, "volumePluginDir": str(folder / "plugins")}))
+        "authentication": {"webhook": {"enabled": False}},
+        "authorization": {"mode": "AlwaysAllow"}}))
     return subprocess.Popen(
         [program, f"--config={folder}/config", f"--root-dir={folder}", f"--containerd={socket}",
          "--hostname-override=localhost"], stderr=(folder / "log").open("w"))

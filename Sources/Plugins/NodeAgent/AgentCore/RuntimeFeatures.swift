@@ -22,7 +22,7 @@ public struct RuntimeFeatures: Sendable, Hashable {
     public let handlers: [Handler]
     /// Whether `supplementalGroupsPolicy: Strict` is enforced.
     public let hasStrictGroups: Bool
-    /// Whether image volumes go through CRI. Otherwise the agent mounts them with containerd's `ctr`.
+    /// Whether image volumes go through CRI. Otherwise the agent mounts them with `ctr`.
     public var mountsImages: Bool = false
 
     public init(handlers: [Handler] = [], hasStrictGroups: Bool = false) {
