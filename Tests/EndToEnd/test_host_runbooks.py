@@ -332,6 +332,7 @@ class MixedReleaseTests(unittest.TestCase):
         status = server.get("pod", "first")["status"]
         self.assertEqual((status["phase"], status["containerStatuses"][0]["restartCount"]),
                          ("Running", 0))
+        self.assertEqual(len(list(agent.home.glob("log/containers/first_default_main-*.log"))), 1)
 
     def test_an_old_agent_works_with_a_new_server(self):
         self.upgrade_hosts(["server", "agent"])

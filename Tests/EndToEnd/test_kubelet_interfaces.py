@@ -25,9 +25,8 @@ def port_of(node):
     return node["status"]["daemonEndpoints"]["kubeletEndpoint"]["Port"]
 
 
-def undo_publishing(directory):
-    """Leaves a running pod's directory as release 0.2 had it. The logs must be on one mount."""
-    folder = (directory / "logs").resolve()
+def undo_publishing(directory, folder):
+    """Leaves a running pod's directory as release 0.2 had it."""
     for link in (folder.parents[1] / "containers").iterdir():
         if folder.name in os.readlink(link):
             link.unlink()
@@ -167,7 +166,7 @@ class NodeOfUp(PodTools, unittest.TestCase):
         self.addCleanup(self.cluster.kubectl, "delete", "pod", "old")
         self.ready("old")
         uid = self.cluster.get_json("pod", "old")["metadata"]["uid"]
-        undo_publishing(self.node / "pods" / uid)
+        undo_publishing(self.node / "pods" / uid, self.node / f"log/pods/default_old_{uid}")
         agent = self.cluster.pid("node-1")
         os.kill(agent, signal.SIGKILL)
         wait_for("the agent ends", lambda: is_gone(agent))
@@ -218,6 +217,15 @@ class JoinedHosts(unittest.TestCase):
         wait_for("a line", lambda: link.exists() and link.read_text())
         self.assertEqual(link.read_text().split(" ", 1)[1], "stdout F hello\n")
         self.assertTrue((agent.home / "lib/kubelet/plugins_registry").is_dir())
+        # The host's /var/log is another mount, to which an earlier release's logs cannot move.
+        agent.stop()
+        [directory], [folder] = agent.data.glob("*/pods/*"), logs.glob("pods/*")
+        undo_publishing(directory, folder)
+        agent.start().ready()
+        wait_for("the link", link.is_symlink)
+        self.assertEqual(agent.run("cat", "/var/log/containers/" + link.name).out[-6:], "hello\n")
+        self.assertEqual(server.kubectl("logs", "talker").out, "hello\n")
+        self.assertEqual(scrape(token), 200)
         # A caller that the node knows is still served while no server answers.
         server.stop()
         self.assertEqual([scrape(token), scrape("new")], [200, 503])
