@@ -99,7 +99,8 @@ cni = {{bin_dir = {json.dumps(plugins)}, conf_dir = "{home}/cni"}}
         try:
             wait_for("containerd", lambda: os.path.exists(socket))
             for name, image in (BUSYBOX, Image()), (PAUSE, Image(Cmd=["sleep", "86400"])):
-                run(["ctr", "-a", socket, "-n", "k8s.io", "images", "import", "--snapshotter=native",
+                run(["ctr", "-a", socket, "-n", "k8s.io", "images", "import",
+                     "--snapshotter=native",
                      image.save(home / "image.tar", name)])
             (home / "imported").touch()
             yield socket

@@ -55,7 +55,8 @@ class NodeOfUp(PodTools, unittest.TestCase):
         connection = http.client.HTTPSConnection(
             *self.endpoint(), context=tls_context(self.cluster, admin), timeout=60)
         self.addCleanup(connection.close)
-        connection.request(method, path, headers={"Authorization": f"Bearer {token}"} if token else {})
+        connection.request(method, path,
+                           headers={"Authorization": f"Bearer {token}"} if token else {})
         response = connection.getresponse()
         return response.status, response.read().decode()
 
@@ -76,7 +77,7 @@ class NodeOfUp(PodTools, unittest.TestCase):
             self.assertEqual(self.get("/healthz", caller), (401, "Unauthorized\n"))
         status, text = self.get("/stats/summary", token)
         self.assertEqual((status, json.loads(text)["node"]["nodeName"]), (200, "node-1"))
-        for path in "/metrics", "/pods", "/configz", "/containerLogs/default/a/b", "//pods/../stats":
+        for path in "/metrics", "/pods", "/configz", "/containerLogs/a/b/c", "//pods/../stats":
             self.assertEqual(self.get(path, token)[0], 403, path)
         self.assertEqual(self.get("/healthz", self.account("proxy", "proxy")), (200, "ok"))
         self.assertEqual(json.loads(self.get("/pods", admin=True)[1])["kind"], "PodList")
@@ -88,11 +89,13 @@ class NodeOfUp(PodTools, unittest.TestCase):
         self.addCleanup(self.cluster.kubectl, "delete", "pod", "watched")
         self.ready("watched")
         folder, port = pathlib.Path(self.cluster.scratch), free_ports(1)
-        job = {"scheme": "https", "authorization": {"credentials": self.account("scraper", "metrics")},
+        job = {"scheme": "https",
+               "authorization": {"credentials": self.account("scraper", "metrics")},
                "tls_config": {"ca_file": self.cluster.directory + "/pki/api-ca.crt"},
                # Debian builds it without Kubernetes discovery, which reads the same two fields.
                "static_configs": [{"targets": ["{}:{}".format(*self.endpoint())]}]}
-        paths = ["/metrics", "/metrics/cadvisor", "/metrics/probes", "/metrics/resource", "/metrics/slis"]
+        paths = ["/metrics", "/metrics/cadvisor", "/metrics/probes", "/metrics/resource",
+                 "/metrics/slis"]
         (folder / "prometheus.yml").write_text(json.dumps({
             "global": {"scrape_interval": "3s"},
             "scrape_configs": [{**job, "job_name": path, "metrics_path": path} for path in paths]}))
@@ -170,7 +173,8 @@ class NodeOfUp(PodTools, unittest.TestCase):
         agent = self.cluster.pid("node-1")
         os.kill(agent, signal.SIGKILL)
         wait_for("the agent ends", lambda: is_gone(agent))
-        link = wait_for("the link", lambda: next(self.node.glob("log/containers/old_default_main-*")))
+        link = wait_for("the link",
+                        lambda: next(self.node.glob("log/containers/old_default_main-*")))
         self.assertEqual(link.resolve(), self.node / f"log/pods/default_old_{uid}/main/0.log")
         size = link.stat().st_size
         wait_for("the log grows", lambda: link.stat().st_size > size)

@@ -66,7 +66,8 @@ class KubeletJoins(unittest.TestCase):
             resource("Secret", "unused", stringData={"word": "other\n"}))
         cls.old = cls.server.get("secret", "used")["metadata"]["resourceVersion"]
         cls.kubectl("patch", "secret", "used", "-p", '{"stringData": {"word": "plum\\n"}}')
-        main = container("echo started; httpd -p 80 -h /s; " + IDLE, volumeMounts=[mount("s", "/s")])
+        main = container("echo started; httpd -p 80 -h /s; " + IDLE,
+                         volumeMounts=[mount("s", "/s")])
         cls.create(pod("web", main, nodeName=None, nodeSelector={"kubernetes.io/hostname": "guest"},
                        volumes=[{"name": "s", "secret": {"secretName": "used"}}]))
         cls.until("the pod is Ready", lambda: is_ready(cls.server.get("pod", "web")))
@@ -90,7 +91,8 @@ class KubeletJoins(unittest.TestCase):
 
     def whoami(self, token):
         done = self.kubectl(
-            "--kubeconfig=bootstrap.conf", "--token", token, "auth", "whoami", "-ojson", check=False)
+            "--kubeconfig=bootstrap.conf", "--token", token, "auth", "whoami", "-ojson",
+            check=False)
         return json.loads(done.out)["status"]["userInfo"] if done.code == 0 else None
 
     def token(self, name, **fields):
@@ -114,7 +116,8 @@ class KubeletJoins(unittest.TestCase):
 
     def test_port_forward_proxies_and_usage(self):
         forward = self.enterContext(subprocess.Popen(
-            [*self.server.enter, KUBECTL, "port-forward", "web", "18080:80"], stdout=subprocess.PIPE))
+            [*self.server.enter, KUBECTL, "port-forward", "web", "18080:80"],
+            stdout=subprocess.PIPE))
         self.addCleanup(forward.kill)
         self.assertIn(b"Forwarding", forward.stdout.readline())
         self.assertEqual(self.server.run(
@@ -126,10 +129,12 @@ class KubeletJoins(unittest.TestCase):
 
     def test_a_pod_is_deleted_and_the_kubelet_was_refused_nothing(self):
         self.create(pod("brief", container("true"), nodeName="guest"))
-        self.until("the end", lambda: self.server.get("pod", "brief")["status"]["phase"] == "Succeeded")
+        self.until("the end",
+                   lambda: self.server.get("pod", "brief")["status"]["phase"] == "Succeeded")
         self.kubectl("delete", "pod", "brief", timeout=120)
         self.assertTrue(self.server.get("node", "guest")["spec"]["podCIDR"])
-        refused = [line for line in self.log().splitlines() if '"system:node:guest\\" cannot' in line]
+        refused = [
+            line for line in self.log().splitlines() if '"system:node:guest\\" cannot' in line]
         self.assertEqual([line for line in refused if "brief" not in line], [])
 
     def test_a_node_reads_only_what_its_pods_need(self):
@@ -144,7 +149,8 @@ class KubeletJoins(unittest.TestCase):
             done = self.kubectl("auth", "can-i", *request.split(), *AS_NODE, check=False)
             self.assertEqual(done.out.strip(), "yes" if is_allowed else "no", request)
         self.assertEqual(self.kubectl(
-            "get", "pods", "--field-selector=spec.nodeName=guest", "-oname", *AS_NODE).out, "pod/web\n")
+            "get", "pods", "--field-selector=spec.nodeName=guest", "-oname", *AS_NODE).out,
+            "pod/web\n")
         past = ("/api/v1/namespaces/default/secrets?fieldSelector=metadata.name=used"
                 f"&resourceVersionMatch=Exact&resourceVersion={self.old}")
         self.assertIn("b2xkCg==", self.kubectl("get", "--raw", past).out)
@@ -158,7 +164,8 @@ class KubeletJoins(unittest.TestCase):
         self.assertEqual(self.whoami(token), {
             "username": "system:bootstrap:plain1",
             "groups": ["system:bootstrappers", "system:authenticated"]})
-        for bad in (token[:-1] + "0", self.token("unused", **{"usage-bootstrap-authentication": ""}),
+        for bad in (token[:-1] + "0",
+                    self.token("unused", **{"usage-bootstrap-authentication": ""}),
                     self.token("master", **{"auth-extra-groups": "system:masters"}),
                     self.token("lapsed", expiration="2020-01-01T00:00:00Z")):
             self.assertIsNone(self.whoami(bad), bad)
@@ -172,7 +179,8 @@ class KubeletJoins(unittest.TestCase):
         def info():
             return json.loads(self.guest.run(
                 "curl", "-sk", "--noproxy", "*",
-                self.server.url + "/api/v1/namespaces/kube-public/configmaps/cluster-info").out)["data"]
+                self.server.url + "/api/v1/namespaces/kube-public/configmaps/cluster-info").out)[
+                    "data"]
 
         self.token("signer", **{"usage-bootstrap-signing": "true"})
         signature = self.until("a signature", lambda: info()["jws-kubeconfig-signer"])
@@ -197,5 +205,6 @@ class KubeletJoins(unittest.TestCase):
                     "spec": {"request": base64.b64encode(request.encode()).decode(),
                              "signerName": "kubernetes.io/kube-apiserver-client-kubelet",
                              "usages": ["digital signature", "client auth"]}}))
-        self.until("a certificate", lambda: self.server.get("csr", "newcomer")["status"]["certificate"])
+        self.until("a certificate",
+                   lambda: self.server.get("csr", "newcomer")["status"]["certificate"])
         self.assertEqual(self.server.get("csr", "server")["status"], {})

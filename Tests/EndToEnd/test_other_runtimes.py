@@ -1,4 +1,4 @@
-"""`--runtime cri`: the habits of Docker and CRI-O on a fake runtime, and the CNI file on a real one."""
+"""`--runtime cri`: Docker and CRI-O on a fake runtime, and the CNI file on a real one."""
 
 import json
 import os
@@ -70,7 +70,8 @@ class Docker(FakeRuntime, unittest.TestCase):
 
     def test_logs_are_json_lines_that_docker_rotates(self):
         def line(text, stream="stdout"):
-            return json.dumps({"log": text, "stream": stream, "time": "2030-01-02T03:04:05.6Z"}) + "\n"
+            return json.dumps(
+                {"log": text, "stream": stream, "time": "2030-01-02T03:04:05.6Z"}) + "\n"
 
         real = self.folder / f"logs/{self.run_pod('talker')}-json.log"
         older = pathlib.Path(f"{real}.1")
@@ -113,7 +114,8 @@ class Docker(FakeRuntime, unittest.TestCase):
         self.addCleanup((self.folder / "down").unlink, missing_ok=True)
         checks = len(self.calls("Status"))
         wait_for("two health checks", lambda: len(self.calls("Status")) >= checks + 2)
-        self.assertEqual(self.cluster.kubectl("get", "--raw", "/api/v1/nodes/node-1/proxy/healthz").out, "ok")
+        self.assertEqual(
+            self.cluster.kubectl("get", "--raw", "/api/v1/nodes/node-1/proxy/healthz").out, "ok")
         (self.folder / "down").unlink()
         probes = len(self.calls("ExecSync"))
         wait_for("more probes", lambda: len(self.calls("ExecSync")) >= probes + 2)
@@ -125,11 +127,13 @@ class Docker(FakeRuntime, unittest.TestCase):
             ["unshare", "--net", "sh", "-c", "echo; exec sleep 600"], stdout=subprocess.PIPE))
         self.addCleanup(holder.kill)
         holder.stdout.readline()
-        HOST.run("ip", "-batch", "-", input=f"link add cni0 up type veth peer eth0 netns {holder.pid}\n"
+        HOST.run("ip", "-batch", "-",
+                 input=f"link add cni0 up type veth peer eth0 netns {holder.pid}\n"
                  "address add 10.244.1.1/24 dev cni0\n")
         self.addCleanup(HOST.run, "ip", "link", "delete", "cni0")
         inside = Place(holder.pid)
-        inside.run("ip", "-batch", "-", input="link set eth0 up\naddress add 10.244.1.99/24 dev eth0\n"
+        inside.run("ip", "-batch", "-",
+                   input="link set eth0 up\naddress add 10.244.1.99/24 dev eth0\n"
                    "route add default via 10.244.1.1\n")
         for address in ("10.244.0.1", 53), ("10.96.0.1", 443):
             with inside.open_socket(socket.SOCK_STREAM, 30) as client:
@@ -137,7 +141,8 @@ class Docker(FakeRuntime, unittest.TestCase):
         # The runtime's bridge outlives the cluster, and is no reason to choose another range.
         self.cluster.stop()
         self.cluster.up()
-        self.assertEqual(self.cluster.get_json("node", "node-1")["spec"]["podCIDR"], "10.244.1.0/24")
+        self.assertEqual(self.cluster.get_json("node", "node-1")["spec"]["podCIDR"],
+                         "10.244.1.0/24")
 
     def test_check_knows_docker(self):
         def check(*flags):
@@ -194,7 +199,8 @@ class CRIO(FakeRuntime, unittest.TestCase):
         for flags, message in [([], "needs --runtime cri"),
                                (["--runtime=cri", self.endpoint, "--nodes=2"], "needs --nodes 1")]:
             data = self.enterContext(tempfile.TemporaryDirectory())
-            self.assertIn(message, run([MARTLET, "up", "--data-dir", data, flag, *flags], check=False).err)
+            self.assertIn(message,
+                          run([MARTLET, "up", "--data-dir", data, flag, *flags], check=False).err)
 
 
 class WrittenNetwork(unittest.TestCase):
@@ -210,5 +216,6 @@ class WrittenNetwork(unittest.TestCase):
         script = "nc -w 20 kubernetes.default.svc.cluster.local 443 -e true && echo reached"
         host.create("Pod", "client", {"restartPolicy": "Never", "containers": [
             container(script, image=BUSYBOX)]})
-        wait_for("the end", lambda: host.get("pod", "client")["status"]["phase"] in ("Succeeded", "Failed"))
+        wait_for("the end",
+                 lambda: host.get("pod", "client")["status"]["phase"] in ("Succeeded", "Failed"))
         self.assertEqual(host.kubectl("logs", "client").out, "reached\n")

@@ -16,7 +16,8 @@ class Patches(unittest.TestCase):
             patch = json.dumps({"apiVersion": "extensions/v1beta1", "kind": "Deployment",
                                 "spec": {"replicas": replicas}})
             self.assertNotEqual(cluster.kubectl(
-                "patch", "deployment", "d", "--type=merge", "-p", patch, *flags, check=False).code, 0)
+                "patch", "deployment", "d", "--type=merge", "-p", patch, *flags, check=False).code,
+                0)
             cluster.kubectl("patch", "deployment", "d", "-p", patch, *flags)
             self.assertEqual(cluster.get_json("deployment", "d")["spec"]["replicas"], replicas)
 
