@@ -19,6 +19,7 @@ from kubelets import SETTINGS, containerd, sysctl_mounts
 from pods import IDLE, container, mount, pod, resource
 
 KUBELET = os.environ.get("MARTLET_TEST_KUBE_FOLDER", "") + "/kubelet"
+HISTORY = "/martlet/v1/history"
 AS_NODE = ["--as=system:node:guest", "--as-group=system:nodes"]
 
 
@@ -155,9 +156,29 @@ class KubeletJoins(unittest.TestCase):
                 f"&resourceVersionMatch=Exact&resourceVersion={self.old}")
         self.assertIn("b2xkCg==", self.kubectl("get", "--raw", past).out)
         self.assertIn("too old", self.kubectl("get", "--raw", past, *AS_NODE, check=False).err)
+        self.assertIn("a node may not", self.kubectl(
+            "get", "--raw", HISTORY, *AS_NODE, check=False).err)
         self.assertIn("own Node", self.kubectl(
             "patch", "node", "server", "-p", '{"metadata": {"labels": {"a": "b"}}}', *AS_NODE,
             check=False).err)
+
+    def test_a_node_reads_the_volumes_of_its_pods_and_their_secrets(self):
+        common = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+        source = {"driver": "disks.test", "volumeHandle": "1",
+                  "nodeStageSecretRef": {"namespace": "kube-system", "name": "login"}}
+        self.create(
+            resource("PersistentVolume", "disk",
+                     spec={**common, "capacity": {"storage": "1Mi"}, "csi": source}),
+            resource("PersistentVolumeClaim", "data", spec={
+                **common, "volumeName": "disk", "resources": {"requests": {"storage": "1Mi"}}}),
+            pod("user", container("true"), nodeName="server",
+                volumes=[{"name": "d", "persistentVolumeClaim": {"claimName": "data"}}]))
+        self.until("bound", lambda: self.server.get("pvc", "data")["status"]["phase"] == "Bound")
+        for request in ("get pvc/data", "patch pvc/data --subresource status", "get pv/disk",
+                        "get secrets/login -n kube-system"):
+            answers = [self.kubectl("auth", "can-i", *request.split(), "--as=system:node:" + node,
+                                    AS_NODE[1], check=False).out for node in ("server", "guest")]
+            self.assertEqual(answers, ["yes\n", "no\n"], request)
 
     def test_tokens_sign_in_only_while_they_are_valid(self):
         token = self.token("plain1")
