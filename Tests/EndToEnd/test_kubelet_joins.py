@@ -158,9 +158,9 @@ class KubeletJoins(unittest.TestCase):
         self.assertIn("too old", self.kubectl("get", "--raw", past, *AS_NODE, check=False).err)
         self.assertIn("a node may not", self.kubectl(
             "get", "--raw", HISTORY, *AS_NODE, check=False).err)
+        other = json.dumps(resource("Node", "other"))
         self.assertIn("own Node", self.kubectl(
-            "patch", "node", "server", "-p", '{"metadata": {"labels": {"a": "b"}}}', *AS_NODE,
-            check=False).err)
+            "create", "--validate=false", "-f", "-", *AS_NODE, input=other, check=False).err)
 
     def test_a_node_reads_the_volumes_of_its_pods_and_their_secrets(self):
         common = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
