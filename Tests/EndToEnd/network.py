@@ -1,6 +1,7 @@
 """Clients and servers for tests that send real packets through a cluster's network."""
 
 import ctypes
+import errno
 import json
 import os
 import pathlib
@@ -17,14 +18,11 @@ from cluster import Cluster, run, wait_for
 SERVER = """
 import os, signal, socket, sys, threading
 signal.signal(signal.SIGTERM, signal.SIG_IGN if sys.argv[1] == "slow" else lambda *_: os._exit(0))
-udp = socket.socket(type=socket.SOCK_DGRAM)
-udp.bind(("", 8080))
-def datagrams():
+def datagrams(udp):
     while True:
         peer = udp.recvfrom(99)[1]
         udp.sendto(f"{sys.argv[1]} {peer[0]}".encode(), peer)
-def serve(port):
-    server = socket.create_server(("", port))
+def serve(server, port):
     while True:
         client, peer = server.accept()
         with client:
@@ -32,9 +30,16 @@ def serve(port):
                 client.sendall(f"{sys.argv[1]} {peer[0]}".encode())
             else:
                 client.sendall(client.makefile("rb").read())
-threading.Thread(target=datagrams).start()
-threading.Thread(target=serve, args=[8081]).start()
-serve(8080)
+for family in socket.AF_INET6, socket.AF_INET:
+    udp = socket.socket(family, socket.SOCK_DGRAM)
+    if family == socket.AF_INET6:
+        udp.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
+    udp.bind(("", 8080))
+    threading.Thread(target=datagrams, args=[udp]).start()
+    for port in 8081, 8080:
+        server = socket.create_server(("", port), family=family)
+        threading.Thread(target=serve, args=[server, port]).start()
+threading.Event().wait()
 """
 
 
@@ -46,22 +51,24 @@ def require_isolated_root():
 class Place:
     """The network namespace of a process: the host, a pod or another machine."""
 
-    def __init__(self, pid, address=None):
+    def __init__(self, pid, address=None, address6=None):
         self.pid = pid
         self.address = address
+        self.address6 = address6
 
-    def open_socket(self, kind=socket.SOCK_STREAM, seconds=10):
+    def open_socket(self, kind=socket.SOCK_STREAM, seconds=10, family=socket.AF_INET):
         setns = ctypes.CDLL(None).setns
         with open("/proc/thread-self/ns/net") as home, open(f"/proc/{self.pid}/ns/net") as there:
             assert setns(there.fileno(), 0) == 0
-            made = socket.socket(type=kind)
+            made = socket.socket(family, kind)
             assert setns(home.fileno(), 0) == 0
         made.settimeout(seconds)
         return made
 
     def ask(self, address, port=80, kind=socket.SOCK_STREAM, seconds=3):
-        """[server, client address as it saw it], or ["refused"], or ["dropped"]."""
-        with self.open_socket(kind, seconds) as client:
+        """[server, client address as it saw it], or one word for how it failed."""
+        family = socket.AF_INET6 if ":" in address else socket.AF_INET
+        with self.open_socket(kind, seconds, family) as client:
             return exchange(client, address, port)
 
     def wait(self, expected, address, port=80, kind=socket.SOCK_STREAM):
@@ -88,6 +95,21 @@ def exchange(client, address, port):
         return ["refused"]
     except TimeoutError:
         return ["dropped"]
+    except OSError as error:
+        if error.errno not in (errno.EHOSTUNREACH, errno.ENETUNREACH):
+            raise
+        return ["unreachable"]
+
+
+def find_process(tag):
+    """The id of the process whose last argument this is."""
+    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+        try:
+            if path.read_bytes().endswith(f"\0{tag}\0".encode()):
+                return int(path.parent.name)
+        except OSError:
+            continue
+    raise AssertionError(f"no process with the argument {tag}")
 
 
 def start_neighbour(add_cleanup):
@@ -98,11 +120,13 @@ def start_neighbour(add_cleanup):
     own = os.readlink("/proc/self/ns/net")
     wait_for("its namespace", lambda: os.readlink(f"/proc/{process.pid}/ns/net") != own)
     HOST.run("ip", "-batch", "-", input=f"link add lan type veth peer eth0 netns {process.pid}\n"
-             "address add 192.0.2.1/24 dev lan\nlink set lan up\n")
+             "address add 192.0.2.1/24 dev lan\naddress add 2001:db8::1/64 dev lan nodad\n"
+             "link set lan up\n")
     add_cleanup(HOST.run, "ip", "link", "delete", "lan")
-    place = Place(process.pid, "192.0.2.2")
+    place = Place(process.pid, "192.0.2.2", "2001:db8::2")
     place.run("ip", "-batch", "-", input="address add 192.0.2.2/24 dev eth0\nlink set eth0 up\n"
-              "route add default via 192.0.2.1\n")
+              "address add 2001:db8::2/64 dev eth0 nodad\nroute add default via 192.0.2.1\n"
+              "route add ::/0 via 2001:db8::1\n")
     return place
 
 
@@ -199,12 +223,6 @@ class NetworkCluster(Cluster):
         self.create("Pod", name, {"app": app, "pod": name}, spec={
             "nodeName": node, "containers": [container], "automountServiceAccountToken": False,
             **spec})
-        address = wait_for("an address", lambda: self.get_json("pod", name)["status"].get("podIP"))
-        HOST.wait(name, address, 8080)
-        for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
-            try:
-                if path.read_bytes().endswith(f"\0{tag}\0".encode()):
-                    return Place(int(path.parent.name), address)
-            except OSError:
-                continue
-        raise AssertionError(f"no process of pod {name}")
+        addresses = wait_for("an address", lambda: self.get_json("pod", name)["status"]["podIPs"])
+        HOST.wait(name, addresses[0]["ip"], 8080)
+        return Place(find_process(tag), *(entry["ip"] for entry in addresses))

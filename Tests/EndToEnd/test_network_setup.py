@@ -7,6 +7,7 @@ import socket
 import unittest
 
 from cluster import MARTLET, run
+from dual_stack_cases import DUAL_STACK
 from network import HOST, NetworkCluster, require_isolated_root
 
 
@@ -73,6 +74,33 @@ class NetworkSetup(unittest.TestCase):
         self.assertNotRegex(rules, r"dnat to \d")
         self.assertEqual(HOST.ask("172.21.0.1", 53) + HOST.ask("127.0.0.1", 8080), ["refused"] * 2)
 
+    def test_an_ipv4_cluster_gets_ipv6_only_on_request(self):
+        run(["ip", "-batch", "-"], input="link add uplink mtu 1400 up type veth peer other\n"
+            "address add 192.0.2.1/24 dev uplink\n")
+        self.addCleanup(run, ["ip", "link", "delete", "uplink"])
+        cluster = self.cluster()
+        cluster.up()
+        self.assertEqual(cluster.settings, {
+            "format": 1, "serviceCIDR": "10.96.0.0/16", "clusterCIDR": "10.244.0.0/16",
+            "clusterCIDRFixed": False, "proxyMode": "nftables"})
+        pod = cluster.pod("a")
+        self.assertIsNone(pod.address6)
+        self.assertIn(" mtu 1400 ", pod.run("ip", "link", "show", "eth0").out)
+        cluster.service("web", {"app": "web"}, ipFamilyPolicy="PreferDualStack")
+        self.assertNotIn("ip6", run(["nft", "list", "tables"]).out)
+        cluster.stop()
+
+        cluster.flags += DUAL_STACK
+        cluster.up()
+        cluster.change("web", sessionAffinity="ClientIP")
+        self.assertEqual(cluster.get_json("service", "web")["spec"]["ipFamilies"], ["IPv4"])
+        cluster.change("web", ipFamilyPolicy="RequireDualStack")
+        HOST.wait("a", cluster.get_json("service", "web")["spec"]["clusterIPs"][1])
+        cluster.stop()
+        self.assertIn("cannot be changed",
+                      self.refusal(cluster, "--service-cidr=10.96.0.0/16,fd00:97::/112"))
+        self.assertNotIn("fd00:", run(["ip", "-6", "route"]).out)
+
     def test_another_load_balancer_can_replace_the_built_in_one(self):
         cluster = self.cluster()
         cluster.flags.append("--disable=load-balancer")
@@ -92,11 +120,20 @@ class NetworkSetup(unittest.TestCase):
                 ("--service-cidr", "10.0.0.0/30"), ("--service-cidr", "fd00::/16"),
                 ("--cluster-cidr", "127.0.0.0/16"), ("--cluster-cidr", "pods"),
                 ("--proxy-mode", "ebpf"), ("--dns-upstream", "name"), ("--ingress-port", "70000"),
-                ("--nodeport-addresses", "10.0.0.1")]:
+                ("--nodeport-addresses", "10.0.0.1"), ("--proxy-health-port", "65536"),
+                ("--service-cidr", "fd00::/112,10.0.0.0/16"), ("--cluster-cidr", "10.0.0.0/16,"),
+                ("--service-cidr", "10.0.0.0/16,fe80::/112"),
+                ("--cluster-cidr", "10.0.0.0/16,fd00::/64")]:
             self.assertRegex(self.refusal(cluster, flag, value), f"{flag}.* {value}")
         self.assertFalse(os.path.exists(cluster.directory))
         self.assertIn("overlaps the Service range", self.refusal(
             cluster, "--service-cidr=10.1.0.0/16", "--cluster-cidr=10.0.0.0/15"))
+        for flags, cause in [
+                (DUAL_STACK[:1], "in both --cluster-cidr and --service-cidr"),
+                ([DUAL_STACK[1], "--cluster-cidr=10.244.0.0/16,fd00:1::/60"], "at least a /56"),
+                ([DUAL_STACK[1], "--cluster-cidr=10.244.0.0/16,fd00:96::/56"], "overlaps"),
+                (["--nodeport-addresses=fd00::/8"], "uses only IPv4")]:
+            self.assertIn(cause, self.refusal(cluster, *flags))
         with socket.create_server(("127.0.0.1", 8099)):
             self.assertIn("--ingress-port 8099 is not free",
                           self.refusal(cluster, "--ingress-port=8099"))

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import signal
 import socket
 import ssl
@@ -11,7 +12,7 @@ import unittest
 from socket import SOCK_DGRAM
 
 from cluster import run, wait_for
-from hosts import Lan
+from dual_stack_cases import DUAL_STACK, DualStackCases, TwoHostCases
 from network import HOST, NetworkCluster, exchange, require_isolated_root, start_neighbour
 from policy_cases import PolicyCases
 
@@ -19,7 +20,7 @@ NODES = ["10.244.1.1", "10.244.2.1"]
 needs_ipvs = unittest.skipUnless(os.path.exists("/proc/net/ip_vs"), "needs IPVS; see tools/in-vm")
 
 
-class Services(PolicyCases, unittest.TestCase):
+class Services(PolicyCases, DualStackCases, unittest.TestCase):
     MODE = "nftables"
     LIST = "nft list ruleset"
     FLUSH = "nft flush table ip martlet-10.244.0.0"
@@ -28,7 +29,7 @@ class Services(PolicyCases, unittest.TestCase):
     def setUpClass(cls):
         require_isolated_root()
         cls.neighbour = start_neighbour(cls.addClassCleanup)
-        cls.cluster = NetworkCluster(nodes=2, flags=["--proxy-mode", cls.MODE])
+        cls.cluster = NetworkCluster(nodes=2, flags=["--proxy-mode", cls.MODE, *DUAL_STACK])
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.up()
         cls.a = cls.cluster.pod("a")
@@ -38,7 +39,7 @@ class Services(PolicyCases, unittest.TestCase):
     @classmethod
     def tearDownClass(cls):
         cls.cluster.stop()
-        assert "10.96." not in cls.rules(), cls.rules()
+        assert not re.search(r"10\.96\.|fd00:", cls.rules()), cls.rules()
 
     @classmethod
     def rules(cls):
@@ -230,8 +231,15 @@ class SlowStop(unittest.TestCase):
 
 class Iptables(Services):
     MODE = "iptables"
-    LIST = "iptables-save"
+    LIST = "iptables-save; ip6tables-save"
     FLUSH = "iptables -t nat -F"
+
+    def test_node_ports_are_open_on_every_address(self):
+        spec = self.dual("everywhere", {"pod": "a"}, type="NodePort")
+        unpreferred = ["nodad", "preferred_lft", "0"]
+        for address, flags in ("192.0.2.200", []), ("2001:db8::200", unpreferred):
+            HOST.run("ip", "address", "add", address, "dev", "lan", *flags)
+            self.neighbour.wait("a", address, spec["ports"][0]["nodePort"])
 
 
 @needs_ipvs
@@ -242,21 +250,18 @@ class IPVS(Services):
 
 
 @needs_ipvs
-class IPVSAcrossHosts(unittest.TestCase):
-    def test_a_service_reaches_a_pod_on_another_host(self):
-        lan = Lan()
-        self.addCleanup(lan.close)
-        server, agent = lan.add("s1"), lan.add("a1")
-        server.start("server", "--cluster-init", "--proxy-mode=ipvs", "--runtime=process").ready()
-        agent.join("agent", server, "--runtime=process").ready()
-        pod = server.pod("web", "a1")
-        address = server.create("Service", "web", {
-            "type": "NodePort", "selector": {"app": "web"},
-            "ports": [{"port": 80, "targetPort": 8080, "nodePort": 30080}]})["spec"]["clusterIP"]
-        for host in server, agent:
-            host.wait("web", address)
-            HOST.wait("web", host.address, 30080)
-            self.assertIn(f"-t {address}:80 -r {pod}:8080", host.run("ipvsadm", "-Sn").out)
-        agent.stop()
-        agent.run("martlet", "reset")
-        self.assertEqual(agent.run("ipvsadm", "-Sn").out, "")
+class IPVSAcrossHosts(TwoHostCases, unittest.TestCase):
+    FLAGS = ("--proxy-mode=ipvs",)
+
+    def test_with_a_reset_the_virtual_servers_go(self):
+        first, second = self.service["clusterIPs"]
+        for host in self.server, self.agent:
+            for address in first, second:
+                host.wait("far", address, 81)
+            HOST.wait("far", host.address, 30080)
+            listing = host.run("ipvsadm", "-Sn").out
+            self.assertIn(f"-t {first}:81 -r {self.far.address}:8080", listing)
+            self.assertIn(f"-t [{second}]:81 -r [{self.far.address6}]:8080", listing)
+        self.agent.stop()
+        self.agent.run("martlet", "reset")
+        self.assertEqual(self.agent.run("ipvsadm", "-Sn").out, "")
