@@ -27,7 +27,7 @@ package final class Rehearsal {
     /// Longer than a pod tolerates a lost node by default.
     private static let quietSeconds: UInt64 = 330
     private static let simulatedSecondsMax: UInt64 = 7_200
-    package static let realSecondsMax: UInt64 = 60
+    package static let realSecondsMax: UInt64 = 40
     private static let assumptions: [JSON] = [
         "containers that start become ready and keep running; running pods stay as they are",
         "operators, autoscalers, CronJobs, CSI drivers and scheduler extenders do not run",

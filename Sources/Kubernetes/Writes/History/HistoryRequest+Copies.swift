@@ -28,8 +28,11 @@ extension HistoryRequest {
         } else if question.drained.isEmpty, question.lost.isEmpty {
             throw .badRequest("there is nothing to plan: give manifests, drain or lose")
         }
-        question.objects = try await copy(past, at: past.newest, hidesSecrets: true)
-        var report: JSON = try await planner(question.bytes)
+        var report: JSON = try await planner { [question] () async throws(APIError) in
+            var whole: PlanQuestion = question
+            whole.objects = try await copy(past, at: past.newest, hidesSecrets: true)
+            return whole.bytes
+        }
         let items: [JSON] = report["items"]?.elements ?? []
         let shown: [JSON] = try await readable(items)
         if shown.count < items.count { notes.append("objects that you may not read are left out") }

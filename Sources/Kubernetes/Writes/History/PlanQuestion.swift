@@ -2,8 +2,10 @@ public import Basics
 public import Documents
 public import Objects
 
-/// Answers an encoded `PlanQuestion` with a report, in a process of its own.
-public typealias Planner = @Sendable (Bytes) async throws(APIError) -> JSON
+/// Answers an encoded `PlanQuestion` with a report, in a process of its own. It asks for the
+/// question only once it has room for another, because that is a copy of the whole cluster.
+public typealias Planner =
+    @Sendable (_ question: () async throws(APIError) -> Bytes) async throws(APIError) -> JSON
 
 /// A copy of a cluster's objects, and what is to happen to it. It passes only between two
 /// processes of one program, and so has no version.

@@ -14,7 +14,7 @@ package enum PlanProcess {
     package static let name: String = "plan-worker"
     private static let concurrentMax: Int = 2
     /// Ends a child that is stuck in one step, and so cannot stop at its own budget.
-    private static let secondsMax: UInt32 = UInt32(Rehearsal.realSecondsMax) + 20
+    private static let secondsMax: UInt32 = UInt32(Rehearsal.realSecondsMax) + 10
 
     /// The server's side.
     static func planner(serviceRange: String, _ kubernetes: KubernetesOptions) -> Planner {
@@ -32,9 +32,10 @@ package enum PlanProcess {
             guard count <= concurrentMax else {
                 throw .tooManyRequests("\(concurrentMax) plans are running; try again")
             }
+            let input: Bytes = try await question()
             let ended: Subprocess.Result
             do {
-                ended = try await Subprocess.run("/proc/self/exe", arguments, input: question)
+                ended = try await Subprocess.run("/proc/self/exe", arguments, input: input)
             } catch { throw .internalError("cannot start the plan: \(error)") }
             if ended.status == 0, let report = try? JSON.parse(ended.output) { return report }
             if ended.status == 128 + SIGALRM {
