@@ -118,7 +118,7 @@ export function overviewPage(page) {
       title,
       [good.toLocaleString(), h('span', 'muted', ` / ${states.length.toLocaleString()}`)],
       h('progress', {
-        class: good < states.length ? 'warn' : 'good',
+        class: good === states.length ? 'good' : good ? 'warn' : 'bad',
         value: good,
         max: states.length || 1,
         'aria-label': title,
@@ -153,7 +153,7 @@ export function overviewPage(page) {
       ),
       ratio('Pods ready', 'pods', ready),
       ratio(
-        'Services and routes working',
+        'Services and routes up',
         'services',
         routeIDs.flatMap(id => objectsOf(lists[id]).map(one => !check(id, one))),
       ),
@@ -174,6 +174,8 @@ export function overviewPage(page) {
     ];
     const warnings = new Map(
       objectsOf(events)
+        // Every pod of the process runtime has this one.
+        .filter(event => event.reason !== 'ImageIgnored')
         .sort((a, b) => a.metadata.resourceVersion - b.metadata.resourceVersion)
         .map(event => [event.involvedObject?.uid, event]),
     );
@@ -238,12 +240,12 @@ export function overviewPage(page) {
   return [
     heading(['Overview', verdict], namespace ? `Namespace ${namespace}` : 'All namespaces'),
     tiles,
+    card(revision ? 'Failing at that time' : 'Failing now', problems, remainder),
     usageCharts(
       page,
       namespace ? `namespaces/${encodeURIComponent(namespace)}/pods` : 'nodes',
       () => objectsOf(lists.nodes),
     ),
-    card(revision ? 'Failing at that time' : 'Failing now', problems, remainder),
     eventsCard(page),
   ];
 }

@@ -10,6 +10,12 @@ import { ask } from './dialog.js';
 import { changeList } from './diff.js';
 
 /**
+ * The server words its advice for the command line.
+ * @param {string} text
+ */
+const withoutFlags = text => text.replace('--prune', 'Prune').replace('--exclude', '"Leave out"');
+
+/**
  * @param {{title: string, verb: string, danger?: boolean}} question @param {Query} query
  * @param {HTMLInputElement} [time] Where the user chooses the point to go back to.
  */
@@ -41,12 +47,12 @@ function dialog(question, query, time) {
       fill(
         result,
         count > 0 && h('p', 'muted', `${counted(count, 'object')} to put back as of ${point}`),
-        changeList(answer),
+        changeList({ items: answer.items, notes: answer.notes.map(withoutFlags) }),
         !count && empty('Nothing to undo', `Compared with ${point}`, 'check'),
       );
       [preview, submit.disabled] = [answer, !count];
     } catch (error) {
-      if (number === latest) fill(result, notice(messageOf(error), 'bad'));
+      if (number === latest) fill(result, notice(withoutFlags(messageOf(error)), 'bad'));
     }
   }
   let timer = 0;
@@ -66,14 +72,17 @@ function dialog(question, query, time) {
     field('Leave out', exclude),
   );
   const pruning = checkbox(
-    time ? 'Remove newer objects' : 'Also remove new namespaces, definitions and volume claims',
+    `Prune: ${time ? 'remove newer objects' : 'also remove new namespaces, definitions and claims'}`,
     false,
     checked => {
       prune = checked;
       show();
     },
   );
-  const body = [controls, pruning, result];
+  const options = h('div', 'stack', controls, pruning);
+  const body = time
+    ? [options, result]
+    : [result, h('details', 'options', h('summary', '', 'Options'), options)];
   const { submit } = ask({ ...question, body, wide: true }, async () => {
     if (!preview) throw new Error('Wait for the preview.');
     const done = await request({ to: time && preview.to.revision, plan: preview.plan });
