@@ -33,7 +33,8 @@ def case(firing, changes=None, servers="abc", changed="abc"):
             for part, other in (changes or {}).items():
                 if part in name and server in changed:
                     values = other
-            series.append({"series": f'{name}job="martlet",instance="{server}"}}', "values": values})
+            series.append({"series": f'{name}job="martlet",instance="{server}"}}',
+                           "values": values})
     samples = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in firing]
     return {"interval": "1m", "input_series": series, "promql_expr_test": [{
         "expr": 'group by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "150m",

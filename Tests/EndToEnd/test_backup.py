@@ -184,8 +184,9 @@ class BackupTests(unittest.TestCase):
         run(["mount", "-t", "tmpfs", "-o", "size=600k", "tmpfs", str(disk)])
         self.addCleanup(run, ["umount", str(disk)])
         (disk / "file").write_text("earlier")
-        for command in (["backup", "save", disk / "file", "--with-volumes", "--data-dir", self.data],
-                        ["up", "--data-dir", disk / "data", "--restore", self.file]):
+        for command in (
+                ["backup", "save", disk / "file", "--with-volumes", "--data-dir", self.data],
+                ["up", "--data-dir", disk / "data", "--restore", self.file]):
             done = martlet(*command, check=False)
             self.assertEqual((done.code, len(done.err.splitlines())), (1, 1), done)
             self.assertRegex(done.err, "(?i)no space|no room")

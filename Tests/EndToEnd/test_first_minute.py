@@ -72,7 +72,8 @@ class FirstMinute(unittest.TestCase):
         for _ in range(2):
             self.martlet("kubeconfig", "--merge")
         users = json.loads(self.kubectl("config", "view", "--raw", "-ojson").out)["users"]
-        self.assertEqual(([user["name"] for user in users], users[1]), (["martlet", "other"], other))
+        self.assertEqual(([user["name"] for user in users], users[1]),
+                         (["martlet", "other"], other))
         wait_for("the manifest", lambda: self.get("configmap", "given"))
         self.assertIn('resource type "pdo"', self.martlet("history", "pdo/x", check=False).err)
 
@@ -126,7 +127,8 @@ class FirstMinute(unittest.TestCase):
             self.assertNotIn(text, path.read_text())
         self.assertIn("unknown authority", self.kubectl("get", "pods", check=False).err)
         self.martlet("kubeconfig", "--merge")
-        self.assertEqual(self.get("pod", "web")["status"]["containerStatuses"][0]["restartCount"], 0)
+        [status] = self.get("pod", "web")["status"]["containerStatuses"]
+        self.assertEqual(status["restartCount"], 0)
         trusted = (self.data / "pki/api-ca.crt").read_bytes()
         wait_for("the token Secret", lambda: base64.b64decode(
             self.get("secret", "token")["data"]["ca.crt"]) == trusted)
@@ -150,7 +152,8 @@ class FirstMinute(unittest.TestCase):
                      cwd="/")
         self.assertIn("127.0.0.1:7443", self.martlet("kubeconfig").out)
         self.assertEqual(json.loads((self.data / "flags.json").read_text())["flags"], [
-            "--api-port=7443", f"--manifests={self.folder}/manifests", "--dns-upstream=127.0.0.1:9"])
+            "--api-port=7443", f"--manifests={self.folder}/manifests",
+            "--dns-upstream=127.0.0.1:9"])
         self.martlet("stop")
 
     def test_6_other_users(self):
