@@ -189,7 +189,7 @@ class BackupTests(unittest.TestCase):
                 ["up", "--data-dir", disk / "data", "--restore", self.file]):
             done = martlet(*command, check=False)
             self.assertEqual((done.code, len(done.err.splitlines())), (1, 1), done)
-            self.assertRegex(done.err, "(?i)no space|no room")
+            self.assertRegex(done.err, "No space left|0 MiB are left")
         self.assertEqual({str(path.relative_to(disk)) for path in disk.rglob("*")},
                          {"file", "data", "data/lock"})
         self.assertEqual((disk / "file").read_text(), "earlier")

@@ -1,6 +1,7 @@
 """A node whose server is away."""
 
 import contextlib
+import http.client
 import json
 import os
 import signal
@@ -107,6 +108,10 @@ class NodeAlone(unittest.TestCase):
         relayed.connect(("10.96.0.1", 443))
         context = ssl.create_default_context(cafile=node.data / "pki/api-ca.crt")
         relayed = self.enterContext(context.wrap_socket(relayed, server_hostname="kubernetes"))
+        relayed.sendall(b"GET /livez HTTP/1.1\r\nHost: kubernetes\r\n\r\n")
+        response = http.client.HTTPResponse(relayed)
+        response.begin()
+        self.assertEqual(response.read().strip(), b"ok")
         server.connect(False)
         (out / "crash-web").touch()
         until("a second start", lambda: len(lines("web")) == 2)
