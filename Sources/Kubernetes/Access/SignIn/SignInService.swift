@@ -124,6 +124,8 @@ public final class SignInService: ExternalAccess {
 
     public func allowsAnonymous(path: String) -> Bool {
         let rules: AuthenticationRules = authentication
+        // As in kube-apiserver: together they would open the cluster to everybody.
+        if flags.list("authorization-mode").contains("AlwaysAllow") { return false }
         return rules.allowsAnonymous ?? anonymousFlag ?? true
             && (rules.anonymousPaths.isEmpty || rules.anonymousPaths.contains(path))
     }

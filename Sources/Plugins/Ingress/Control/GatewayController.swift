@@ -66,8 +66,12 @@ actor GatewayController {
             tasks.addTask { await self.publish() }
             tasks.addTask { await self.writeStatuses() }
             var isFirst: Bool = true
-            await ViewFollower(cache: cache, kinds: GatewayPlan.kinds).run { _, changes in
-                for change in changes { plan.apply(change) }
+            await ViewFollower(cache: cache, kinds: GatewayPlan.kinds).run { view, changes in
+                for var change in changes {
+                    // The changes that fill the view come without their cached form.
+                    if isFirst { change.cachedNew = view.entry(change.reference) }
+                    plan.apply(change)
+                }
                 changed.continuation.yield()
                 if isFirst { tasks.addTask { await self.tick() } }
                 if isFirst, isWriter { tasks.addTask { await self.keepClass() } }
@@ -156,6 +160,7 @@ actor GatewayController {
         for reference in followed.keys where !wanted.contains(reference) {
             followed.removeValue(forKey: reference)?.cancel()
             plan.load(nil, as: reference)
+            changed.continuation.yield()
         }
         for reference in wanted where followed[reference] == nil {
             followed[reference] = Task { await follow(reference) }
