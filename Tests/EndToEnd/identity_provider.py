@@ -23,8 +23,9 @@ def encode(data):
 
 
 def openssl(*arguments, data=None):
-    return subprocess.run(["openssl", *arguments], input=data, capture_output=True,
-                          check=True).stdout
+    return subprocess.run(
+        ["openssl", *arguments], input=data, capture_output=True, check=True
+    ).stdout
 
 
 class Key:
@@ -33,12 +34,16 @@ class Key:
     def __init__(self, maker, algorithm):
         self.algorithm, self.id = algorithm, secrets.token_hex(4)
         self.path = maker.path(self.id)
-        kind = (["EC", "-pkeyopt", "ec_paramgen_curve:P-256"] if algorithm == "ES256" else ["RSA"])
+        kind = ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"] if algorithm == "ES256" else ["RSA"]
         run(["openssl", "genpkey", "-out", self.path, "-algorithm", *kind])
         if algorithm == "ES256":
             point = openssl("pkey", "-in", self.path, "-pubout", "-outform", "DER")[-64:]
-            self.public = {"kty": "EC", "crv": "P-256", "x": encode(point[:32]),
-                           "y": encode(point[32:])}
+            self.public = {
+                "kty": "EC",
+                "crv": "P-256",
+                "x": encode(point[:32]),
+                "y": encode(point[32:]),
+            }
         else:
             modulus = openssl("rsa", "-in", self.path, "-modulus", "-noout").decode()[8:]
             self.public = {"kty": "RSA", "n": encode(bytes.fromhex(modulus)), "e": "AQAB"}
@@ -47,10 +52,16 @@ class Key:
     def sign(self, claims):
         content = encode({"alg": self.algorithm, "kid": self.id}) + "." + encode(claims)
         padding = ["-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:digest"]
-        raw = openssl("dgst", "-sha" + self.algorithm[2:], "-sign", self.path,
-                      *(padding if self.algorithm[0] == "P" else []), data=content.encode())
+        raw = openssl(
+            "dgst",
+            "-sha" + self.algorithm[2:],
+            "-sign",
+            self.path,
+            *(padding if self.algorithm[0] == "P" else []),
+            data=content.encode(),
+        )
         if self.algorithm == "ES256":
-            numbers = raw[4:4 + raw[3]], raw[6 + raw[3]:]
+            numbers = raw[4 : 4 + raw[3]], raw[6 + raw[3] :]
             raw = b"".join(int.from_bytes(one).to_bytes(32) for one in numbers)
         return content + "." + encode(raw)
 
@@ -76,11 +87,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.server.reviews.append(review)
             return self.answer(200, {**review, "status": self.server.review(review["spec"])})
         issuer = self.server.url
-        return self.answer(200, {"keys": [key.public for key in self.server.keys]}
-                           if url.path == "/keys" else
-                           {"issuer": issuer, "jwks_uri": issuer + "/keys",
-                            "authorization_endpoint": issuer + "/authorize",
-                            "token_endpoint": issuer + "/token"})
+        return self.answer(
+            200,
+            {"keys": [key.public for key in self.server.keys]}
+            if url.path == "/keys"
+            else {
+                "issuer": issuer,
+                "jwks_uri": issuer + "/keys",
+                "authorization_endpoint": issuer + "/authorize",
+                "token_endpoint": issuer + "/token",
+            },
+        )
 
     do_POST = do_GET
 
@@ -93,10 +110,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
         asked = self.server.codes.pop(form["code"], {})
         challenge = encode(hashlib.sha256(form["code_verifier"].encode()).digest())
         if (asked.get("code_challenge"), asked.get("redirect_uri")) != (
-                challenge, form["redirect_uri"]):
+            challenge,
+            form["redirect_uri"],
+        ):
             return self.answer(400, {"error": "invalid_grant"})
-        return self.answer(200, {"refresh_token": "again", "id_token": self.server.token(
-            nonce=asked["nonce"], exp=int(time.time()) + 20)})
+        return self.answer(
+            200,
+            {
+                "refresh_token": "again",
+                "id_token": self.server.token(nonce=asked["nonce"], exp=int(time.time()) + 20),
+            },
+        )
 
     def answer(self, status, body, **headers):
         data = json.dumps(body).encode()
@@ -117,8 +141,9 @@ class Provider(http.server.ThreadingHTTPServer):
         self.authority = self.maker.authority("provider-ca")
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(*self.maker.issue("provider", self.authority))
-        self.socket = context.wrap_socket(self.socket, server_side=True,
-                                          do_handshake_on_connect=False)
+        self.socket = context.wrap_socket(
+            self.socket, server_side=True, do_handshake_on_connect=False
+        )
         self.url = f"https://127.0.0.1:{self.server_address[1]}"
         self.keys = [Key(self.maker, name) for name in ("RS256", "ES256", "PS384")]
         self.codes, self.reviews, self.is_down = {}, [], False
@@ -132,9 +157,17 @@ class Provider(http.server.ThreadingHTTPServer):
         self.server_close()
 
     def claims(self, **changes):
-        claims = {"iss": self.url, "aud": CLIENT, "sub": "1234", "email": "ann@example.com",
-                  "email_verified": True, "groups": ["dev"], "hd": "example.com",
-                  "exp": int(time.time()) + 600, **changes}
+        claims = {
+            "iss": self.url,
+            "aud": CLIENT,
+            "sub": "1234",
+            "email": "ann@example.com",
+            "email_verified": True,
+            "groups": ["dev"],
+            "hd": "example.com",
+            "exp": int(time.time()) + 600,
+            **changes,
+        }
         return {name: value for name, value in claims.items() if value is not None}
 
     def token(self, key=None, **changes):
@@ -142,17 +175,33 @@ class Provider(http.server.ThreadingHTTPServer):
 
     def kubeconfig(self, path):
         """A file with which a server calls this path."""
-        return self.maker.write(path + ".yaml", json.dumps({
-            "current-context": "c", "contexts": [{"name": "c", "context": {"cluster": "s", "user": "u"}}],
-            "clusters": [{"name": "s", "cluster": {"server": f"{self.url}/{path}",
-                                                   "certificate-authority": "provider-ca.crt"}}],
-            "users": [{"name": "u", "user": {"token": "of-the-server"}}]}))
+        return self.maker.write(
+            path + ".yaml",
+            json.dumps(
+                {
+                    "current-context": "c",
+                    "contexts": [{"name": "c", "context": {"cluster": "s", "user": "u"}}],
+                    "clusters": [
+                        {
+                            "name": "s",
+                            "cluster": {
+                                "server": f"{self.url}/{path}",
+                                "certificate-authority": "provider-ca.crt",
+                            },
+                        }
+                    ],
+                    "users": [{"name": "u", "user": {"token": "of-the-server"}}],
+                }
+            ),
+        )
 
     @staticmethod
     def review(spec):
         if "token" in spec:
-            return {"authenticated": spec["token"] == "opaque",
-                    "user": {"username": "bob", "groups": ["ops"], "extra": {"site": ["a"]}}}
+            return {
+                "authenticated": spec["token"] == "opaque",
+                "user": {"username": "bob", "groups": ["ops"], "extra": {"site": ["a"]}},
+            }
         target = spec.get("resourceAttributes", {})
         if target.get("name") == "forbidden":
             return {"allowed": False, "denied": True, "reason": "not that one"}
