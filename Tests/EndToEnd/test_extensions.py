@@ -162,6 +162,14 @@ class Extensions(PodTools, unittest.TestCase):
             self.refused(self.maps, named(f"fail-{number}"), 500, "failed calling webhook")
             self.api.create(self.maps, named(f"ignore-{number}"))
 
+    def test_a_request_ends_at_its_timeout_and_skips_no_webhook(self):
+        self.hook("slow", self.hang, failurePolicy="Ignore")
+        status, answer = self.api.ask("POST", self.maps + "?timeout=300ms", named("late"))
+        self.assertEqual((status, answer["reason"]), (504, "Timeout"))
+        self.assertEqual(self.api.get(self.maps + "/late?timeout=1m"), 404)
+        self.gate.set()
+        self.api.create(self.maps + "?timeout=1m", named("late"))
+
     def test_a_hanging_webhook_delays_only_what_it_matches(self):
         def prefix(text):
             return [{"name": "n", "expression": f"request.name.startsWith('{text}')"}]
@@ -308,7 +316,12 @@ class Extensions(PodTools, unittest.TestCase):
             "groupPriorityMinimum": 100, "versionPriority": 100,
             "service": {"namespace": "default", "name": "api", "port": self.server.port}}))
         wait_for("its status", lambda: "ServiceNotFound" in str(self.read(f"{SERVICES}/{name}")))
-        self.refused(base, None, 503, name, "GET")
+        self.assertIn("PodMetrics", str(self.read(base)))
+        self.install(SERVICES, named("v1.test.dev", spec={
+            "group": "test.dev", "version": "v1", "groupPriorityMinimum": 100,
+            "versionPriority": 100, "service": {"namespace": "default", "name": "missing"}}))
+        self.api.until("/apis/test.dev/v1", 503)
+        self.refused("/apis/test.dev/v1", None, 503, "v1.test.dev", "GET")
         self.assertIn("deployments", self.kubectl("api-resources", check=False).out)
         self.create(resource("Service", "api", spec={
             "type": "ExternalName", "externalName": "localhost"}))
@@ -316,6 +329,8 @@ class Extensions(PodTools, unittest.TestCase):
         self.kubectl("-n", "default", "patch", "service", "api", "-p",
                      json.dumps({"spec": {"externalName": BACKEND_ADDRESS}}))
         self.kubectl("wait", "--for=condition=Available", "apiservice/" + name)
+        self.api.ask("DELETE", SERVICES + "/v1.test.dev")
+        self.api.until("/apis/test.dev/v1", 404)
         self.assertEqual(self.kubectl("api-resources", "--api-group=metrics.k8s.io", "-oname").out,
                          "echoes.metrics.k8s.io\n")
         user = Client(self.cluster, self.account("user"))
