@@ -157,7 +157,8 @@ class TwoHostCases:
                 host.address6 = f"2001:db8::{number}"
                 host.run("ip", "address", "add", host.address6 + "/64", "dev", "eth0", "nodad")
         names = cls.agent.home / "hosts"
-        names.write_text(f"127.0.0.1 localhost\n{cls.server.address} api.test\n192.0.2.9 api.test\n")
+        names.write_text(
+            f"127.0.0.1 localhost\n{cls.server.address} api.test\n192.0.2.9 api.test\n")
         cls.agent.run("mount", "--bind", str(names), "/etc/hosts")
         cls.agent.run("ip6tables", "-P", "FORWARD", "DROP")
         cls.server.start("server", "--cluster-init", "--tls-san=api.test", *DUAL_STACK,
