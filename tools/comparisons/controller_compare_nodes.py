@@ -31,7 +31,7 @@ def has_ended(pod: Json) -> bool:
 
 
 def image_of(template: Json) -> str:
-    return template["spec"]["containers"][0]["image"]
+    return str(template["spec"]["containers"][0]["image"])
 
 
 class Nodes:

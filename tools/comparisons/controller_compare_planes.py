@@ -46,7 +46,7 @@ def path_of(plural: str, namespace: str, name: str = "") -> str:
 
 def tenant_of(metadata: Json) -> str:
     """A run owns one namespace, and the nodes and volumes named NAMESPACE.SOMETHING."""
-    return metadata.get("namespace") or metadata.get("name", "").partition(".")[0]
+    return str(metadata.get("namespace") or metadata.get("name", "").partition(".")[0])
 
 
 class Plane:

@@ -59,16 +59,17 @@ class Run:
 
     def judge(self, verbose: bool) -> list[str] | None:
         """Returns the differences, or None if it is too early to tell."""
-        objects = [site.objects() for site in self.sites]
+        states = [(site, site.objects()) for site in self.sites]
+        upstream = states[0][1]
         theirs, ours = summaries = [{**summarize(found), "answers": list(site.answers)}
-                                    for site, found in zip(self.sites, objects)]
+                                    for site, found in states]
         if self.poke(summaries):
             return None
         timers = [f"{site.plane.name} still waits for {cause}"
-                  for site, found in zip(self.sites, objects) for cause in waits(found, site.nodes)]
+                  for site, found in states for cause in waits(found, site.nodes)]
         # An event outlasts the state that explained it.
         earlier = {key: why for key, why in self.explained.items() if key.startswith("events: ")}
-        reasons = {key: explanation(key, objects[0], theirs.get(key), ours.get(key))
+        reasons = {key: explanation(key, upstream, theirs.get(key), ours.get(key))
                    or earlier.get(key)
                    for key in sorted(theirs.keys() | ours.keys())
                    if theirs.get(key) != ours.get(key)}
@@ -136,7 +137,8 @@ def play(planes: tuple[Plane, Plane], seeds: list[int], attempts: int, verbose: 
             list(threads.map(Run.step, ready))
             await_quiet(planes)
             running, ready, waiting = ready + waiting, [], []
-            for run, lines in zip(running, threads.map(lambda run: run.judge(verbose), running)):
+            verdicts = threads.map(lambda run: run.judge(verbose), running)
+            for run, lines in zip(running, verdicts, strict=True):
                 if lines is None:
                     waiting.append(run)
                 elif lines:

@@ -158,8 +158,9 @@ class Scenario:
 
     def surround(self) -> None:
         quota = {"hard": {"pods": str(self.chance.randint(1, 4))}}
-        budget = self.chance.choice([{"minAvailable": 2}, {"minAvailable": "50%"},
-                                     {"maxUnavailable": 1}, {"maxUnavailable": "50%"}])
+        budgets: list[Json] = [{"minAvailable": 2}, {"minAvailable": "50%"},
+                               {"maxUnavailable": 1}, {"maxUnavailable": "50%"}]
+        budget = self.chance.choice(budgets)
         service = {"selector": {"app": "w"}, "ports": [{"port": 80}], "clusterIP": "None",
                    "publishNotReadyAddresses": self.chance.random() < 0.3}
         self.is_calm = not self.has_quota

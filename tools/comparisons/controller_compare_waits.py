@@ -43,8 +43,7 @@ def node_waits(objects: Objects, nodes: Nodes) -> Iterator[str]:
             yield f"the node of {name}"
         if not place or place in nodes.live or grace == 0:
             continue
-        node = objects["nodes"].get(place)
-        if node is None or "out-of-service" in str(node["spec"]):
+        if place not in objects["nodes"] or "out-of-service" in str(objects["nodes"][place]):
             yield f"the collection of {name}"
 
 
