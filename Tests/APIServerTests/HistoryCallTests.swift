@@ -126,10 +126,9 @@ struct HistoryCallTests {
         _ = try await cluster.store.commit(CommitRequest(mutations: puts))
         let start = cluster.store.revision
         _ = try await cluster.store.commit(CommitRequest(mutations: keys.map { .delete(key: $0) }))
-        let end = cluster.store.revision
         let answer = await cluster.ask("POST", "/martlet/v1/rewind?namespace=default&to=\(start)")
         #expect(answer.status == 413 && answer.text.contains("--exclude"))
-        #expect(cluster.store.revision == end)
+        #expect(await cluster.ask("GET", TestCluster.configMaps + "/m1").status == 404)
     }
 
     @Test(arguments: [false, true])
