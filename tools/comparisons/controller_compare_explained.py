@@ -77,6 +77,11 @@ DELIBERATE = [
           lambda objects, theirs, ours: updates_on_delete(objects)),
     Known("an OnDelete StatefulSet can therefore prune its first revision", r"revision \d+: \w+",
           lambda objects, theirs, ours: ours is None and updates_on_delete(objects)),
+    Known("a StatefulSet that is being deleted does not create its revision again",
+          r"revision \d+: \w+|statefulsets/w: (current|update)Revision",
+          lambda objects, theirs, ours: ours in (None, "unknown") and any(
+              "deletionTimestamp" in item["metadata"]
+              for item in objects["statefulsets"].values())),
     Known("a StatefulSet reports that another pod has a member's name",
           "events: StatefulSet FailedCreate",
           lambda objects, theirs, ours: theirs is None and any(

@@ -70,10 +70,11 @@ struct RevisionHistory {
     }
 
     /// Deletes the oldest unused revisions beyond the limit; a negative one keeps all. Old ones
-    /// that are in use count towards the limit of a DaemonSet, but not of a StatefulSet.
+    /// that are in use count towards the limit of a DaemonSet, but not of a StatefulSet. A DaemonSet
+    /// whose pods are refused keeps its history, to which it may have to return.
     func prune(limit: Int64?, _ work: inout WorkloadPlan, isUsed: (Object) -> Bool) {
         let limit = Int(clamping: limit ?? 10)
-        guard limit >= 0 else { return }
+        guard limit >= 0, !(work.hasFailed && work.owner.kind == .daemonSet) else { return }
         let old: [Object] = revisions.filter { $0.name != latest.name }
         let unused: [Object] = old.filter { !isUsed($0) }
         let counted: Int = work.owner.kind == .daemonSet ? old.count : unused.count

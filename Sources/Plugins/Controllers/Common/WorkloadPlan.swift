@@ -17,6 +17,8 @@ struct WorkloadPlan {
 
     var view: ClusterView { context.view }
     var now: WallTime { context.now }
+    /// Whether an object could not be created.
+    var hasFailed: Bool { plan.failure != nil }
     /// For times that are kept in memory: it does not step with the wall clock.
     var steadyNow: WallTime { view.clockSteps.steady(now) }
 
@@ -31,7 +33,8 @@ struct WorkloadPlan {
             var changed: Object = owner
             changed.status = status
             work.plan.update(owner, to: changed.json)
-        } else if !work.plan.isEmpty {
+        } else if !work.plan.writes.isEmpty {
+            // Events alone need no guard, which would lose those that are recorded only once.
             work.plan.require(owner)
         }
         context.random = work.context.random
