@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import pathlib
 import shutil
 import socket
 import subprocess
@@ -333,6 +334,26 @@ class MixedReleaseTests(unittest.TestCase):
         self.assertEqual((status["phase"], status["containerStatuses"][0]["restartCount"]),
                          ("Running", 0))
         self.assertEqual(len(list(agent.home.glob("log/containers/first_default_main-*.log"))), 1)
+
+    def test_containers_are_adopted_and_their_logs_published(self):
+        require_containerd()
+        cluster = self.enterContext(
+            contextlib.closing(Cluster(replicas=1, flags=["--runtime=containerd"])))
+        with mock.patch("cluster.MARTLET", PREVIOUS):
+            cluster.up()
+        wait_for("a pod", lambda: cluster.kubectl(
+            "run", "old", "--image", BUSYBOX, "--", "sh", "-c", "while date; do sleep 1; done"))
+        cluster.kubectl("wait", "--for=condition=Ready", "pod/old", "--timeout=50s")
+        before = cluster.get_json("pod", "old")["status"]["containerStatuses"][0]["containerID"]
+        cluster.kill_everything()
+        cluster.up()
+        link = pathlib.Path(
+            cluster.directory, f"node-1/log/containers/old_default_old-{before[-64:]}.log")
+        wait_for("the link", link.exists)
+        size = link.stat().st_size
+        wait_for("the log grows", lambda: link.stat().st_size > size)
+        self.assertEqual(
+            cluster.get_json("pod", "old")["status"]["containerStatuses"][0]["containerID"], before)
 
     def test_an_old_agent_works_with_a_new_server(self):
         self.upgrade_hosts(["server", "agent"])

@@ -169,8 +169,9 @@ class NodeOfUp(PodTools, unittest.TestCase):
         self.addCleanup(self.cluster.kubectl, "delete", "pod", "old")
         self.ready("old")
         uid = self.cluster.get_json("pod", "old")["metadata"]["uid"]
-        undo_publishing(self.node / "pods" / uid, self.node / f"log/pods/default_old_{uid}")
         agent = self.cluster.pid("node-1")
+        os.kill(agent, signal.SIGSTOP)
+        undo_publishing(self.node / "pods" / uid, self.node / f"log/pods/default_old_{uid}")
         os.kill(agent, signal.SIGKILL)
         wait_for("the agent ends", lambda: is_gone(agent))
         link = wait_for("the link",
