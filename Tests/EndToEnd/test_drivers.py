@@ -59,6 +59,8 @@ class Drivers(PodTools, unittest.TestCase):
         (cls.state / "mount.nfs").write_text(MOUNT_NFS)
         (cls.state / "mount.nfs").chmod(0o755)
         cls.up()
+        # An open connection delays the server's stop.
+        cls.addClassCleanup(lambda: cls.api.connection.close())
 
     @classmethod
     def up(cls):
@@ -255,6 +257,7 @@ class Drivers(PodTools, unittest.TestCase):
         methods = "Stage", "Publish", "Unpublish", "Unstage"
         self.assertEqual([len(self.calls(DISK, method)) for method in methods], [1, 2, 1, 0])
 
+        self.api.connection.close()
         self.cluster.stop()
         self.assertEqual(self.mounts(), [])
         self.up()
