@@ -107,6 +107,21 @@ package final class ExternalVolumes: Sendable {
         }
     }
 
+    /// Returns when the file systems of a pod's volumes answer. Call it before the agent's own
+    /// threads touch them, or a dead server could hold up every pod of the node.
+    package func awaitMounts(of pod: String) async throws {
+        for (path, entry) in ledger[pod] {
+            let target: String = local(path)
+            let warning = Task { [host] in
+                try await Task.sleep(for: .seconds(5))
+                let source: String = entry.volume.map { "CSI driver \($0.driver)" } ?? "NFS"
+                host.warn(pod, "SlowDriver", "\(source): the mount \(target) does not answer")
+            }
+            defer { warning.cancel() }
+            _ = try await onOwnThread { (Files.resolved(target), FileSystemUsage(at: target)) }
+        }
+    }
+
     /// Unmounts a pod's volumes. Returns when that is done, or the task is cancelled.
     package func release(_ pod: String) async {
         let tasks: [String: Task<Void, Never>] =
@@ -126,11 +141,14 @@ package final class ExternalVolumes: Sendable {
 
     private func unmount(_ entry: Publication, at path: String, of pod: String) async throws {
         try await turns.take(entry.volume?.uniqueName ?? path) {
+            guard ledger[pod][path] != nil else { return }
             if let volume: CSIVolume = entry.volume {
                 // From here on, no other pod may take the volume for staged.
-                var leaving: Publication = entry
-                leaving.bootID = ""
-                try await save(leaving, path, pod)
+                if var leaving: Publication = ledger[pod][path], !leaving.bootID.isEmpty {
+                    leaving.bootID = ""
+                    // A full disk must not keep a volume mounted.
+                    try? await save(leaving, path, pod)
+                }
                 try await unpublish(volume, entry, at: path, of: pod)
             } else {
                 try await unmountNFS(at: path)

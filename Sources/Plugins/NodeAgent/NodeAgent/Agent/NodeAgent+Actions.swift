@@ -304,6 +304,7 @@ extension NodeAgent {
             try await addresses.waitForRules(of: object, isObsolete: entry.arePullsObsolete)
         }
         let sources: ConfigSources = try await sources(object, for: container)
+        try await drivers.awaitMounts(of: object.uid, isObsolete: entry.arePullsObsolete)
         let edits: DeviceEdits = try await drivers.edits(for: container, of: object)
         // Outside the data directory, so that removing that never reaches into a volume.
         let pins: String = "/run/martlet/subpaths/\(object.uid)_\(container.name)"

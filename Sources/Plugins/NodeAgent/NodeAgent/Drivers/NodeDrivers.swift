@@ -55,6 +55,14 @@ struct NodeDrivers: Sendable {
         }
     }
 
+    /// Waits until the pod's CSI and NFS mounts answer, unless the pod changes or ends first.
+    func awaitMounts(of uid: String, isObsolete: Watched<Bool>) async throws(RuntimeError) {
+        guard volumes.pods.contains(uid) else { return }
+        try await Self.run(RuntimeError.interrupted, until: isObsolete) {
+            try await volumes.awaitMounts(of: uid)
+        }
+    }
+
     /// What a container gets of its devices. Call it just before the start.
     func edits(for container: CoreV1.Container, of pod: Object) async throws(RuntimeError)
         -> DeviceEdits
