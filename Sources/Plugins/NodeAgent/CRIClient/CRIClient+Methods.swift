@@ -16,7 +16,7 @@ extension CRIClient {
                 "RuntimeConfig", CRIIdentifier(), seconds: 10)
             return response.hasLinux ? response.linux.cgroupDriver == .systemd : nil
         } catch {
-            guard error.cause == .unimplemented else { throw error }
+            guard error.cause != .unavailable, error.cause != .timedOut else { throw error }
             return nil
         }
     }

@@ -9,8 +9,6 @@ public struct CRIError: Error, Sendable, CustomStringConvertible {
         case unavailable
         case notFound
         case timedOut
-        /// The runtime does not have this call.
-        case unimplemented
         case other
     }
 
@@ -115,7 +113,7 @@ public struct CRIClient: Sendable {
                 description: "the container runtime is unavailable: \(status.message)")
         }
         let causes: [GRPCStatus.Code: CRIError.Cause] = [
-            .notFound: .notFound, .deadlineExceeded: .timedOut, .unimplemented: .unimplemented,
+            .notFound: .notFound, .deadlineExceeded: .timedOut,
         ]
         return CRIError(cause: causes[status.code] ?? .other, description: status.message)
     }
