@@ -194,7 +194,7 @@ class Dashboard(DashboardTools, unittest.TestCase):
         self.page.locator("main").press("Control+k")
         self.page.keyboard.type("roles")
         self.see("Roles", ".results a:first-child:not(:has-text('Cluster'))")
-        self.fill("Go to a page or kind", "clusterroles")
+        self.fill("Go to a page, kind or name", "clusterroles")
         self.page.keyboard.press("Enter")
         self.see("cluster-admin")
         self.page.keyboard.type("/img")

@@ -96,8 +96,12 @@ function logPanel(page, subject, sample) {
       const response = await send(logPath(name), { query, signal });
       view.clear(name);
       showProblems();
-      for await (const batch of lines(response, signal))
-        view.add(batch.map(raw => lineOf(name, raw)));
+      let isFollowing = false;
+      for await (const batch of lines(response, signal)) {
+        const added = batch.map(raw => lineOf(name, raw));
+        view.add(added, isFollowing);
+        isFollowing ||= added.length > 0;
+      }
     } catch (error) {
       if (signal.aborted) return;
       if (codeOf(error) !== 0) stream.error = error;

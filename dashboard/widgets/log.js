@@ -71,11 +71,11 @@ export function logView({ query }) {
       later();
     },
     /**
-     * Lines that are more than a second late are sorted in.
+     * Sorting draws everything again, so a stream that is followed may be a second late.
      * @param {Line[]} lines
      */
-    add(lines) {
-      const isLate = lines[0]?.time < (log.at(-1)?.time ?? 0) - 1000;
+    add(lines, isFollowing = false) {
+      const isLate = lines[0]?.time < (log.at(-1)?.time ?? 0) - (isFollowing ? 1000 : 0);
       log = log.concat(lines);
       if (isLate) log.sort((a, b) => a.time - b.time);
       log = log.slice(-linesMax);
