@@ -119,7 +119,7 @@ public struct GarbageCollector: Reconciler {
     /// Takes the owner out of its dependents, and then the finalizer off the owner.
     private func orphanDependents(of owner: Object, _ view: ClusterView) -> Plan {
         var plan = Plan()
-        let dependents = view.dependentEntries(ofUID: owner.uid).sorted { $0.name < $1.name }
+        let dependents = view.dependentEntries(ofUID: owner.uid).sorted { $0.precedes($1) }
         var done = 0
         for cached in dependents.prefix(Self.burst) where plan.byteCount < Self.burstBytesMax {
             done += 1

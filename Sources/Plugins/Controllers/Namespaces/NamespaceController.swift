@@ -91,7 +91,7 @@ public struct NamespaceController: Reconciler {
             let objects: [Object]
             if kind == .event {
                 objects = context.view.entries(kind, index: .namespace, key: key.name)
-                    .prefix(Self.burst).compactMap(\.object)
+                    .sorted { $0.precedes($1) }.prefix(Self.burst).compactMap(\.object)
                 // Events are not observed, so their removal does not mark the namespace.
                 plan.requeue(afterMilliseconds: 100)
             } else {
