@@ -97,8 +97,9 @@ class FirstMinute(unittest.TestCase):
         for pid in servers:
             os.kill(pid, signal.SIGSTOP)
         try:
-            os.kill(self.pid("network"), signal.SIGKILL)
+            os.kill(self.pid("network"), signal.SIGSTOP)
             HOST.run("nft", "flush", "ruleset")
+            os.kill(self.pid("network"), signal.SIGKILL)
             self.assertIn("replica-2 does not answer", self.failed_checks()["store"])
             HOST.wait("web", self.service)
             name = HOST.run("dig", "+short", "@10.244.0.1", "web.default.svc.cluster.local")

@@ -25,6 +25,8 @@ NOT_RUN = {
         ("CI has just built it", "Package.swift", '.executable(name: "cluster-fuzz"'),
     "apt-get install -y nghttp2-client":
         ("changes the machine", "tools/benchmarks/bench_etcd.py", "apt-get install nghttp2-client"),
+    "export MARTLET_TEST_ETCD_FOLDER=/folder/with/etcd-3.6 # etcd and etcdctl; otherwise 3.5.1":
+        ("names a folder of the reader's", "tools/clients", "MARTLET_TEST_ETCD_FOLDER"),
     "tools/build --product store-bench":
         ("CI has just built it", "Package.swift", '.executable(name: "store-bench"'),
     "tools/bench store --rounds 5 --milliseconds 1500":
@@ -125,7 +127,10 @@ ANSWERS = {
 IN_SENTENCES = {
     "martlet history": "Tests/EndToEnd/test_history.py",
     "martlet dashboard": "Tests/EndToEnd/test_dashboard.py",
+    "martlet plan -f app.yaml": "docs/guides/history.md",
+    "martlet fork": "docs/guides/history.md",
     "martlet start": "Tests/EndToEnd/test_first_minute.py",
+    "tools/up": "test_0_up",
     "tools/up --help": "test_1_flags",
     "martlet up": "test_0_up",
     "etcdctl auth enable": "test_3_etcdctl",

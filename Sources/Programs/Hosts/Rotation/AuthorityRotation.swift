@@ -33,6 +33,7 @@ package struct AuthorityRotation {
         var state: Authorities = try await newest()
         var isDone: Bool = try isAtGoal(state)
         if state.serial > 0, try await !lagging(behind: state).isEmpty {
+            say("going on with an unfinished rotation; this begins no new one")
             try await deliver(state)
             isDone = state.step == lastStep
         }
