@@ -32,6 +32,7 @@ class Run:
         self.scenario = Scenario(seed)
         self.sites = [Site(one, f"seed-{seed}-{attempt}") for one in nodes]
         self.taken = 0
+        self.refusal: str | None = None
         self.stepped = time.monotonic()
         # Both sides' summaries when their controllers were last woken.
         self.poked: list[dict[str, Any]] | None = None
@@ -40,8 +41,11 @@ class Run:
         self.explained: dict[str, str] = {}
 
     def step(self) -> None:
-        for site in self.sites:
-            self.scenario.steps[self.taken].act(site)
+        try:
+            for site in self.sites:
+                self.scenario.steps[self.taken].act(site)
+        except RuntimeError as error:
+            self.refusal = str(error)
         self.taken += 1
         self.stepped, self.poked, self.resynced = time.monotonic(), None, None
 
@@ -59,6 +63,8 @@ class Run:
 
     def judge(self, verbose: bool) -> list[str] | None:
         """Returns the differences, or None if it is too early to tell."""
+        if self.refusal:
+            return [self.refusal]
         states = [(site, site.objects()) for site in self.sites]
         upstream = states[0][1]
         theirs, ours = summaries = [{**summarize(found), "answers": list(site.answers)}

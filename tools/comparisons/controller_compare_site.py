@@ -48,7 +48,7 @@ class Site:
         patch = {"metadata": {"labels": {"poke": str(next(self.pokes))}}}
         for plural in plurals:
             for name in self.objects()[plural]:
-                self.patch(plural, name, patch)
+                self.plane.send("PATCH", path_of(plural, self.tenant, name), patch, MERGE)
 
     def prepare(self, has_pool: bool) -> None:
         self.create("namespaces", self.tenant)

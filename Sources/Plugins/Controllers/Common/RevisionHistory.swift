@@ -70,8 +70,8 @@ struct RevisionHistory {
     }
 
     /// Deletes the oldest unused revisions beyond the limit; a negative one keeps all. Old ones
-    /// that are in use count towards the limit of a DaemonSet, but not of a StatefulSet. A DaemonSet
-    /// whose pods are refused keeps its history, to which it may have to return.
+    /// that are in use count towards the limit of a DaemonSet, but not of a StatefulSet.
+    /// A DaemonSet whose pods are refused keeps its history, to which it may have to return.
     func prune(limit: Int64?, _ work: inout WorkloadPlan, isUsed: (Object) -> Bool) {
         let limit = Int(clamping: limit ?? 10)
         guard limit >= 0, !(work.hasFailed && work.owner.kind == .daemonSet) else { return }
