@@ -11,7 +11,7 @@ import Testing
         name image command args workingDir ports envFrom env resources resizePolicy restartPolicy
         restartPolicyRules volumeMounts livenessProbe readinessProbe startupProbe lifecycle
         terminationMessagePath terminationMessagePolicy imagePullPolicy securityContext stdin
-        stdinOnce tty
+        stdinOnce tty volumeDevices
         """
     private static let security: String = """
         seLinuxOptions windowsOptions runAsUser runAsGroup runAsNonRoot seccompProfile
@@ -26,7 +26,7 @@ import Testing
         shareProcessNamespace securityContext imagePullSecrets hostname subdomain affinity
         schedulerName tolerations hostAliases priorityClassName priority readinessGates
         runtimeClassName enableServiceLinks preemptionPolicy overhead topologySpreadConstraints
-        setHostnameAsFQDN os schedulingGates resources hostnameOverride
+        setHostnameAsFQDN os schedulingGates resources hostnameOverride resourceClaims
         """,
         "Container": container, "EphemeralContainer": container + " targetContainerName",
         "PodSecurityContext": security
@@ -46,7 +46,10 @@ import Testing
         "ResourceFieldSelector": "containerName resource divisor",
         "ConfigMapKeySelector": "name key optional", "SecretKeySelector": "name key optional",
         "FileKeySelector": "volumeName path key optional",
-        "ResourceRequirements": "limits requests",
+        "ResourceRequirements": "limits requests claims", "ResourceClaim": "name request",
+        "PodResourceClaim": "name resourceClaimName resourceClaimTemplateName",
+        "VolumeDevice": "name devicePath", "NFSVolumeSource": "server path readOnly",
+        "CSIVolumeSource": "driver readOnly fsType volumeAttributes nodePublishSecretRef",
         "ContainerResizePolicy": "resourceName restartPolicy",
         "ContainerRestartRule": "action exitCodes",
         "ContainerRestartRuleOnExitCodes": "operator values",
@@ -61,7 +64,7 @@ import Testing
         "SleepAction": "seconds",
         "Volume": """
         name hostPath emptyDir secret configMap downwardAPI projected persistentVolumeClaim
-        ephemeral image
+        ephemeral image csi nfs
         """,
         "HostPathVolumeSource": "path type", "EmptyDirVolumeSource": "medium sizeLimit",
         "SecretVolumeSource": "secretName items defaultMode optional", "KeyToPath": "key path mode",
