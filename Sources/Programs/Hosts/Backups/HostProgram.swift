@@ -92,6 +92,9 @@ final class HostProgram: Sendable {
         let last: String = text.split(separator: "\n")
             .filter { line in !filler.contains { line.hasPrefix($0) } }
             .suffix(3).map { $0.trimmingPrefix("\(name): ") }.joined(separator: "; ")
-        return CommandError("\(name): " + (last.isEmpty ? "exit code \(code)" : last.prefix(900)))
+        // tar gives no cause for a write that the disk took only a part of.
+        let cause: String = text.contains(": Wrote only ") ? "\(errnoText(ENOSPC)): " : ""
+        return CommandError(
+            "\(name): \(cause)" + (last.isEmpty ? "exit code \(code)" : last.prefix(900)))
     }
 }
