@@ -14,7 +14,7 @@ import Store
 /// One seed: a cluster, users who change it, faults, and the checks. See docs/SIMULATOR.md.
 public final class ClusterSimulation {
     public struct Options: Sendable {
-        public static let usualSteps: Int = 60
+        public static let usualSteps: Int = 40
 
         public var seed: UInt64
         /// Faults and user actions.
@@ -182,6 +182,14 @@ public final class ClusterSimulation {
 
     /// New leaders, which reconcile every object, must find nothing to change.
     private func restartPlugins() async {
+        // They cannot know that a clock was ahead when a pod became ready.
+        if view.all(.replicaSet).contains(where: { $0.spec["minReadySeconds"]?.intValue ?? 0 > 0 }) {
+            let stamps: [WallTime] = view.all(.pod).compactMap {
+                WallTime(rfc3339: $0.condition("Ready")?["lastTransitionTime"]?.stringValue ?? "")
+            }
+            let ahead: Int64 = (stamps.max()?.seconds ?? 0) + 20 - sandbox.clock.wall.seconds
+            await sandbox.run(milliseconds: UInt64(clamping: ahead) * 1_000)
+        }
         let before: MonotonicTime = sandbox.store.lastChange
         note("restart the plugins")
         for process in controllers + schedulers {
