@@ -73,7 +73,7 @@ public final class ClusterSimulation {
         await sandbox.run(milliseconds: memory.faultsEnd.milliseconds(since: timeline.now))
         if violation == nil { await heal() }
         if violation == nil { await converge() }
-        if violation == nil { await restartPlugins() }
+        if violation == nil { await checkNewLeaders() }
         outcome.counts["seconds"] = timeline.milliseconds / 1_000
         timeline.clear()
         return violation
@@ -181,15 +181,18 @@ public final class ClusterSimulation {
     }
 
     /// New leaders, which reconcile every object, must find nothing to change.
-    private func restartPlugins() async {
-        // They cannot know that a clock was ahead when a pod became ready.
-        if view.all(.replicaSet).contains(where: { $0.spec["minReadySeconds"]?.intValue ?? 0 > 0 }) {
-            let stamps: [WallTime] = view.all(.pod).compactMap {
-                WallTime(rfc3339: $0.condition("Ready")?["lastTransitionTime"]?.stringValue ?? "")
-            }
-            let ahead: Int64 = (stamps.max()?.seconds ?? 0) + 20 - sandbox.clock.wall.seconds
-            await sandbox.run(milliseconds: UInt64(clamping: ahead) * 1_000)
+    private func checkNewLeaders() async {
+        guard await doNewLeadersWrite() else { return }
+        // A leader cannot know of the clock's steps before its term, so two may disagree on a
+        // countdown until the largest step has passed.
+        if outcome.counts.keys.contains(where: { $0.hasPrefix(Fault.clockStep.rawValue) }) {
+            await sandbox.run(milliseconds: 1_300_000)
+            guard await doNewLeadersWrite() else { return }
         }
+        fail("quiet", "a new leader of a settled cluster wrote \(memory.lastWrite)", .liveness)
+    }
+
+    private func doNewLeadersWrite() async -> Bool {
         let before: MonotonicTime = sandbox.store.lastChange
         note("restart the plugins")
         for process in controllers + schedulers {
@@ -197,7 +200,6 @@ public final class ClusterSimulation {
             process.start()
         }
         await sandbox.run(milliseconds: 8_000)
-        guard sandbox.store.lastChange != before else { return }
-        fail("quiet", "a new leader of a settled cluster wrote \(memory.lastWrite)", .liveness)
+        return sandbox.store.lastChange != before
     }
 }
