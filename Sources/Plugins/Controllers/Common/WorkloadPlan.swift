@@ -167,7 +167,9 @@ struct WorkloadPlan {
     /// Whether so much time has really passed since a stored timestamp. If not, the workload is
     /// reconciled again then.
     mutating func hasPassed(seconds: Int64, since stamp: WallTime) -> Bool {
-        isDue(view.clockSteps.corrected(stamp).adding(seconds: seconds))
+        let due: WallTime = view.clockSteps.corrected(stamp).adding(seconds: seconds)
+        if due > now { plan.requeue(at: due, now: now, countdownSeconds: seconds) }
+        return due <= now
     }
 
     /// The UIDs of the active pods that have been ready for long enough.
@@ -185,6 +187,12 @@ struct WorkloadPlan {
 }
 
 extension Plan {
+    /// A countdown that ends later than its length began in the future. The clock may be behind,
+    /// and its correction wakes nobody, so the key does not sleep that long.
+    mutating func requeue(at due: WallTime, now: WallTime, countdownSeconds: Int64) {
+        requeue(at: min(due, now.adding(seconds: max(countdownSeconds, 60))), now: now)
+    }
+
     /// Whether another created or deleted object gets an event. Kubernetes also stops at 25.
     var reportsProgress: Bool { events.count < 25 }
 }

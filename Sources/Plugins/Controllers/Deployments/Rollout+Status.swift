@@ -155,6 +155,8 @@ extension Rollout {
         else { return }
         let reason = condition["reason"]?.stringValue
         if reason == DeploymentKeys.complete || reason == DeploymentKeys.timedOut { return }
-        plan.requeue(at: clockSteps.corrected(from).adding(seconds: deadline + 1), now: now)
+        plan.requeue(
+            at: clockSteps.corrected(from).adding(seconds: deadline + 1), now: now,
+            countdownSeconds: deadline + 1)
     }
 }

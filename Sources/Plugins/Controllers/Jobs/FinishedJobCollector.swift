@@ -23,7 +23,8 @@ struct FinishedJobCollector: Reconciler {
         guard let job: Object = context.view[key], let due = expiry(job, context.view.clockSteps)
         else { return plan }
         if due > context.now {
-            plan.requeue(at: due, now: context.now)
+            let seconds: Int64 = BatchV1.Job(job).spec.ttlSecondsAfterFinished ?? 0
+            plan.requeue(at: due, now: context.now, countdownSeconds: seconds)
         } else {
             var options = DeleteOptions()
             options.propagation = .foreground
