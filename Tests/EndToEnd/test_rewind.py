@@ -169,6 +169,18 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
                          [["spec.template.spec.containers[0].image"]])
         self.assertEqual(result["notes"], [])
 
+    def test_a_provisioned_volume_is_not_pruned(self):
+        then = self.start("driver")
+        spec = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"],
+                "storageClassName": "driver", "csi": {"driver": "example.com", "volumeHandle": "a"}}
+        self.apply(*(manifest("PersistentVolume", name, None, spec=spec)
+                     for name in ("by-hand", "provisioned")))
+        self.addCleanup(self.kubectl, "delete pv by-hand provisioned")
+        self.kubectl("annotate pv provisioned pv.kubernetes.io/provisioned-by=example.com")
+        out = self.martlet(f"undo -A --to {then} --prune --dry-run").out
+        self.assertIn("by-hand", out)
+        self.assertNotIn("provisioned", out)
+
     def test_a_client_without_a_session_is_grouped_by_its_objects(self):
         then = self.start("plain")
         client, path = Client(self.cluster, admin=True), "/api/v1/namespaces/plain/configmaps"

@@ -138,6 +138,7 @@ final class Rewind {
     /// Whether a person or a pipeline created the object.
     private func wasAskedFor(_ object: Object) async throws(APIError) -> Bool {
         guard object.controllerOwner == nil, object.kind != .node, !object.isBeingDeleted,
+            object.annotation("pv.kubernetes.io/provisioned-by") == nil,
             let value: KeyValue = try await past.value(object.key, at: past.newest)
         else { return false }
         var creation = ObjectChange(subject: ObjectName(object), revision: value.createRevision)
