@@ -2,6 +2,7 @@ package import AgentCore
 package import Basics
 import CMartlet
 import CNode
+import Glibc
 import Host
 
 /// A node's bridge, and the addresses that the process runtime hands out.
@@ -86,6 +87,7 @@ package struct PodNetwork: Sendable {
         let link: String = linkName(address)
         var error: Int32 = unsafe martlet_net_attach(
             pid, bridge, link, address, prefixLength, gateway)
+        forgetNeighbour(address)
         if let mtu = node.mtu.map(Int32.init(clamping:)), mtu != 1_500 {
             if error == 0 { error = unsafe martlet_set_mtu(0, link, mtu) }
             if error == 0 { error = unsafe martlet_set_mtu(pid, "eth0", mtu) }
@@ -94,6 +96,23 @@ package struct PodNetwork: Sendable {
             let router = ipv6Address(matching: gateway)
         else { return error }
         return unsafe martlet_add_ipv6(pid, "eth0", own.bytes, 64, router.bytes)
+    }
+
+    /// A restarted agent can reuse an address at once, and the host would go on sending to the
+    /// hardware address of its last holder for most of a minute.
+    private func forgetNeighbour(_ address: UInt32) {
+        let descriptor: Int32 = socket(
+            AF_INET, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        guard descriptor >= 0 else { return }
+        defer { close(descriptor) }
+        // A `struct arpreq`, which has the address first and the interface at byte 52.
+        var request = Bytes(repeating: 0, count: 68)
+        unsafe request.withUnsafeMutableBytes { raw in
+            unsafe raw.storeBytes(of: sa_family_t(AF_INET), as: sa_family_t.self)
+            unsafe raw.storeBytes(of: address.bigEndian, toByteOffset: 4, as: UInt32.self)
+        }
+        request.replaceSubrange(52..<52 + bridge.utf8.count, with: bridge.utf8)
+        _ = unsafe ioctl(descriptor, UInt(SIOCDARP), &request)
     }
 
     /// Removes host ends that no pod of `addresses` owns, and a legacy bridge without pods.

@@ -90,7 +90,7 @@ final class HostProgram: Sendable {
     private static func failure(_ name: String, _ code: Int32, _ text: String) -> CommandError {
         let filler: [String] = ["tar: Exiting with", "tar: Error is not", "age: report unexpected"]
         let last: String = text.split(separator: "\n")
-            .filter { line in !filler.contains { line.hasPrefix($0) } }
+            .filter { line in !filler.contains { line.contains($0) } }
             .suffix(3).map { $0.trimmingPrefix("\(name): ") }.joined(separator: "; ")
         // tar gives no cause for a write that the disk took only a part of.
         let cause: String = text.contains(": Wrote only ") ? "\(errnoText(ENOSPC)): " : ""
