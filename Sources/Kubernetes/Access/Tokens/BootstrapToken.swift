@@ -80,7 +80,7 @@ public struct BootstrapToken: Sendable {
 
     /// Whoever writes a token must not choose groups such as `system:masters`.
     private static func isExtraGroup(_ name: String) -> Bool {
-        let rest: Bytes = Bytes(name.utf8.dropFirst(group.utf8.count + 1))
+        let rest = Bytes(name.utf8.dropFirst(group.utf8.count + 1))
         return name.utf8.starts(with: (group + ":").utf8) && rest.count <= 256
             && rest.last.map(isPlain) == true
             && rest.allSatisfy { isPlain($0) || ":-".utf8.contains($0) }

@@ -43,7 +43,7 @@ extension PluginHost {
     }
 
     private func journaled(_ batch: CommitBatch, _ term: Leadership.Term) -> CommitRequest {
-        var entry: JournalEntry = JournalEntry(time: cache.wallTime)
+        var entry = JournalEntry(time: cache.wallTime)
         for member in batch.members {
             var rest: ArraySlice<CommitRequest.Mutation> = member.mutations[...]
             while let first: CommitRequest.Mutation = rest.first {

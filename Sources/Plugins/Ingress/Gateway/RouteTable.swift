@@ -50,7 +50,7 @@ struct RouteTable: Sendable {
     /// The routes of one namespace that name one of Martlet's Gateways.
     struct Budget: Sendable {
         var costs: [ObjectReference: RouteCost] = [:]
-        var total: RouteCost = RouteCost()
+        var total = RouteCost()
         var refused: Set<ObjectReference> = []
     }
 

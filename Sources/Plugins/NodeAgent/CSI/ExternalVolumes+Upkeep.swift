@@ -125,7 +125,7 @@ extension ExternalVolumes {
         do {
             let bound: Object = try await host.access.require(
                 .persistentVolume, namespace: "", name: volume.use.sourceName)
-            let size: Quantity = Quantity(bound.spec.path("capacity", "storage")) ?? .zero
+            let size = Quantity(bound.spec.path("capacity", "storage")) ?? .zero
             try await edit { $0.begin() }
             var request = DriverExpandRequest()
             (request.volumeID, request.path) = (
