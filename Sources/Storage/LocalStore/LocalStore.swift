@@ -28,7 +28,10 @@ public struct LocalStore: Store {
 
     public func range(_ request: RangeRequest, _ done: @escaping Completion<RangeResponse>) {
         let range: KeyRange = request.range
-        let isOneKey: Bool = range.end == .single || range.end == .before(range.start + [0])
+        var isOneKey: Bool = range.end == .single
+        if case .before(let end) = range.end {
+            isOneKey = end.last == 0 && end.dropLast().elementsEqual(range.start)
+        }
         read(request, on: isOneKey ? LoopExecutor.currentQueue : nil) { result in
             done(result.flatMap { $0.range(request) })
         }
@@ -64,12 +67,12 @@ public struct LocalStore: Store {
         _ read: @escaping Completion<Keyspace>
     ) {
         if let error = permit.flatMap(refusal) { return read(.failure(error)) }
-        let permit = permit
-        let checked: Completion<Keyspace> = { result in read(result.permitted(permit, refusal)) }
+        var checked = read
+        if let permit { checked = { result in read(result.permitted(permit, refusal)) } }
         if isSerializable {
             replica.readLocally(on: queue, checked)
         } else {
-            replica.readBarrier(on: queue, checked)
+            replica.readLinearizably(on: queue, checked)
         }
     }
 

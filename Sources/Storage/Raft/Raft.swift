@@ -112,6 +112,10 @@ public struct Raft: Sendable {
     /// commit index is the cluster's.
     public var hasCommittedInTerm: Bool { role == .leader && log.term(log.commit) == term }
 
+    /// Whether this leader has no other member, not even a learner or one whose removal is under
+    /// way, so that no other replica can commit or apply an entry before it does.
+    public var leadsAlone: Bool { peers.isEmpty && hasCommittedInTerm && isOnlyVoter }
+
     /// How far the other members are, by id; empty unless this is the leader.
     public var progress: [MemberProgress] {
         peers.map { MemberProgress($0, electionTicks: configuration.electionTicksMin) }

@@ -128,6 +128,14 @@ public final class Replica: Sendable {
         if !shared.inbox.send(.read(read)) { done(.failure(.tooManyRequests)) }
     }
 
+    /// As `readBarrier`, for reading keys. A cluster's only member needs no barrier for that, and
+    /// serves the call as `readLocally` does: `done` may be called before this returns.
+    public func readLinearizably(
+        on queue: (any WorkQueue)? = nil, _ done: @escaping Completion<Keyspace>
+    ) {
+        if shared.isAlone { readLocally(on: queue, done) } else { readBarrier(on: queue, done) }
+    }
+
     /// Calls `done` on a reading thread, with the state as it is.
     ///
     /// - Parameter queue: the caller's, if it has one and reads one key: then `done` may be called

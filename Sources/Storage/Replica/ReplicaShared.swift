@@ -14,6 +14,7 @@ final class ReplicaShared: Sendable {
     private let archived = Atomic(UInt64.max)
     private let stopping = Locked(false)
     private let isSmall = Atomic(true)
+    private let alone = Atomic(false)
     private let hashes = Atomic(0)
     /// When the size of the keyspace file was looked at; the replica's thread only.
     private let fileNoted = Atomic<UInt64>(0)
@@ -22,6 +23,12 @@ final class ReplicaShared: Sendable {
     var archivedIndex: UInt64 {
         get { archived.load(ordering: .relaxed) }
         set { archived.store(newValue, ordering: .relaxed) }
+    }
+
+    /// See `ReplicaEnvironment.publish(isAlone:)`.
+    var isAlone: Bool {
+        get { alone.load(ordering: .sequentiallyConsistent) }
+        set { alone.store(newValue, ordering: .sequentiallyConsistent) }
     }
 
     func publish(_ new: ReplicaStatus) {

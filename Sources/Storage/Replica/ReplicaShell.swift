@@ -186,6 +186,8 @@ final class ReplicaShell: ReplicaEnvironment {
 
     func publish(_ keyspace: Keyspace?) { shared.keyspace.withLock { $0 = keyspace } }
 
+    func publish(isAlone: Bool) { shared.isAlone = isAlone }
+
     func stop() throws(ReplicaFailure) {
         transport.stop()
         try logWriter.stop()

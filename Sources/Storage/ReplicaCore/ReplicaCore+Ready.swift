@@ -22,6 +22,8 @@ extension ReplicaCore {
     }
 
     private func handle(_ ready: Ready) throws(ReplicaFailure) {
+        // Before anything leaves for a new member.
+        if isAlone, raft?.leadsAlone != true { setAlone(false) }
         // The log goes first: its sync runs while the rest of this happens.
         if let mark = ready.mark {
             environment.log(
@@ -69,6 +71,8 @@ extension ReplicaCore {
                 throw ReplicaFailure(
                     .corrupt, "entry \(entry.index) of the log does not decode: \(error)")
             }
+            // Members and alarms are read from the status, which follows at the end of the round.
+            if case .membership = command { setAlone(false) }
             snapshots.changes += command.changeCount
             batch.append(
                 AppliedEntry(

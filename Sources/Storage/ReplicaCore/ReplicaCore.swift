@@ -87,6 +87,8 @@ public final class ReplicaCore {
     var lastLeader: UInt64 = 0
     /// Messages of peers came with the last tick.
     private var isHearing = false
+    /// What the environment was last told: `ReplicaEnvironment.publish(isAlone:)`.
+    var isAlone = false
 
     /// The log of `opened` is the environment's to write.
     public init(
@@ -154,8 +156,8 @@ public final class ReplicaCore {
         connect()
         try advanceDivergence()
         // A replica alone has no leader to wait for, but perhaps the lease of one that has left.
-        let isAlone = raft?.isOnlyVoter == true && !settings.hasReadLeases
-        if isAlone || settings.campaignsAtOnce && startedEmpty { raft?.campaign() }
+        let hasNoRival = raft?.isOnlyVoter == true && !settings.hasReadLeases
+        if hasNoRival || settings.campaignsAtOnce && startedEmpty { raft?.campaign() }
         try drain()
     }
 
@@ -196,6 +198,7 @@ public final class ReplicaCore {
         if invited != openInvitations { connect() }
         stopIfHandedOver()
         publishStatus()
+        reviewAloneAfterRound()
     }
 
     private func take(_ input: ReplicaInput) throws(ReplicaFailure) {
@@ -369,6 +372,7 @@ public final class ReplicaCore {
     }
 
     private func failEverything(_ error: StoreError) {
+        setAlone(false)
         submitFailures(error)
         environment.publish(nil)
     }

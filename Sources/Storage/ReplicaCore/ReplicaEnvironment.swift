@@ -88,6 +88,9 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
     func publish(_ status: ReplicaStatus)
     /// What readers get; nil while there is nothing to read.
     func publish(_ keyspace: Keyspace?)
+    /// While true, the published keyspace holds everything that anybody was ever answered or shown,
+    /// so a linearizable read needs no `PendingRead`. False at first; called when it changes.
+    func publish(isAlone: Bool)
     /// The connections and the log's queue end, after the work that waits. Throws if the log could
     /// not do it.
     func stop() throws(ReplicaFailure)
@@ -99,4 +102,5 @@ extension ReplicaEnvironment {
     public func archivedIndex() -> UInt64 { .max }
     public func diskSpace() -> DiskSpace? { nil }
     public func wallMilliseconds() -> UInt64 { 0 }
+    public func publish(isAlone: Bool) {}
 }

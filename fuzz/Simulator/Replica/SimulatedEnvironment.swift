@@ -38,6 +38,7 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
     /// Not 0 while the replica waits for an invitation.
     private(set) var joinToken: UInt64 = 0
     private(set) var keyspace: Keyspace?
+    private(set) var isAlone = false
     /// The entry of a peer's snapshot that is to take the place of the keyspace.
     private(set) var installing: UInt64?
     /// A snapshot file being written.
@@ -225,6 +226,8 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
         self.keyspace = keyspace
         replica.process?.mustCompare = true
     }
+
+    func publish(isAlone: Bool) { self.isAlone = isAlone }
 
     func stop() {}
 

@@ -29,6 +29,8 @@ public struct Coverage: Sendable, Hashable {
         case fedFromLog, notFedFromLog
         /// A member that was removed learnt of it, or had to be ended.
         case removedTold, removedUnaware
+        /// A cluster's only member answered a linearizable read without a barrier.
+        case readAlone
     }
 
     /// Row by fault in the order of `FaultKind.allCases`; then a number for each finding, and for

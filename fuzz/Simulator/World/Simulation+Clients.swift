@@ -52,17 +52,13 @@ extension Simulation {
                         }
                     }))
         case .range(let request):
-            tell(
-                replica,
-                read(operation, number, deadline) { keyspace in
-                    keyspace.range(request).map { .range($0) }
-                })
+            read(operation, number, deadline) { keyspace in
+                keyspace.range(request).map { .range($0) }
+            }
         case .reads(let request):
-            tell(
-                replica,
-                read(operation, number, deadline) { keyspace in
-                    keyspace.transaction(request).map { .result(.transaction(.success($0))) }
-                })
+            read(operation, number, deadline) { keyspace in
+                keyspace.transaction(request).map { .result(.transaction(.success($0))) }
+            }
         case .keepAlive(let id):
             tell(
                 replica,
@@ -82,15 +78,23 @@ extension Simulation {
     private func read(
         _ operation: Int, _ number: Int, _ deadline: MonotonicTime,
         _ answer: @escaping @Sendable (Keyspace) -> Result<ClientReply, StoreError>
-    ) -> ReplicaInput {
+    ) {
         let world = OneThread(self)
-        return .read(
-            PendingRead(deadline: deadline) { result in
-                switch result.flatMap(answer) {
-                case .success(let reply): world.value.reply(operation, reply, of: number)
-                case .failure(let error): world.value.reply(operation, .failed(error))
-                }
-            })
+        let done: @Sendable (Result<Keyspace, StoreError>) -> Void = { result in
+            switch result.flatMap(answer) {
+            case .success(let reply): world.value.reply(operation, reply, of: number)
+            case .failure(let error): world.value.reply(operation, .failed(error))
+            }
+        }
+        let replica = replicas[number - 1]
+        // Every fourth one takes the barrier all the same, so that one history has both kinds.
+        if operation % 4 != 0, let environment = replica.process?.environment, environment.isAlone,
+            let keyspace = environment.keyspace
+        {
+            coverage.noteReached(.readAlone, times: 1)
+            return done(.success(keyspace))
+        }
+        tell(replica, .read(PendingRead(deadline: deadline, done: done)))
     }
 
     /// What a replica answers from a state that nobody has found to be wrong yet, is not judged.
