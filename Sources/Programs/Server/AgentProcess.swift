@@ -140,7 +140,8 @@ package struct AgentProcess {
             return "for its runtime: \(problem)"
         }
         if let folder = settings?.cniFolder {
-            return "for its runtime to read the CNI configuration in \(folder)"
+            return "for its runtime to read the CNI configuration in \(folder) and find its"
+                + " plugins; `martlet check --container-runtime-endpoint` says what is missing"
         }
         return "for its runtime: \(problem); give it a CNI configuration with the range"
             + " \(host.podRange), or start again with --write-cni-config /etc/cni/net.d"

@@ -30,25 +30,34 @@ extension HostCheck {
         }
         let driver: String = report.usesSystemd.map { $0 ? "systemd" : "cgroupfs" } ?? "unknown"
         let guess: String = "the runtime does not tell it; systemd is assumed where that runs"
-        let hasPlugins: Bool = ["/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni"].contains {
-            Files.exists($0 + "/bridge")
-        }
+        let isDocker: Bool = report.name == "docker"
         let checks: [HostCheck] = [
             HostCheck(name: "\(report.name) \(report.version)", problem: report.runtimeProblem),
             HostCheck(
                 name: "cgroup driver \(driver)", problem: report.usesSystemd == nil ? guess : nil,
                 isRequired: false),
-            HostCheck(
-                name: "CNI plugins",
-                problem: hasPlugins ? nil : "install containernetworking-plugins", isRequired: false
-            ),
+            HostCheck(name: "CNI plugins", problem: pluginProblem(isDocker), isRequired: false),
             HostCheck(
                 name: "CNI configuration",
                 problem: report.networkProblem.map {
                     $0 + "; start Martlet with --write-cni-config /etc/cni/net.d"
                 }, isRequired: false),
         ]
-        return report.name == "docker" ? checks + docker() : checks
+        return isDocker ? checks + docker() : checks
+    }
+
+    private static func pluginProblem(_ isDocker: Bool) -> String? {
+        func hasPlugins(_ folder: some StringProtocol) -> Bool { Files.exists("\(folder)/bridge") }
+        let given: [Substring] = isDocker ? dockerFlag("--cni-bin-dir") : []
+        if given.contains(where: { $0.split(separator: ",").contains(where: hasPlugins) }) {
+            return nil
+        }
+        let usual: [String] = ["/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni"]
+        guard let folder = usual.first(where: hasPlugins) else {
+            return "install containernetworking-plugins"
+        }
+        let isFound: Bool = given.isEmpty || (given.contains("") && folder == usual[0])
+        return isFound ? nil : "start cri-dockerd with --cni-bin-dir \(folder)"
     }
 
     private static func docker() -> [HostCheck] {
@@ -64,8 +73,15 @@ extension HostCheck {
         let open: String =
             "exec and port-forward are served on every address; start cri-dockerd with"
             + " --streaming-bind-addr 127.0.0.1"
+        let streamsToEveryone: Bool = dockerFlag("--streaming-bind-addr").contains { address in
+            !["127.", "::1", "[::1]"].contains { address.hasPrefix($0) }
+        }
+        let socat: String = "cri-dockerd needs it for kubectl port-forward; install socat"
         return [
             HostCheck(name: "cri-dockerd streaming", problem: streamsToEveryone ? open : nil),
+            HostCheck(
+                name: "socat", problem: Subprocess.find("socat") == nil ? socat : nil,
+                isRequired: false),
             HostCheck(name: "Docker logs", problem: logs, isRequired: false),
             HostCheck(
                 name: "Docker live-restore",
@@ -73,15 +89,13 @@ extension HostCheck {
         ]
     }
 
-    /// Whether a cri-dockerd runs without a loopback address for its streaming server.
-    private static var streamsToEveryone: Bool {
-        Files.list("/proc").filter { Int32($0) != nil }.contains { pid in
-            guard Files.readText("/proc/\(pid)/comm") == "cri-dockerd\n" else { return false }
+    /// A flag's value for each cri-dockerd that runs; empty where the flag is not given.
+    private static func dockerFlag(_ flag: String) -> [Substring] {
+        Files.list("/proc").filter { Int32($0) != nil }.compactMap { pid in
+            guard Files.readText("/proc/\(pid)/comm") == "cri-dockerd\n" else { return nil }
             let words: [Substring] = (Files.readText("/proc/\(pid)/cmdline") ?? "")
                 .split { $0 == "\0" || $0 == "=" }
-            let address: Substring =
-                words.drop { $0 != "--streaming-bind-addr" }.dropFirst().first ?? ""
-            return !["127.", "::1", "[::1]"].contains { address.hasPrefix($0) }
+            return words.drop { $0 != flag }.dropFirst().first ?? ""
         }
     }
 }
