@@ -53,9 +53,11 @@ extension CRIRuntime {
         }
     }
 
-    public func writableLayers(sandbox uid: String) async -> [String: DiskUsage] {
+    /// Asks for all at once: cri-dockerd measures only the containers of the latest request.
+    public func writableLayers(sandboxes: [String]) async -> [String: DiskUsage] {
+        guard !sandboxes.isEmpty else { return [:] }
         var result: [String: DiskUsage] = [:]
-        for stats in (try? await client.statistics(labels: mapping.selector(pod: uid))) ?? [] {
+        for stats in (try? await client.statistics(labels: mapping.selector())) ?? [] {
             result[stats.attributes.id] = DiskUsage(
                 bytes: stats.writableLayer.usedBytes.value,
                 inodes: stats.writableLayer.inodesUsed.value)

@@ -54,8 +54,8 @@ public protocol ContainerRuntime: StreamingRuntime {
     func resize(_ pod: JSON, to resized: JSON) async throws
     /// Nil if the container has ended.
     func process(of container: RuntimeContainer) async -> ContainerProcess?
-    /// What a sandbox's containers have written outside volumes, by container id.
-    func writableLayers(sandbox: String) async -> [String: DiskUsage]
+    /// What the containers of at least these sandboxes have written outside volumes, by their ids.
+    func writableLayers(sandboxes: [String]) async -> [String: DiskUsage]
 
     /// Tells of every container that ends and every sandbox that is lost, from now on.
     func setEventHandler(_ handler: @escaping @Sendable (RuntimeEvent) -> Void)

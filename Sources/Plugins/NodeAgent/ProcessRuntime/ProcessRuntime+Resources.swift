@@ -16,11 +16,13 @@ extension ProcessRuntime {
         }
     }
 
-    public func writableLayers(sandbox id: String) async -> [String: DiskUsage] {
+    public func writableLayers(sandboxes: [String]) async -> [String: DiskUsage] {
         var result: [String: DiskUsage] = [:]
-        for container in await listContainers(sandbox: id) where container.state == .running {
-            let path: String = folder(of: container) + "/upper"
-            result[container.id] = try? await host.blocking { VolumeTree.diskUsage(path) }
+        for id in sandboxes {
+            for container in await listContainers(sandbox: id) where container.state == .running {
+                let path: String = folder(of: container) + "/upper"
+                result[container.id] = try? await host.blocking { VolumeTree.diskUsage(path) }
+            }
         }
         return result
     }

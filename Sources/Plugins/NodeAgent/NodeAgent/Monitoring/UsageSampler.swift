@@ -92,8 +92,8 @@ final class UsageSampler: Sendable {
         }
         defer { isWalking.update { $0 = false } }
         var result: NodeUsage = node
+        let layers = await runtime.writableLayers(sandboxes: node.pods.map(\.pod.uid))
         for (index, usage) in node.pods.enumerated() {
-            let layers: [String: DiskUsage] = await runtime.writableLayers(sandbox: usage.pod.uid)
             let directory: PodDirectory = runtime.host.pod(usage.pod.uid)
             result.pods[index] = try await runtime.host.blocking {
                 var usage: PodUsage = usage
