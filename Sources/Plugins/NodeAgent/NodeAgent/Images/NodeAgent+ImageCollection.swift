@@ -31,19 +31,24 @@ extension NodeAgent {
             let collection = ImageCollection(
                 configuration.settings, disk: disk, isUnderPressure: isUnderPressure)
         else { return false }
+        var hasRemoved: Bool = false
         do {
-            let ids: [String] = collection.choose(
-                from: try await unused(images, steps), now: .now())
-            for id in ids {
-                try await images.remove(id: id)
+            for id in collection.choose(from: try await unused(images, steps), now: .now()) {
+                do {
+                    try await images.remove(id: id)
+                } catch {
+                    // In a shared runtime, somebody else's container may use it.
+                    events.warnAboutNode("ImageGCFailed", "\(error)")
+                    continue
+                }
                 Files.remove(record(of: id))
                 configuration.log.info("removed the unused image \(id)")
+                hasRemoved = true
             }
-            return !ids.isEmpty
         } catch {
             events.warnAboutNode("ImageGCFailed", "\(error)")
-            return false
         }
+        return hasRemoved
     }
 
     private func unused(_ images: ImageStore, _ steps: ClockSteps) async throws -> [ImageCollection

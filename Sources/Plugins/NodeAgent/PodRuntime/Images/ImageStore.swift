@@ -16,9 +16,13 @@ public struct RuntimeImage: Sendable, Hashable {
     public init(id: String) { self.id = id }
 
     init(_ image: CRIImage) {
+        // Docker leaves out `docker.io/library/`.
+        func inFull(_ names: [String]) -> [String] {
+            names.map { ImageReference($0)?.description ?? $0 }.sorted()
+        }
         id = image.id
-        tags = image.repoTags.sorted()
-        digests = image.repoDigests.sorted()
+        tags = inFull(image.repoTags)
+        digests = inFull(image.repoDigests)
         bytes = image.size
         userID = image.hasUid ? image.uid.value : nil
         userName = image.username
@@ -54,7 +58,21 @@ public struct ImageStore: Sendable {
     }
 
     package func find(_ name: String) async throws -> RuntimeImage? {
-        try await client.image(name).map { RuntimeImage($0) }
+        try await qualifying(name) { try await client.image($0) }.map { RuntimeImage($0) }
+    }
+
+    /// Repeats a call with the name in full if CRI-O's settings give no single registry for it.
+    private func qualifying<Value>(
+        _ name: String, _ call: (String) async throws -> Value
+    ) async throws -> Value {
+        do {
+            return try await call(name)
+        } catch let error as CRIError
+            where ["short-name", "short name"].contains(where: error.description.contains)
+        {
+            guard let full = ImageReference(name)?.description, full != name else { throw error }
+            return try await call(full)
+        }
     }
 
     package func pull(_ name: String, login: RegistryLogin?) async throws -> RuntimeImage {
@@ -65,7 +83,10 @@ public struct ImageStore: Sendable {
             auth?.password = login.password
             auth?.identityToken = login.identityToken
         }
-        guard let image = try await find(try await client.pullImage(name, auth: auth)) else {
+        let pulled: String = try await qualifying(name) {
+            try await client.pullImage($0, auth: auth)
+        }
+        guard let image = try await find(pulled) else {
             throw RuntimeError("ErrImagePull", "the image was removed right after the pull")
         }
         return image
