@@ -60,6 +60,10 @@ extension CRIMapping {
             local: "\(nodeDirectory)/seccomp/\(seccomp.localhostProfile ?? "")")
         if let armor = own.appArmorProfile.ifPresent ?? shared.appArmorProfile.ifPresent {
             result.apparmor = profile(armor.type, local: armor.localhostProfile ?? "")
+            // cri-dockerd reads only the older field.
+            let names = ["Unconfined": "unconfined", "RuntimeDefault": "runtime/default"]
+            result.apparmorProfile =
+                names[armor.type] ?? "localhost/\(result.apparmor.localhostRef)"
         }
         if let options = own.seLinuxOptions.ifPresent ?? shared.seLinuxOptions.ifPresent {
             result.selinuxOptions = selinux(options)

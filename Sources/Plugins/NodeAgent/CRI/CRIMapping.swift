@@ -85,6 +85,8 @@ public struct CRIMapping: Sendable {
         config.metadata.name = container.name
         config.metadata.attempt = UInt32(clamping: container.attempt)
         config.image.image = container.resolvedImage?.id ?? container.image
+        // CRI-O checks signatures against this name.
+        config.image.userSpecifiedImage = container.image
         config.command = container.command
         config.args = container.arguments
         config.workingDir = container.workingDirectory
@@ -102,6 +104,11 @@ public struct CRIMapping: Sendable {
             config.envs.append(variable)
         }
         config.mounts = directory(sandbox).mounts(of: container).map { Self.mount($0, in: sandbox) }
+        for (index, mount) in config.mounts.enumerated() where mount.hasImage {
+            let name = spec.volumeMounts.first { $0.mountPath == mount.containerPath }?.name
+            config.mounts[index].image.userSpecifiedImage =
+                pod.spec.volumes.first { $0.name == name }?.image.reference ?? ""
+        }
         config.devices = container.devices.map { node in
             var device = CRIDevice()
             (device.hostPath, device.containerPath) = (node.hostPath, node.containerPath)
@@ -165,6 +172,24 @@ public struct CRIMapping: Sendable {
         return result
     }
 
+    /// What a container's labels say about its sandbox.
+    static func sandboxMetadata(of container: CRIContainer) -> CRIPodSandboxMetadata {
+        var metadata = CRIPodSandboxMetadata()
+        metadata.uid = container.labels[uidLabel] ?? ""
+        metadata.name = container.labels["io.kubernetes.pod.name"] ?? ""
+        metadata.namespace = container.labels["io.kubernetes.pod.namespace"] ?? ""
+        return metadata
+    }
+
+    /// An image's id or full name with digest. cri-dockerd has a scheme, and a short name.
+    private static func imageID(_ reference: String) -> String {
+        guard reference.hasPrefix("docker-pullable://") else {
+            return String(reference.trimmingPrefix("docker://"))
+        }
+        let name = String(reference.trimmingPrefix("docker-pullable://"))
+        return ImageReference(name)?.description ?? name
+    }
+
     static func container(_ status: CRIContainerStatus) -> RuntimeContainer {
         func time(_ nanoseconds: Int64) -> String {
             WallTime(microseconds: nanoseconds / 1_000).rfc3339
@@ -181,7 +206,7 @@ public struct CRIMapping: Sendable {
             id: status.id, sandbox: status.labels[uidLabel] ?? "", name: status.metadata.name,
             attempt: Int(status.metadata.attempt), image: status.annotations[imageAnnotation] ?? "",
             state: state, startedAt: status.startedAt > 0 ? time(status.startedAt) : "")
-        container.imageID = status.imageRef
+        container.imageID = imageID(status.imageRef)
         container.reason = status.reason
         container.terminationMessage = status.message
         return container

@@ -104,16 +104,20 @@ extension CRIRuntime {
         _ id: String, command: [String], timeoutMilliseconds: UInt64
     ) async throws(RuntimeError) -> ExecResult {
         let ticket: ExecReaper.Ticket = execs.begin(in: id)
-        defer { execs.end(ticket) }
+        var isLeftRunning: Bool = false
+        defer { if !isLeftRunning { execs.end(ticket) } }
         do throws(CRIError) {
             let (code, output) = try await client.retrying.exec(
                 id, command: command, seconds: Self.seconds(timeoutMilliseconds))
             return ExecResult(code: code, output: output, hasTimedOut: false)
         } catch {
-            if error.cause == .timedOut {
-                return ExecResult(code: 137, output: "", hasTimedOut: true)
+            guard error.cause == .timedOut else {
+                throw RuntimeError("ExecError", error.description)
             }
-            throw RuntimeError("ExecError", error.description)
+            // Docker cannot stop a command, so each probe that hangs would leave a process.
+            isLeftRunning = isDocker
+            if isLeftRunning { Task { await execs.kill(ticket, host) } }
+            return ExecResult(code: 137, output: "", hasTimedOut: true)
         }
     }
 

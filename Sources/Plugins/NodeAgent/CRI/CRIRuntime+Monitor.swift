@@ -26,7 +26,7 @@ extension CRIRuntime {
             group.addTask { await self.checkHealth() }
             group.addTask {
                 // Docker rotates its own files, and cannot reopen them.
-                while !Task.isCancelled, !self.version.hasPrefix("docker:") {
+                while !Task.isCancelled, !self.isDocker {
                     // A container that floods its log is checked more often.
                     let pause: Int = await self.rotateLogs() ? 100 : 1_000
                     try? await Task.sleep(for: .milliseconds(pause))

@@ -41,41 +41,71 @@ extension CRIRuntime {
         }
         let directory: PodDirectory = host.pod(configuration.uid)
         try await host.blocking("CreatePodSandboxError") { try directory.make() }
+        let started: PodSandbox
         do throws(CRIError) {
             // An earlier call may have succeeded although its response was lost.
             let selector: [String: String] = mapping.selector(pod: configuration.uid)
             let earlier: [CRIPodSandbox] = try await client.sandboxes(labels: selector)
-            if let ready = earlier.first(where: { $0.state == .sandboxReady }) {
-                return try await remember(ready.id, ready.metadata, isReady: true)
+            if let ready = earlier.first(where: { $0.state == .sandboxReady }),
+                case let found = try await remember(ready.id, ready.metadata, isReady: true),
+                found.isReady
+            {
+                return found
             }
-            try await retire(earlier, selector: selector)
+            try await retire(earlier, of: configuration.uid)
             let attempt: UInt32 = earlier.map { $0.metadata.attempt &+ 1 }.max() ?? 0
             let config: CRIPodSandboxConfig = mapping.sandbox(configuration, attempt: attempt)
             let id: String = try await client.runSandbox(config, handler: configuration.handler)
-            return try await remember(id, config.metadata, isReady: true)
+            started = try await remember(id, config.metadata, isReady: true)
         } catch {
             throw RuntimeError("CreatePodSandboxError", error.description)
         }
+        guard started.isReady else {
+            throw RuntimeError("CreatePodSandboxError", "the runtime gave the pod no address")
+        }
+        return started
     }
 
     /// Stops dead sandboxes. One stays for as long as a container's last state is recorded in it.
-    private func retire(
-        _ sandboxes: [CRIPodSandbox], selector: [String: String]
-    ) async throws(CRIError) {
-        guard !sandboxes.isEmpty else { return }
-        let used: [String] = try await client.containers(labels: selector).map(\.podSandboxID)
-        for sandbox in sandboxes {
-            try await client.stopSandbox(sandbox.id)
-            if !used.contains(sandbox.id) { try await client.removeSandbox(sandbox.id) }
+    private func retire(_ listed: [CRIPodSandbox], of uid: String) async throws(CRIError) {
+        guard !listed.isEmpty || state.value.sandboxes[uid] != nil else { return }
+        for (id, containers) in try await sandboxes(listed, of: uid) {
+            try await stop(id, with: containers)
+            if containers.isEmpty { try await client.removeSandbox(id) }
         }
     }
 
+    /// A pod's containers by sandbox. One that `docker rm` took is not listed any more, but still
+    /// has an address, host ports and containers.
+    private func sandboxes(
+        _ listed: [CRIPodSandbox], of uid: String
+    ) async throws(CRIError) -> [String: [CRIContainer]] {
+        let containers = try await client.containers(labels: mapping.selector(pod: uid))
+        var result = Dictionary(grouping: containers, by: \.podSandboxID)
+        let known: [String] = state.value.sandboxes[uid].map { [$0.runtimeID] } ?? []
+        for id in listed.map(\.id) + known where result[id] == nil { result[id] = [] }
+        return result
+    }
+
+    private func stop(_ sandbox: String, with containers: [CRIContainer]) async throws(CRIError) {
+        // cri-dockerd leaves a stopped sandbox's containers running.
+        for container in containers where isDocker && container.state == .containerRunning {
+            do {
+                try await client.stopContainer(container.id, graceSeconds: 0)
+            } catch {
+                guard error.cause == .notFound else { throw error }
+            }
+        }
+        try await client.stopSandbox(sandbox)
+    }
+
+    /// A sandbox that runs without its network does not count as ready.
     func remember(
         _ id: String, _ metadata: CRIPodSandboxMetadata, isReady: Bool
     ) async throws(CRIError) -> PodSandbox {
-        var addresses: [String] = []
-        if isReady { addresses = try await client.retrying.sandboxAddresses(id) }
-        if isReady, addresses.isEmpty {
+        let found: [String]? = isReady ? try await client.retrying.sandboxAddresses(id) : nil
+        var addresses: [String] = found ?? []
+        if found == [] {
             addresses = [host.address, host.ipv6?.address.description].compactMap { $0 }
         }
         // A CNI plugin may list the families in either order.
@@ -83,7 +113,7 @@ extension CRIRuntime {
         let second: String? = addresses.first { $0.contains(":") && $0 != first }
         let pod = PodSandbox(
             id: metadata.uid, namespace: metadata.namespace, name: metadata.name,
-            ip: first ?? "", ipv6: host.ipv6 == nil ? "" : second ?? "", isReady: isReady)
+            ip: first ?? "", ipv6: host.ipv6 == nil ? "" : second ?? "", isReady: found != nil)
         let sandbox = Sandbox(runtimeID: id, attempt: metadata.attempt, pod: pod)
         state.update { $0.sandboxes[pod.id] = sandbox }
         return pod
@@ -92,8 +122,9 @@ extension CRIRuntime {
     public func stopPodSandbox(_ uid: String) async {
         state.update { $0.sandboxes[uid]?.pod.isReady = false }
         await retryUntilDone("stopping pod \(uid)") {
-            for sandbox in try await client.retrying.sandboxes(labels: mapping.selector(pod: uid)) {
-                try await client.stopSandbox(sandbox.id)
+            let listed = try await client.retrying.sandboxes(labels: mapping.selector(pod: uid))
+            for (id, containers) in try await sandboxes(listed, of: uid) {
+                try await stop(id, with: containers)
             }
             if let images { await host.pod(uid).unmountImages(images) }
             try await host.blocking { [mapping, host] in
@@ -106,8 +137,9 @@ extension CRIRuntime {
     public func removePodSandbox(_ uid: String) async {
         let directory: PodDirectory = host.pod(uid)
         await retryUntilDone("removing pod \(uid)") {
-            for sandbox in try await client.retrying.sandboxes(labels: mapping.selector(pod: uid)) {
-                try await client.removeSandbox(sandbox.id)
+            let listed = try await client.retrying.sandboxes(labels: mapping.selector(pod: uid))
+            for id in try await sandboxes(listed, of: uid).keys {
+                try await client.removeSandbox(id)
             }
             try await host.blocking {
                 HostIDRanges().release(directory.path)

@@ -126,8 +126,11 @@ public final class CRIRuntime: ContainerRuntime {
         try await adopt()
         if let networkFile {
             if network.hasMoved { await stopPods(graceMilliseconds: 1_000) }
-            try networkFile.write()
+            let hadNetwork: Bool = try await readStatus().problem("NetworkReady") == nil
+            let isNew: Bool = try networkFile.write()
             try network.makeBridge()
+            // cri-dockerd reads the folder every five seconds, and does not tell which file it uses.
+            if isDocker, hadNetwork, isNew { try await Task.sleep(for: .milliseconds(5_500)) }
         }
         let status: CRIRuntimeStatus = try await readStatus()
         state.update {
@@ -156,9 +159,16 @@ public final class CRIRuntime: ContainerRuntime {
                 sandbox.id, sandbox.metadata, isReady: sandbox.state == .sandboxReady)
         }
         for container in try await client.containers(labels: mapping.selector()) {
+            // With Docker, a container can outlive its sandbox.
+            let metadata: CRIPodSandboxMetadata = CRIMapping.sandboxMetadata(of: container)
+            if !metadata.uid.isEmpty, state.value.sandboxes[metadata.uid] == nil {
+                _ = try await remember(container.podSandboxID, metadata, isReady: false)
+            }
             try await refresh(container.id)
         }
     }
+
+    var isDocker: Bool { version.hasPrefix("docker:") }
 
     public var problem: String? { state.value.problem }
 

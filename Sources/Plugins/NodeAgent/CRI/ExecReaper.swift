@@ -47,15 +47,30 @@ package final class ExecReaper: Sendable {
         let began: Int = own?.began ?? 0
         while emptyScans < 4 {
             let leaders: [Leader] = try await host.blocking { Self.commands(in: ticket.container) }
-            let execs: [Exec] = running.withLock {
-                Array($0[ticket.container, default: [:]].values)
-            }
-            let victims: [Int] = Self.abandoned(starts: leaders.map(\.started), execs: execs)
-            for index in victims { kill(-leaders[index].pid, signal) }
-            if !victims.isEmpty { signal = SIGKILL }
+            if send(signal, toAbandoned: leaders, in: ticket.container) { signal = SIGKILL }
             if leaders.allSatisfy({ $0.started < began }) { emptyScans += 1 }
             try await Task.sleep(for: .seconds(1))
         }
+    }
+
+    /// Kills a command that has run out of time, and ends its ticket.
+    func kill(_ ticket: Ticket, _ host: RuntimeHost) async {
+        defer { end(ticket) }
+        running.withLock { $0[ticket.container]?[ticket.number]?.isAbandoned = true }
+        for _ in 0..<5 {
+            let leaders = try? await host.blocking { Self.commands(in: ticket.container) }
+            if send(SIGKILL, toAbandoned: leaders ?? [], in: ticket.container) { return }
+            try? await Task.sleep(for: .seconds(1))
+        }
+    }
+
+    /// Returns whether any process got the signal.
+    private func send(_ signal: Int32, toAbandoned leaders: [Leader], in container: String) -> Bool
+    {
+        let execs: [Exec] = running.withLock { Array($0[container, default: [:]].values) }
+        let victims: [Int] = Self.abandoned(starts: leaders.map(\.started), execs: execs)
+        for index in victims { Glibc.kill(-leaders[index].pid, signal) }
+        return !victims.isEmpty
     }
 
     /// The indices of the processes that can only belong to abandoned execs.

@@ -55,12 +55,15 @@ extension CRIClient {
         return response.items
     }
 
-    /// Empty for a sandbox in the host's network.
-    public func sandboxAddresses(_ id: String) async throws(CRIError) -> [String] {
+    /// Empty for a sandbox in the host's network. Nil for one whose own network is missing.
+    public func sandboxAddresses(_ id: String) async throws(CRIError) -> [String]? {
         let response: CRIPodSandboxStatusResponse = try await call(
             "PodSandboxStatus", CRIIdentifier(id))
         let network: CRIPodSandboxNetworkStatus = response.status.network
-        return ([network.ip] + network.additionalIps.map(\.ip)).filter { !$0.isEmpty }
+        let found = ([network.ip] + network.additionalIps.map(\.ip)).filter { !$0.isEmpty }
+        let namespaces: CRINamespace = response.status.linux.namespaces
+        let hasOwn: Bool = namespaces.hasOptions && namespaces.options.network != .node
+        return found.isEmpty && hasOwn ? nil : found
     }
 
     public func stopSandbox(_ id: String) async throws(CRIError) {
@@ -123,7 +126,12 @@ extension CRIClient {
         let response: CRIExecSyncResponse = try await call(
             "ExecSync", request, seconds: seconds.saturatingAdd(120))
         let output = Bytes(response.stdout) + Bytes(response.stderr)
-        return (response.exitCode, String(decoding: output, as: UTF8.self))
+        let text = String(decoding: output, as: UTF8.self)
+        // CRI-O reports a time-out as a result.
+        if response.exitCode == -1, text == "command timed out" {
+            throw CRIError(cause: .timedOut, description: text)
+        }
+        return (response.exitCode, text)
     }
 
     // MARK: Images

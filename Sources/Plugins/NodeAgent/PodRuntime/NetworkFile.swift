@@ -41,8 +41,9 @@ package struct NetworkFile: Sendable {
         (try? JSON.parse(try Files.read(path)))?["name"]?.stringValue
     }
 
-    /// Throws rather than take the runtime away from another cluster that is still running.
-    package func write() throws(RuntimeError) {
+    /// Returns whether the file changed. Throws rather than take the runtime away from another
+    /// cluster that is still running.
+    package func write() throws(RuntimeError) -> Bool {
         if let other = bridge, other != network.bridge, PodNetwork.links(other).contains(other) {
             throw RuntimeError(
                 "NetworkNotReady",
@@ -51,10 +52,11 @@ package struct NetworkFile: Sendable {
         }
         let json: JSON = network.cniConfiguration(addressFolder: "/run/martlet/addresses")
         let bytes: Bytes = json.bytes() + [0x0a]
-        guard (try? Files.read(path)) != bytes else { return }
+        guard (try? Files.read(path)) != bytes else { return false }
         do {
             try Files.makeDirectories(Files.folder(of: path), mode: 0o755)
             try Files.replace(path, with: bytes, mode: 0o644)
+            return true
         } catch {
             throw RuntimeError("NetworkNotReady", "--write-cni-config: \(error)")
         }

@@ -856,11 +856,63 @@ public nonisolated struct CRIPodSandboxStatus: Sendable {
   /// Clears the value of `network`. Subsequent reads from it will return its default value.
   public mutating func clearNetwork() {self._network = nil}
 
+  public var linux: CRILinuxPodSandboxStatus {
+    get {_linux ?? CRILinuxPodSandboxStatus()}
+    set {_linux = newValue}
+  }
+  /// Returns true if `linux` has been explicitly set.
+  public var hasLinux: Bool {self._linux != nil}
+  /// Clears the value of `linux`. Subsequent reads from it will return its default value.
+  public mutating func clearLinux() {self._linux = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _network: CRIPodSandboxNetworkStatus? = nil
+  fileprivate var _linux: CRILinuxPodSandboxStatus? = nil
+}
+
+public nonisolated struct CRILinuxPodSandboxStatus: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var namespaces: CRINamespace {
+    get {_namespaces ?? CRINamespace()}
+    set {_namespaces = newValue}
+  }
+  /// Returns true if `namespaces` has been explicitly set.
+  public var hasNamespaces: Bool {self._namespaces != nil}
+  /// Clears the value of `namespaces`. Subsequent reads from it will return its default value.
+  public mutating func clearNamespaces() {self._namespaces = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _namespaces: CRINamespace? = nil
+}
+
+public nonisolated struct CRINamespace: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var options: CRINamespaceOption {
+    get {_options ?? CRINamespaceOption()}
+    set {_options = newValue}
+  }
+  /// Returns true if `options` has been explicitly set.
+  public var hasOptions: Bool {self._options != nil}
+  /// Clears the value of `options`. Subsequent reads from it will return its default value.
+  public mutating func clearOptions() {self._options = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _options: CRINamespaceOption? = nil
 }
 
 public nonisolated struct CRIPodSandboxStatusResponse: Sendable {
@@ -960,6 +1012,8 @@ public nonisolated struct CRIImageSpec: Sendable {
   // methods supported on all messages.
 
   public var image: String = String()
+
+  public var userSpecifiedImage: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1082,6 +1136,11 @@ public nonisolated struct CRILinuxContainerSecurityContext: @unchecked Sendable 
   public var supplementalGroups: [Int64] {
     get {_storage._supplementalGroups}
     set {_uniqueStorage()._supplementalGroups = newValue}
+  }
+
+  public var apparmorProfile: String {
+    get {_storage._apparmorProfile}
+    set {_uniqueStorage()._apparmorProfile = newValue}
   }
 
   public var noNewPrivs: Bool {
@@ -1393,6 +1452,8 @@ public nonisolated struct CRIContainer: Sendable {
   public mutating func clearMetadata() {self._metadata = nil}
 
   public var state: CRIContainerState = .containerCreated
+
+  public var labels: Dictionary<String,String> = [:]
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2972,7 +3033,7 @@ nonisolated extension CRIPodSandboxNetworkStatus: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension CRIPodSandboxStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".PodSandboxStatus"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{5}network\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{5}network\0\u{1}linux\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2981,6 +3042,7 @@ nonisolated extension CRIPodSandboxStatus: SwiftProtobuf.Message, SwiftProtobuf.
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 5: try { try decoder.decodeSingularMessageField(value: &self._network) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._linux) }()
       default: break
       }
     }
@@ -2994,11 +3056,83 @@ nonisolated extension CRIPodSandboxStatus: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._network {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._linux {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: CRIPodSandboxStatus, rhs: CRIPodSandboxStatus) -> Bool {
     if lhs._network != rhs._network {return false}
+    if lhs._linux != rhs._linux {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRILinuxPodSandboxStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LinuxPodSandboxStatus"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}namespaces\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._namespaces) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._namespaces {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRILinuxPodSandboxStatus, rhs: CRILinuxPodSandboxStatus) -> Bool {
+    if lhs._namespaces != rhs._namespaces {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CRINamespace: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Namespace"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{2}options\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._options) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._options {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CRINamespace, rhs: CRINamespace) -> Bool {
+    if lhs._options != rhs._options {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3178,7 +3312,7 @@ nonisolated extension CRIListPodSandboxResponse: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension CRIImageSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ImageSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}image\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}image\0\u{4}\u{11}user_specified_image\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3187,6 +3321,7 @@ nonisolated extension CRIImageSpec: SwiftProtobuf.Message, SwiftProtobuf._Messag
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.image) }()
+      case 18: try { try decoder.decodeSingularStringField(value: &self.userSpecifiedImage) }()
       default: break
       }
     }
@@ -3196,11 +3331,15 @@ nonisolated extension CRIImageSpec: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if !self.image.isEmpty {
       try visitor.visitSingularStringField(value: self.image, fieldNumber: 1)
     }
+    if !self.userSpecifiedImage.isEmpty {
+      try visitor.visitSingularStringField(value: self.userSpecifiedImage, fieldNumber: 18)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: CRIImageSpec, rhs: CRIImageSpec) -> Bool {
     if lhs.image != rhs.image {return false}
+    if lhs.userSpecifiedImage != rhs.userSpecifiedImage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3328,7 +3467,7 @@ nonisolated extension CRICapability: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".LinuxContainerSecurityContext"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}capabilities\0\u{1}privileged\0\u{3}namespace_options\0\u{3}selinux_options\0\u{3}run_as_user\0\u{3}run_as_username\0\u{3}readonly_rootfs\0\u{3}supplemental_groups\0\u{4}\u{3}no_new_privs\0\u{3}run_as_group\0\u{3}masked_paths\0\u{3}readonly_paths\0\u{1}seccomp\0\u{1}apparmor\0\u{3}supplemental_groups_policy\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}capabilities\0\u{1}privileged\0\u{3}namespace_options\0\u{3}selinux_options\0\u{3}run_as_user\0\u{3}run_as_username\0\u{3}readonly_rootfs\0\u{3}supplemental_groups\0\u{3}apparmor_profile\0\u{4}\u{2}no_new_privs\0\u{3}run_as_group\0\u{3}masked_paths\0\u{3}readonly_paths\0\u{1}seccomp\0\u{1}apparmor\0\u{3}supplemental_groups_policy\0")
 
   fileprivate class _StorageClass {
     var _capabilities: CRICapability? = nil
@@ -3340,6 +3479,7 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
     var _runAsUsername: String = String()
     var _readonlyRootfs: Bool = false
     var _supplementalGroups: [Int64] = []
+    var _apparmorProfile: String = String()
     var _noNewPrivs: Bool = false
     var _maskedPaths: [String] = []
     var _readonlyPaths: [String] = []
@@ -3365,6 +3505,7 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
       _runAsUsername = source._runAsUsername
       _readonlyRootfs = source._readonlyRootfs
       _supplementalGroups = source._supplementalGroups
+      _apparmorProfile = source._apparmorProfile
       _noNewPrivs = source._noNewPrivs
       _maskedPaths = source._maskedPaths
       _readonlyPaths = source._readonlyPaths
@@ -3397,6 +3538,7 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
         case 6: try { try decoder.decodeSingularStringField(value: &_storage._runAsUsername) }()
         case 7: try { try decoder.decodeSingularBoolField(value: &_storage._readonlyRootfs) }()
         case 8: try { try decoder.decodeRepeatedInt64Field(value: &_storage._supplementalGroups) }()
+        case 9: try { try decoder.decodeSingularStringField(value: &_storage._apparmorProfile) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._noNewPrivs) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._runAsGroup) }()
         case 13: try { try decoder.decodeRepeatedStringField(value: &_storage._maskedPaths) }()
@@ -3440,6 +3582,9 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
       if !_storage._supplementalGroups.isEmpty {
         try visitor.visitPackedInt64Field(value: _storage._supplementalGroups, fieldNumber: 8)
       }
+      if !_storage._apparmorProfile.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._apparmorProfile, fieldNumber: 9)
+      }
       if _storage._noNewPrivs != false {
         try visitor.visitSingularBoolField(value: _storage._noNewPrivs, fieldNumber: 11)
       }
@@ -3479,6 +3624,7 @@ nonisolated extension CRILinuxContainerSecurityContext: SwiftProtobuf.Message, S
         if _storage._runAsUsername != rhs_storage._runAsUsername {return false}
         if _storage._readonlyRootfs != rhs_storage._readonlyRootfs {return false}
         if _storage._supplementalGroups != rhs_storage._supplementalGroups {return false}
+        if _storage._apparmorProfile != rhs_storage._apparmorProfile {return false}
         if _storage._noNewPrivs != rhs_storage._noNewPrivs {return false}
         if _storage._maskedPaths != rhs_storage._maskedPaths {return false}
         if _storage._readonlyPaths != rhs_storage._readonlyPaths {return false}
@@ -3928,7 +4074,7 @@ nonisolated extension CRIListContainersRequest: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension CRIContainer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Container"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}pod_sandbox_id\0\u{1}metadata\0\u{2}\u{3}state\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}pod_sandbox_id\0\u{1}metadata\0\u{2}\u{3}state\0\u{2}\u{2}labels\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3940,6 +4086,7 @@ nonisolated extension CRIContainer: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 2: try { try decoder.decodeSingularStringField(value: &self.podSandboxID) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._metadata) }()
       case 6: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      case 8: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.labels) }()
       default: break
       }
     }
@@ -3962,6 +4109,9 @@ nonisolated extension CRIContainer: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if self.state != .containerCreated {
       try visitor.visitSingularEnumField(value: self.state, fieldNumber: 6)
     }
+    if !self.labels.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.labels, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3970,6 +4120,7 @@ nonisolated extension CRIContainer: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.podSandboxID != rhs.podSandboxID {return false}
     if lhs._metadata != rhs._metadata {return false}
     if lhs.state != rhs.state {return false}
+    if lhs.labels != rhs.labels {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
