@@ -19,6 +19,17 @@ public enum EtcdAPI {
             progressNotify)
     }
 
+    /// The same for callers who each see a store of their own, which `gate` gives for a call.
+    /// `store` answers what is the same for all of them, such as the status.
+    public static func register(
+        on router: inout GRPCRouter, store: any Store,
+        gate: @escaping @Sendable (GRPCContext) -> any Store
+    ) {
+        register(
+            on: &router, AccessControl(store, nil, gate: gate), HeaderSource(store),
+            RequestLimits(), progressNotify)
+    }
+
     private static func register(
         on router: inout GRPCRouter, _ access: AccessControl, _ headers: HeaderSource,
         _ limits: RequestLimits, _ progressMilliseconds: UInt64, admin: (any StoreAdmin)? = nil

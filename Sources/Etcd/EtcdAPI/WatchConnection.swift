@@ -226,7 +226,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     /// The store as it is open to who calls, who has to have the right to the range.
     private func open(_ range: KeyRange) throws(StoreError) -> any Store {
         guard let auth = access.auth, let permit = try access.permit(context) else {
-            return access.whole
+            return try access.store(context)
         }
         if let error = permit.refusal(reading: range) { throw error }
         return auth.store(for: permit)

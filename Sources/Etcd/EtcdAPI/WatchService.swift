@@ -10,15 +10,14 @@ struct WatchService: Sendable {
     let messageBytesMax: Int
     /// How often a quiet watcher that asked for it is told how far it is.
     let progressInterval: TimeAmount
-    /// Shared, because the node gate has a service for each node.
-    private static let encodings = EventEncodings()
+    let encodings = EventEncodings()
 
     func register(on router: inout GRPCRouter) {
         router.stream("/etcdserverpb.Watch/Watch", kind: .bidirectional) {
             context, stream in
             WatchConnection(
                 access: access, context: context, headers: headers, stream: stream,
-                encoding: Self.encodings.of(stream.eventLoop), messageBytesMax: messageBytesMax,
+                encoding: encodings.of(stream.eventLoop), messageBytesMax: messageBytesMax,
                 progressInterval: progressInterval)
         }
     }

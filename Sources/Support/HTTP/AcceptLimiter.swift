@@ -20,16 +20,32 @@ public final class AcceptLimiter: ChannelInboundHandler {
         self.log = log
     }
 
+    /// An accepted socket lives on in another channel, until `closed`.
+    struct Moved: Sendable {
+        let closed: EventLoopFuture<Void>
+    }
+
     public func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        count(until: unwrapInboundIn(data).closeFuture, context)
+        context.fireChannelRead(data)
+    }
+
+    public func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        guard let moved = event as? Moved else {
+            return context.fireUserInboundEventTriggered(event)
+        }
+        count(until: moved.closed, context)
+    }
+
+    private func count(until closed: EventLoopFuture<Void>, _ context: ChannelHandlerContext) {
         open += 1
         let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
-        unwrapInboundIn(data).closeFuture.hop(to: context.eventLoop).whenComplete { _ in
+        closed.hop(to: context.eventLoop).whenComplete { _ in
             let (limiter, context) = bound.value
             limiter.open -= 1
             limiter.decide(context, "")
         }
         decide(context, "\(open) are open")
-        context.fireChannelRead(data)
     }
 
     public func errorCaught(context: ChannelHandlerContext, error: any Error) {

@@ -12,7 +12,8 @@ enum Dialler {
     ) -> EventLoopFuture<any Channel> {
         let tlsContext: NIOSSLContext?
         do throws(HTTPError) {
-            tlsContext = try tls?.makeContext(applicationProtocols: [applicationProtocol])
+            let hint: [String] = tls?.isFromNode == true ? [NodeSorter.nodeProtocol] : []
+            tlsContext = try tls?.makeContext(applicationProtocols: [applicationProtocol] + hint)
         } catch {
             return loop.makeFailedFuture(error)
         }

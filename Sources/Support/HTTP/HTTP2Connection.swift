@@ -61,7 +61,9 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     private var idleFrames: TokenBucket
     var resets: TokenBucket
     private var closesWhenIdle = false
-    private var keepAlive: RepeatedTask?
+    private var keepAlive: Scheduled<Void>?
+    /// Kept by a client only.
+    private var lastHeard: NIODeadline = .now()
     var awaitsPing = false
     /// The peer takes no more requests.
     var isGoingAway = false
@@ -91,7 +93,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         self.context = context
         session = HTTP2Session(
             role: service == nil ? .client : .server, limits: limits, delegate: self)
-        if service == nil { startKeepAlive() } else { awaitPreface() }
+        if service == nil { checkLiveness() } else { awaitPreface() }
         if context.channel.isActive { scheduleFlush() }
     }
 
@@ -106,6 +108,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         let failure = WakeBatch.whole { session?.receive(bytes) }
         isReading = false
         awaitsPing = false
+        if service == nil { lastHeard = .now() }
         if let failure {
             complain(failure)
             flush()
@@ -193,8 +196,6 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         mailbox.loopFlushLater(self)
     }
 
-    private static let writeBytes = 128 * 1024
-
     func flush() {
         isFlushScheduled = false
         guard let context, let session, !isClosed, !isFlushing else { return }
@@ -204,7 +205,7 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         var more = true
         while more, context.channel.isWritable, !isClosed {
             var out = context.channel.allocator.buffer(capacity: 4096)
-            more = session.produce(into: &out, bytesMax: Self.writeBytes)
+            more = session.produce(into: &out, bytesMax: limits.writeBytesMax)
             if out.readableBytes > 0 {
                 context.writeAndFlush(wrapOutboundOut(out), promise: nil)
             }
@@ -297,15 +298,19 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     /// A client finds out that its server is gone without a word.
-    private func startKeepAlive() {
-        guard let seconds = limits.pingSeconds else { return }
-        let period = TimeAmount.seconds(seconds)
-        keepAlive = eventLoop.scheduleRepeatedTask(initialDelay: period, delay: period) { _ in
-            guard !self.isClosed, !self.streams.isEmpty else { return }
-            if self.awaitsPing { return self.close() }
-            self.awaitsPing = true
-            self.session?.submitPing()
-            self.scheduleFlush()
+    private func checkLiveness() {
+        guard let seconds = limits.pingSeconds, !isClosed else { return }
+        var pause: TimeAmount = lastHeard + .seconds(seconds) - .now()
+        if streams.isEmpty {
+            pause = .seconds(seconds)
+        } else if awaitsPing {
+            return close()
+        } else if pause <= .zero {
+            awaitsPing = true
+            session?.submitPing()
+            scheduleFlush()
+            pause = .seconds(limits.pingAnswerSeconds)
         }
+        keepAlive = eventLoop.assumeIsolated().scheduleTask(in: pause) { self.checkLiveness() }
     }
 }

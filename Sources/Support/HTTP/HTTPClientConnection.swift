@@ -112,6 +112,11 @@ public final class HTTPClientConnection: Sendable {
     /// Closes once the open requests have ended; on the event loop.
     package func closeWhenIdle() { connection.closeWhenIdle() }
 
+    /// Whether no request is open at the moment.
+    public func isIdle() async -> Bool {
+        (try? await eventLoop.submit { self.openStreams == 0 }.get()) ?? false
+    }
+
     /// Calls back on the event loop when the connection has closed; at once if it has.
     public func onClose(_ callback: @escaping @Sendable () -> Void) {
         channel.closeFuture.whenComplete { _ in callback() }

@@ -58,9 +58,14 @@ public struct HTTPLimits: Sendable {
     public var resetsPerSecond: UInt64 = 200
     /// Time that open requests have to end when the server stops.
     public var drainSeconds: Int64 = 3
-    /// How often a client pings while it has open requests; nil: never. gRPC servers with default
-    /// settings disconnect a client that pings.
+    /// A client with open requests pings after it has heard nothing for so long; nil: never. gRPC
+    /// servers with default settings disconnect a client that pings.
     public var pingSeconds: Int64? = 10
+    /// It closes the connection if it then hears nothing for so long.
+    public var pingAnswerSeconds: Int64 = 10
+    /// HTTP/2 frames are written once this much has gathered. TLS keeps a buffer of the largest
+    /// write for as long as the connection lasts.
+    var writeBytesMax: Int = 128 * 1024
     /// A client's first stream id. Tests start near the last one.
     package var firstStreamID: Int32 = 1
 

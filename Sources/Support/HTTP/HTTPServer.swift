@@ -20,10 +20,11 @@ public final class HTTPServer: Sendable {
 
     /// Binds and serves. With `onTunnel`, the port also takes reverse tunnels from peers that
     /// show a certificate. `log` gets one line for each connection that is not HTTP.
-    /// With `unixPath` it listens there instead, replacing a stale socket.
+    /// With `unixPath` it listens there instead, replacing a stale socket. With TLS and
+    /// `nodeGroup`, tunnels and the connections of nodes are served by that group instead.
     public static func start(
         host: String, port: Int, unixPath: String? = nil, tls: TLSServerOptions? = nil,
-        group: any EventLoopGroup,
+        group: any EventLoopGroup, nodeGroup: (any EventLoopGroup)? = nil,
         limits: HTTPLimits = HTTPLimits(), handler: any HTTPHandler, onTunnel: OnTunnel? = nil,
         log: Logger = .silent
     ) async throws(HTTPError) -> HTTPServer {
@@ -31,7 +32,8 @@ public final class HTTPServer: Sendable {
         if onTunnel != nil { tls?.applicationProtocols.append(ProtocolSelector.tunnelProtocol) }
         let tlsContext = try tls?.contexts()
         let core = HTTPServerCore(
-            handler: handler, onTunnel: onTunnel, limits: limits, group: group, log: log)
+            handler: handler, onTunnel: onTunnel, limits: limits,
+            groups: [group, nodeGroup ?? group], log: log)
         var bootstrap = ServerBootstrap(group: group)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelOption(.backlog, value: 1024)
@@ -48,7 +50,9 @@ public final class HTTPServer: Sendable {
             .childChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
-                    if let tlsContext {
+                    if let tlsContext, let nodeGroup {
+                        try pipeline.addHandler(NodeSorter(core, nodeGroup, tls: tlsContext))
+                    } else if let tlsContext {
                         try pipeline.addHandler(NIOSSLServerHandler(context: tlsContext()))
                     }
                     try pipeline.addHandler(ProtocolSelector(core, isTLS: tlsContext != nil))

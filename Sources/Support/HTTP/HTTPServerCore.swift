@@ -24,12 +24,11 @@ final class HTTPServerCore: Sendable {
 
     init(
         handler: any HTTPHandler, onTunnel: HTTPServer.OnTunnel?, limits: HTTPLimits,
-        group: any EventLoopGroup, log: Logger
+        groups: [any EventLoopGroup], log: Logger
     ) {
         mailboxes = Dictionary(
-            uniqueKeysWithValues: group.makeIterator().map {
-                (ObjectIdentifier($0), LoopMailbox($0))
-            })
+            groups.flatMap { $0.makeIterator() }.map { (ObjectIdentifier($0), LoopMailbox($0)) }
+        ) { first, _ in first }
         self.handler = handler
         self.onTunnel = onTunnel
         self.limits = limits

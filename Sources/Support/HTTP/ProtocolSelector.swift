@@ -15,6 +15,7 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
 
     private let server: HTTPServerCore
     private let isTLS: Bool
+    private let isFromNode: Bool
     private var pending = ByteBuffer()
     private var peer: PeerIdentity?
     private var isDecided = false
@@ -22,7 +23,8 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
     private var isSecured = false
     private var timer: Scheduled<Void>?
 
-    init(_ server: HTTPServerCore, isTLS: Bool) {
+    init(_ server: HTTPServerCore, isTLS: Bool, isFromNode: Bool = false) {
+        self.isFromNode = isFromNode
         self.server = server
         self.isTLS = isTLS
         sniffs = !isTLS
@@ -97,8 +99,10 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
             )
             switch choice {
             case .http2:
+                var limits: HTTPLimits = server.limits
+                if isFromNode { limits.writeBytesMax = NodeSorter.bufferBytes }
                 let connection = HTTP2Connection(
-                    mailbox: server.mailbox(of: context.eventLoop), limits: server.limits,
+                    mailbox: server.mailbox(of: context.eventLoop), limits: limits,
                     service: service,
                     log: log)
                 try pipeline.addHandler(connection)

@@ -27,6 +27,8 @@ public struct TLSClientOptions: Sendable {
     public var serverName: String?
     /// False accepts any server and ignores `authorityPEM`.
     public var verifiesServer: Bool = true
+    /// Tells an API port in the handshake that the connection may be served with those of nodes.
+    public var isFromNode: Bool = false
 
     public init(
         authorityPEM: String, certificate: TLSCertificate? = nil, serverName: String? = nil

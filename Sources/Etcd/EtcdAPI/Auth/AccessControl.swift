@@ -13,11 +13,15 @@ final class AccessControl: Sendable {
     let whole: any Store
     let auth: (any StoreAuth)?
     private let options: EtcdAuthOptions
+    /// Gives each caller a store of its own, in place of `auth`.
+    private let gate: (@Sendable (GRPCContext) -> any Store)?
 
     init(
         _ whole: any Store, _ auth: (any StoreAuth)?,
-        _ options: EtcdAuthOptions = EtcdAuthOptions()
+        _ options: EtcdAuthOptions = EtcdAuthOptions(),
+        gate: (@Sendable (GRPCContext) -> any Store)? = nil
     ) {
+        self.gate = gate
         self.whole = whole
         self.auth = auth
         self.options = options
@@ -46,6 +50,7 @@ final class AccessControl: Sendable {
 
     /// The store as it is open to who calls.
     func store(_ context: GRPCContext, renews: Bool = false) throws(StoreError) -> any Store {
+        if let gate { return gate(context) }
         guard let auth, let permit = try permit(context, renews: renews) else { return whole }
         return auth.store(for: permit)
     }
