@@ -129,7 +129,7 @@ public final class CRIRuntime: ContainerRuntime {
             let hadNetwork: Bool = try await readStatus().problem("NetworkReady") == nil
             let isNew: Bool = try networkFile.write()
             try network.makeBridge()
-            // cri-dockerd reads the folder every five seconds, and does not tell which file it uses.
+            // cri-dockerd reads the folder every five seconds, and does not say what it found.
             if isDocker, hadNetwork, isNew { try await Task.sleep(for: .milliseconds(5_500)) }
         }
         let status: CRIRuntimeStatus = try await readStatus()
