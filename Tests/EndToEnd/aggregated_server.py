@@ -43,6 +43,9 @@ class AggregatedServer(Server):
         self.widgets = {}
         # Names that lists leave out, as if the widgets were newer than they.
         self.unlisted = set()
+        # The namespaces in which writes are refused, and whether lists fail.
+        self.locked = set()
+        self.is_broken = False
         self.versions = itertools.count(1)
 
     def add(self, namespace, name, *owners):
@@ -76,12 +79,16 @@ class AggregatedServer(Server):
             items = self.metrics.get("/".join(rest))
             return (200, {"items": items(query)}) if items else (404, {"message": "no such series"})
         if rest == ["widgets"]:
+            if self.is_broken:
+                return 500, {"kind": "Status", "message": "the disk is gone"}
             return 200, self.page(int(query.get("continue", 0)))
         key = rest[1], rest[3]
         if key not in self.widgets:
             return 404, {"kind": "Status", "reason": "NotFound", "details": {"name": key[1]}}
         widget = self.widgets[key]
         if method != "GET":
+            if key[0] in self.locked:
+                return 403, {"kind": "Status", "message": "widgets are locked"}
             expected = body.get("preconditions") or body["metadata"]
             if any(expected[field] != widget[field] for field in ("uid", "resourceVersion")):
                 return 409, {"kind": "Status", "reason": "Conflict"}

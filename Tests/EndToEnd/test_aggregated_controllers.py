@@ -154,6 +154,41 @@ class AggregatedControllers(unittest.TestCase):
         self.assertNotIn(self.namespace, [namespace for namespace, _ in self.server.widgets])
         self.assertIn(("default", "bystander"), self.server.widgets)
 
+    def test_a_namespace_reports_what_holds_it_up(self):
+        def failures():
+            conditions = self.api.ask("GET", path)[1]["status"].get("conditions", [])
+            return " ".join(f"{one['reason']}: {one['message']}" for one in conditions
+                            if one["type"].endswith("Failure") and one["status"] == "True")
+
+        path = f"/api/v1/namespaces/{self.namespace}"
+        admission = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic"
+        self.config_map("kept")
+        self.config_map("other")
+        self.api.create(admission + "ies", {"metadata": {"name": "keep"}, "spec": {
+            "matchConstraints": {"resourceRules": [{
+                "apiGroups": [""], "apiVersions": ["v1"], "operations": ["DELETE"],
+                "resources": ["configmaps"], "resourceNames": ["kept"]}]},
+            "validations": [{"expression": "false", "message": "it is precious"}]}})
+        self.api.create(admission + "ybindings", {"metadata": {"name": "keep"}, "spec": {
+            "policyName": "keep", "validationActions": ["Deny"]}})
+        wait_for("the policy", lambda: self.api.ask(
+            "DELETE", self.maps + "/kept?dryRun=All")[0] == 422)
+        self.server.add(self.namespace, "w")
+        self.server.locked.add(self.namespace)
+        self.api.ask("DELETE", path)
+        wait_for("the policy's refusal", lambda: "it is precious" in failures())
+        self.assertRegex(failures(), "^ContentDeletionFailed: .*kept")
+        self.assertEqual(self.api.get(self.maps + "/other"), 404)
+        self.api.ask("DELETE", admission + "ybindings/keep")
+        wait_for("the API's refusal", lambda: "widgets are locked" in failures())
+        self.server.is_broken = True
+        self.addCleanup(setattr, self.server, "is_broken", False)
+        wait_for("the failed list", lambda: "the disk is gone" in failures())
+        self.assertRegex(failures(), f"^DiscoveryFailed: .*{WIDGETS}")
+        self.server.locked.clear()
+        self.server.is_broken = False
+        self.api.until(path, 404)
+
     def test_apis_that_never_come_up_break_neither_top_nor_deletion(self):
         # What metrics-server's manifests leave behind when its image or the kubelets are missing.
         self.kubectl("create", "service", "clusterip", "metrics-server", "--tcp=443:10250")

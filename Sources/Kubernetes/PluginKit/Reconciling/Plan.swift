@@ -35,6 +35,9 @@ public struct Plan: Sendable {
     public private(set) var requeueAfterMilliseconds: UInt64?
     /// Something could not be done: commit the rest and try again with back-off.
     public private(set) var failure: String?
+    /// If admission rejects a deletion, reconcile once more, so that the status can report it.
+    /// `ReconcileContext.rejection(of:)` then gives the cause.
+    public var reportsRejectedDeletions: Bool = false
 
     public init() {}
 

@@ -18,7 +18,8 @@ struct PlanAdmission {
 
     struct Outcome {
         var plan: Plan
-        var rejectedCreates: [ObjectReference: APIError] = [:]
+        /// Of creates, and of deletions if the plan reports them.
+        var rejections: [ObjectReference: APIError] = [:]
         /// Reports the first rejection.
         var warning: EventRecord?
         /// A write was left out because its webhook was not called.
@@ -112,8 +113,11 @@ struct PlanAdmission {
             case .replace: ("FailedUpdate", "updating")
             case .delete: ("FailedDelete", "deleting")
             }
-        if case .create(let object) = write {
-            outcome.rejectedCreates[ObjectReference(object)] = error
+        switch write {
+        case .create,
+            .delete where outcome.plan.reportsRejectedDeletions:
+            outcome.rejections[ObjectReference(write.subject)] = error
+        default: break
         }
         let message = "Error \(action): \(error.message.prefix(1000))"
         let warning = EventRecord(.warning, reason, message, about: owner ?? write.subject)

@@ -40,7 +40,7 @@ extension PluginHost {
     {
         var context: ReconcileContext = shared
         context.random = SeededRandom(seed: attempt.seed)
-        context.rejections = attempt.first?.rejectedCreates ?? [:]
+        context.rejections = attempt.first?.rejections ?? [:]
         let plan: Plan = reconcile(key, &context)
         if plan.isEmpty, attempt.first == nil { return plan }
         var options: [ResourceKind: WriteOptions] = [:]
@@ -60,13 +60,13 @@ extension PluginHost {
         return nil
     }
 
-    /// The plan to commit; after a rejected create, that of a second attempt.
+    /// The plan to commit; after a rejection that it reports, that of a second attempt.
     private func conclude(
         _ attempt: PlanAttempt, _ outcome: PlanAdmission.Outcome, _ key: WorkKey,
         _ context: ReconcileContext
     ) async -> Plan? {
         guard let first: PlanAdmission.Outcome = attempt.first else {
-            if outcome.rejectedCreates.isEmpty { return outcome.plan }
+            if outcome.rejections.isEmpty { return outcome.plan }
             return await make(PlanAttempt(seed: attempt.seed, first: outcome), key, context)
         }
         var plan: Plan = outcome.plan

@@ -63,13 +63,19 @@ public struct ReconcileContext: Sendable {
     public let view: ClusterView
     public let now: WallTime
     public var random: SeededRandom
-    /// The creates that admission rejected when this key was reconciled a moment ago.
+    /// The writes that admission rejected when this key was reconciled a moment ago.
     var rejections: [ObjectReference: APIError] = [:]
 
     public init(view: ClusterView, now: WallTime, random: SeededRandom) {
         self.view = view
         self.now = now
         self.random = random
+    }
+
+    /// Why admission rejected the object's deletion a moment ago; see
+    /// `Plan.reportsRejectedDeletions`.
+    public func rejection(of object: Object) -> APIError? {
+        rejections.isEmpty ? nil : rejections[ObjectReference(object)]
     }
 
     public mutating func uid() -> String {

@@ -138,7 +138,8 @@ struct AggregatedGraph {
         metadata[field] = .array(items)
         return RemoteWrite(
             request: AggregatedRequest(
-                method: "PATCH", target: object.path, body: ["metadata": metadata]))
+                method: "PATCH", target: object.path, body: ["metadata": metadata]),
+            namespace: object.namespace)
     }
 
     private func delete(_ object: RemoteObject, propagation: String) -> RemoteWrite {
@@ -149,6 +150,7 @@ struct AggregatedGraph {
             "propagationPolicy": .string(propagation),
         ]
         return RemoteWrite(
-            request: AggregatedRequest(method: "DELETE", target: object.path, body: options))
+            request: AggregatedRequest(method: "DELETE", target: object.path, body: options),
+            namespace: object.namespace)
     }
 }

@@ -76,6 +76,8 @@ struct AggregatedInventory: Sendable {
     var failures: Int = 0
     /// What went wrong in the latest scan, or in the writes before it.
     var problem: String?
+    /// The first of those writes that the server refused, by the object's namespace.
+    var refusals: [String: String] = [:]
     private var dependentUIDs: [String: [String]] = [:]
 
     mutating func add(_ object: RemoteObject) {

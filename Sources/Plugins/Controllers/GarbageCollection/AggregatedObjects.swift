@@ -48,6 +48,15 @@ final class AggregatedObjects: Sendable {
         apis(holdingUp: namespace.uid, in: view) { $0.namespaces.contains(namespace.name) }
     }
 
+    /// Why the objects of an API cannot be listed now; nil if nothing is known against it.
+    func outage(of apiVersion: String, in view: ClusterView) -> String? {
+        let service: Object? = view.all(.apiService).first { Self.apiVersion(of: $0) == apiVersion }
+        if let status: JSON = service?.status, !status.conditionIsTrue("Available") {
+            return status.condition("Available")?["message"]?.stringValue ?? "not available"
+        }
+        return inventories[apiVersion].flatMap { $0.failures > 0 ? $0.problem : nil }
+    }
+
     private func apis(
         holdingUp uid: String, in view: ClusterView, isLeft: (AggregatedInventory) -> Bool
     ) -> [String] {

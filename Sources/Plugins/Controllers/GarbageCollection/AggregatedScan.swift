@@ -6,6 +6,7 @@ import Store
 /// A write to an aggregated object, which has preconditions on its UID and resource version.
 struct RemoteWrite: Sendable, Equatable {
     let request: AggregatedRequest
+    let namespace: String
     /// What the store must still hold, because the view may have been older than the scan.
     var premises: [Ownership.Premise] = []
 }
@@ -28,10 +29,13 @@ struct AggregatedScan: Sendable {
     /// If the API cannot be listed, returns `previous` with the failure noted.
     func run(after previous: AggregatedInventory?) async -> AggregatedInventory {
         var problem: String?
+        var refusals: [String: String] = [:]
         for write in writes where !Task.isCancelled {
             do {
                 guard let refusal: AggregatedFailure = try await perform(write) else { continue }
-                problem = problem ?? "\(write.request.method) \(write.request.target): \(refusal)"
+                let text = "\(write.request.method) \(write.request.target): \(refusal)"
+                problem = problem ?? text
+                refusals[write.namespace] = refusals[write.namespace] ?? text
             } catch {
                 problem = "\(write.request.method) \(write.request.target): \(error)"
                 break
@@ -40,7 +44,9 @@ struct AggregatedScan: Sendable {
         do {
             var inventory: AggregatedInventory = try await list()
             inventory.missing = await missingOwners(inventory, known: previous?.missing ?? [])
-            (inventory.covered, inventory.problem) = (covered, problem)
+            (inventory.covered, inventory.problem, inventory.refusals) = (
+                covered, problem, refusals
+            )
             return inventory
         } catch {
             var stale: AggregatedInventory = previous ?? AggregatedInventory()

@@ -79,15 +79,15 @@ public struct NamespaceController: Reconciler {
         let finalizers = namespace.spec["finalizers"]?.elements ?? []
         guard finalizers.contains(.string(Self.finalizer)) else { return Plan() }
         var plan = Plan()
-        var remaining: [String] = []
-        var waiting: [String: Int] = [:]
+        plan.reportsRejectedDeletions = true
+        var progress = NamespaceProgress()
         for kind in Self.kinds(of: context.view) {
             let count: Int = context.view.count(kind, in: key.name)
             guard count > 0 else {
                 terminating[key.name]?[kind] = nil
                 continue
             }
-            remaining.append("\(kind.plural).\(kind.group) has \(count) resource instances")
+            progress.content.append("\(kind.plural).\(kind.group) has \(count) resource instances")
             let objects: [Object]
             if kind == .event {
                 objects = context.view.entries(kind, index: .namespace, key: key.name)
@@ -96,29 +96,31 @@ public struct NamespaceController: Reconciler {
                 plan.requeue(afterMilliseconds: 100)
             } else {
                 let left: Remains = remains(kind, in: key.name, context.view)
-                waiting.merge(left.finalizers) { $0 + $1 }
+                progress.finalizers.merge(left.finalizers) { $0 + $1 }
                 objects = left.undeleted.prefix(Self.burst).sorted().compactMap {
                     context.view.object(kind, key.name, $0)
                 }
             }
-            empty(objects, &plan, now: context.now)
+            if let refusal: APIError = empty(objects, &plan, context) {
+                progress.deletionFailures.append(refusal.message)
+            }
             // Pods go first: what they use must outlast them.
             if kind == .pod { break }
         }
-        if remaining.isEmpty, let apis = aggregated?.apis(holdingUp: namespace, in: context.view),
-            !apis.isEmpty
-        {
-            remaining = apis.map { "the aggregated API \($0) is not known to be empty" }
-            plan.requeue(afterMilliseconds: AggregatedObjects.pollMilliseconds)
+        if progress.content.isEmpty, let aggregated {
+            progress.note(aggregated, holdingUp: namespace, in: context.view)
+            if !progress.content.isEmpty {
+                plan.requeue(afterMilliseconds: AggregatedObjects.pollMilliseconds)
+            }
         }
         // A namespace that other finalizers keep must not go on reporting content.
         let isOutdated: Bool =
             (finalizers.count > 1 || !namespace.finalizers.isEmpty)
             && namespace.status.conditionIsTrue("NamespaceContentRemaining")
-        if remaining.isEmpty, !isOutdated {
+        if progress.content.isEmpty, !isOutdated {
             release(namespace, finalizers, &plan, context.view)
         } else {
-            report(namespace, remaining, waiting, &plan, now: context.now)
+            plan.update(namespace, to: progress.reported(in: namespace, now: context.now))
         }
         return plan
     }
@@ -129,20 +131,27 @@ public struct NamespaceController: Reconciler {
         return ([.pod] + others + [.event]).filter(view.holds)
     }
 
-    private func empty(_ objects: [Object], _ plan: inout Plan, now: WallTime) {
+    /// Returns the first refusal by admission.
+    private func empty(_ objects: [Object], _ plan: inout Plan, _ context: ReconcileContext)
+        -> APIError?
+    {
+        var refusal: APIError?
         var options = DeleteOptions()
         options.propagation = .background
         for object in objects {
             guard plan.writes.count < Self.burst, plan.byteCount < Self.burstBytesMax else {
                 plan.requeue(afterMilliseconds: 1)
-                return
+                break
             }
-            if object.kind == .event {
+            if let error: APIError = context.rejection(of: object) {
+                refusal = refusal ?? error
+            } else if object.kind == .event {
                 plan.remove(object)
             } else if !object.isBeingDeleted {
-                plan.delete(object, options, now: now)
+                plan.delete(object, options, now: context.now)
             }
         }
+        return refusal
     }
 
     /// The namespace goes only if nothing has been put into it since it was seen empty.
@@ -155,56 +164,6 @@ public struct NamespaceController: Reconciler {
         var changed = namespace.json
         let rest = finalizers.filter { $0 != .string(Self.finalizer) }
         changed.set(rest.isEmpty ? nil : .array(rest), at: "spec", "finalizers")
-        plan.update(namespace, to: changed)
-    }
-
-    private static func contentCondition(_ content: [String]) -> Condition {
-        guard !content.isEmpty else {
-            return Condition(
-                type: "NamespaceContentRemaining", status: "False", reason: "ContentRemoved",
-                message: "The namespace is empty")
-        }
-        return Condition(
-            type: "NamespaceContentRemaining", status: "True", reason: "SomeResourcesRemain",
-            message: "Some resources are remaining: " + content.joined(separator: ", "))
-    }
-
-    private func report(
-        _ namespace: Object, _ content: [String],
-        _ waiting: [String: Int], _ plan: inout Plan, now: WallTime
-    ) {
-        var status = namespace.status
-        let finalizers = waiting.keys.sorted().map {
-            "\($0) in \(waiting[$0] ?? 0) resource instances"
-        }
-        let conditions = [
-            Condition(
-                type: "NamespaceDeletionDiscoveryFailure", status: "False",
-                reason: "ResourcesDiscovered", message: "All resources successfully discovered"),
-            Condition(
-                type: "NamespaceDeletionGroupVersionParsingFailure", status: "False",
-                reason: "ParsedGroupVersions",
-                message: "All legacy kube types successfully parsed"),
-            Condition(
-                type: "NamespaceDeletionContentFailure", status: "False",
-                reason: "ContentDeleted",
-                message: "All content successfully deleted, may be waiting on finalization"),
-            Self.contentCondition(content),
-            finalizers.isEmpty
-                ? Condition(
-                    type: "NamespaceFinalizersRemaining", status: "False",
-                    reason: "ContentHasNoFinalizers",
-                    message: "All content-preserving finalizers finished")
-                : Condition(
-                    type: "NamespaceFinalizersRemaining", status: "True",
-                    reason: "SomeFinalizersRemain",
-                    message: "Some content in the namespace has finalizers remaining: "
-                        + finalizers.joined(separator: ", ")),
-        ]
-        for condition in conditions { status.setCondition(condition, now: now) }
-        status["phase"] = "Terminating"
-        var changed = namespace.json
-        changed["status"] = status
         plan.update(namespace, to: changed)
     }
 }
