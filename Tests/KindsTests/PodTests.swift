@@ -75,6 +75,22 @@ import Testing
             try rejectedFields { try update(.pod, old, .resize) { $0 = guaranteed } } == ["spec"])
     }
 
+    @Test func aResizeKeepsTheContainers() throws {
+        let old = try pod()
+        var renamed = try #require(old.path("spec", "containers")?[0])
+        renamed["name"] = "other"
+        let cases: [(JSON, String)] = [
+            ([renamed], "spec.containers[0].name"),
+            (.array((old.path("spec", "containers")?.elements ?? []) + [renamed]), "spec.containers"),
+        ]
+        for (containers, field) in cases {
+            let fields = try rejectedFields {
+                try update(.pod, old, .resize) { $0.set(containers, at: "spec", "containers") }
+            }
+            #expect(fields == [field])
+        }
+    }
+
     @Test func ephemeralContainersCanOnlyBeAdded() throws {
         let old = try pod()
         let added = try update(.pod, old, .ephemeralContainers) {

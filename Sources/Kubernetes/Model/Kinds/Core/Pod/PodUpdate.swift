@@ -89,15 +89,21 @@ enum PodUpdate {
     }
 
     private static func validateResize(_ spec: Field, old: JSON) {
-        var masked: JSON = spec.json
-        copy(resizable, from: old, toContainersOf: &masked)
-        guard masked.removing(["resources"]) == old.removing(["resources"]) else {
-            return spec.forbidden("a resize cannot add, remove, rename or reorder containers")
-        }
         var pairs: [(Field, JSON)] = [(spec, old)]
+        let before: Int = spec.errorCount
         for list in ["containers", "initContainers"] {
-            pairs += zip(spec[list].items, old.items(at: list))
+            let stored: [JSON] = old.items(at: list)
+            guard spec[list].count == stored.count else {
+                return spec[list].forbidden("\(list) may not be added or removed on resize")
+            }
+            for (container, earlier) in zip(spec[list].items, stored) {
+                if container["name"].differs(from: earlier["name"]) {
+                    container["name"].forbidden("\(list) may not be renamed or reordered on resize")
+                }
+                pairs.append((container, earlier))
+            }
         }
+        guard spec.errorCount == before else { return }
         for (holder, before) in pairs {
             var changesOthers: Bool = holder["resources"]["claims"].differs(
                 from: before.path("resources", "claims"))
