@@ -18,6 +18,20 @@ struct CompatibilityTests {
         #expect(page.contains(#"kubernetes_healthcheck{name="ping",type="livez"} 1"#))
     }
 
+    @Test func storageVersionHashesAreThoseOfKubernetes() async throws {
+        let cluster = try await TestCluster()
+        let resources = await cluster.ask("GET", "/api/v1").json["resources"]?.elements ?? []
+        #expect(resources.first { $0["name"] == "pods" }?["storageVersionHash"] == "xPOwRZ+Yhw8=")
+    }
+
+    @Test func theSystemPriorityClassesExistAndStay() async throws {
+        let cluster = try await TestCluster()
+        let classes = "/apis/scheduling.k8s.io/v1/priorityclasses"
+        #expect(await cluster.ask("DELETE", classes + "/system-node-critical").status == 403)
+        let items = await cluster.ask("GET", classes).json["items"]?.elements ?? []
+        #expect(items.map { $0["value"]?.intValue } == [2_000_000_000, 2_000_001_000])
+    }
+
     @Test func openAPIHasNoEmptyCollections() async throws {
         let cluster = try await TestCluster()
         let paths = await cluster.ask("GET", "/openapi/v3").json["paths"]?.objectValue?.keys ?? []

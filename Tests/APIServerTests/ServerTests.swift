@@ -1,3 +1,4 @@
+import APIServer
 import Basics
 import Documents
 import HTTP
@@ -19,7 +20,7 @@ import Testing
         let node = PeerIdentity(commonName: "system:node:n1", organizations: ["system:nodes"])
         #expect(await cluster.ask("GET", "/api/v1/nodes", peer: node).status == 403)
         #expect(await cluster.ask("GET", "/api", peer: nil).status == 403)
-        for path in ["/healthz", "/livez", "/readyz", "/version", "/readyz/ping"] {
+        for path in ["/healthz/etcd", "/livez", "/version", "/readyz/ping"] {
             #expect(await cluster.ask("GET", path, peer: nil).status == 200, "\(path)")
         }
         #expect(await cluster.ask("GET", "/metrics", peer: nil).status == 403)
@@ -27,10 +28,23 @@ import Testing
 
     @Test func probes() async throws {
         let cluster = try await TestCluster()
-        #expect(await cluster.ask("GET", "/readyz").text == "ok")
-        #expect(
-            await cluster.ask("GET", "/readyz?verbose").text
-                == "[+]ping ok\n[+]etcd ok\nreadyz check passed\n")
+        let early = await cluster.ask("GET", "/readyz")
+        #expect(early.status == 500)
+        #expect(early.text.contains("[+]poststarthook/crd-informer-synced ok\n"))
+        #expect(early.text.contains("[-]informer-sync failed: the API configuration is not loaded"))
+        #expect(await cluster.ask("GET", "/readyz/poststarthook/storage-readiness").status == 500)
+        #expect(await cluster.ask("GET", "/livez").text == "ok")
+        let follower = Task { await cluster.server.followConfiguration() }
+        for _ in 0..<6000 where await cluster.ask("GET", "/readyz").status != 200 {
+            try await Task.sleep(for: .milliseconds(10))
+        }
+        follower.cancel()
+        await follower.value
+        #expect(await cluster.ask("GET", "/readyz", peer: nil).text == "ok")
+        let report = await cluster.ask("GET", "/readyz?verbose&exclude=log").text
+        #expect(report.hasPrefix("[+]ping ok\n[+]etcd ok\n"))
+        #expect(report.hasSuffix("[+]informer-sync ok\nreadyz check passed\n"))
+        #expect(await cluster.ask("GET", "/readyz/poststarthook/storage-readiness").text == "ok")
         #expect(await cluster.ask("GET", "/readyz/nope").status == 404)
         let version = await cluster.ask("GET", "/version").json
         #expect(version["major"] == "1")

@@ -81,7 +81,10 @@ import Testing
         renamed["name"] = "other"
         let cases: [(JSON, String)] = [
             ([renamed], "spec.containers[0].name"),
-            (.array((old.path("spec", "containers")?.elements ?? []) + [renamed]), "spec.containers"),
+            (
+                .array((old.path("spec", "containers")?.elements ?? []) + [renamed]),
+                "spec.containers"
+            ),
         ]
         for (containers, field) in cases {
             let fields = try rejectedFields {

@@ -11,7 +11,8 @@ extension AdmissionChain {
         ]
         chain.validators = [
             PodStatusRules(), NodeRestriction(), LimitRanger(), SecretReferences(), PodSecurity(),
-            SingleDefaultPriority(), ClaimResize(), PodResize(), DeviceAdminAccess(),
+            SingleDefaultPriority(), SystemPriorityProtection(), ClaimResize(), PodResize(),
+            DeviceAdminAccess(),
         ]
         return chain
     }

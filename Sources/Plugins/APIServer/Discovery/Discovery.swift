@@ -1,3 +1,5 @@
+import Basics
+import Crypto
 import Documents
 import Kinds
 import Objects
@@ -231,11 +233,9 @@ enum Discovery {
 
     private static func strings(_ values: [String]) -> JSON { .array(values.map(JSON.string)) }
 
-    /// Opaque to clients: it changes when the stored form does.
+    /// Changes when the stored form does. Storage migrators compute the same value.
     private static func storageVersionHash(_ kind: ResourceKind) -> String {
         let text = "\(kind.group)/\(kind.version)/\(kind.kind)"
-        var hash: UInt64 = 0xcbf2_9ce4_8422_2325
-        for byte in text.utf8 { hash = (hash ^ UInt64(byte)) &* 0x100_0000_01b3 }
-        return Base64.encode((0..<8).map { UInt8(truncatingIfNeeded: hash >> (56 - 8 * $0)) })
+        return Base64.encode(Bytes(SHA256.hash(data: Bytes(text.utf8)).prefix(8)))
     }
 }

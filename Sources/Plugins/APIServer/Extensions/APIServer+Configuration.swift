@@ -51,6 +51,7 @@ extension APIServer {
         objects += missing
         flowControl.configure(objects)
         aggregate(objects.filter { $0.kind == .apiService })
+        health.startup.finish(.configuration)
         let keys: Set<Bytes> = stored.union(missing.map { $0.key })
         let writes: [ObjectWrite] = objects.map { (object: Object) -> ObjectWrite in
             let json: JSON = Self.withStatus(object, among: keys)

@@ -72,7 +72,7 @@ public final class APIServer: Sendable {
     let options: Options
     let service: ResourceService
     let customKinds: CustomKindCatalog
-    private let health: HealthChecks
+    let health: HealthChecks
     private let metrics = Metrics()
     let documents: Documents
     let flowControl: FlowControl = FlowControl()
@@ -111,10 +111,17 @@ public final class APIServer: Sendable {
         documents = Documents()
     }
 
-    /// Makes the first namespaces and the Service of the API itself; call until it succeeds.
+    /// Makes the system objects and loads the custom kinds; call until it succeeds.
     public func bootstrap() async throws(APIError) {
         customKinds.follow()
         try await Bootstrap(service: service, apiPort: options.port, network: options.network).run()
+        health.startup.finish(.systemObjects)
+        do {
+            try await customKinds.synchronize(.current)
+        } catch {
+            throw APIError(error)
+        }
+        health.startup.finish(.definitions)
     }
 
     /// For `HTTPServer.start`.

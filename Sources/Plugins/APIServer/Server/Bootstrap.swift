@@ -21,9 +21,23 @@ struct Bootstrap: Sendable {
                 ["metadata": ["name": .string(name), "labels": labels]])
         }
         try await ensureAPIService()
+        await ensurePriorityClasses()
         guard let network else { return }
         try await NetworkBootstrap(bootstrap: self, network: network)
             .run(apiAddress: service.allocator.apiAddress)
+    }
+
+    /// Pods can use these without the objects, so a webhook or a full disk that refuses them does
+    /// not hold up the start.
+    private func ensurePriorityClasses() async {
+        for (name, value) in SystemPriority.classes.sorted(by: { $0.key < $1.key }) {
+            try? await ensure(
+                .priorityClass, namespace: "", name: name,
+                [
+                    "metadata": ["name": .string(name)], "value": .integer(value),
+                    "description": "Built in, for pods that the cluster or a node depends on.",
+                ])
+        }
     }
 
     func ensureAPIService() async throws(APIError) {

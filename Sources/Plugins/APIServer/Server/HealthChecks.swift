@@ -1,8 +1,16 @@
+import Basics
+import Glibc
 import Store
 
 /// `/healthz`, `/livez` and `/readyz`, whole and check by check.
 struct HealthChecks: Sendable {
+    /// A server may wait so long for a quorum at its start before `/livez` fails.
+    private static let startupGraceMilliseconds: UInt64 = 600_000
+    private static let logBlockedMillisecondsMax: UInt64 = 120_000
+
     let store: any Store
+    let startup: StartupSteps = StartupSteps()
+    let logBlockedSince: Locked<MonotonicTime?> = Locked(nil)
 
     private struct Check {
         var name: String
@@ -12,14 +20,15 @@ struct HealthChecks: Sendable {
     func respond(_ info: RequestInfo, _ query: QueryParameters) async -> APIResponse {
         let parts = info.path.split(separator: "/").map(String.init)
         let endpoint = parts.first ?? ""
-        var checks = [Check(name: "ping", failure: nil)]
-        if endpoint != "livez" {
-            let failure: String? = await storeFailure(needsWrites: endpoint == "readyz")
-            checks.append(Check(name: "etcd", failure: failure))
-        }
+        let only: String? = parts.count > 1 ? parts.dropFirst().joined(separator: "/") : nil
         let excluded = query.all("exclude")
-        if parts.count > 1 {
-            guard let check = checks.first(where: { $0.name == parts[1] }) else {
+        var checks = [Check(name: "ping", failure: nil), Check(name: "log", failure: logFailure())]
+        if only.map({ $0 == "etcd" }) ?? !excluded.contains("etcd") {
+            checks.append(Check(name: "etcd", failure: await storeFailure(endpoint)))
+        }
+        checks += startupChecks(endpoint)
+        if let only {
+            guard let check = checks.first(where: { $0.name == only }) else {
                 return .text("404 page not found\n", status: 404)
             }
             return check.failure == nil
@@ -39,10 +48,34 @@ struct HealthChecks: Sendable {
         return .text(text, status: hasFailed ? 500 : 200)
     }
 
-    /// The store must answer and know a leader, and with `needsWrites` no alarm may stop them.
-    private func storeFailure(needsWrites: Bool) async -> String? {
+    private func startupChecks(_ endpoint: String) -> [Check] {
+        let age: UInt64 = MonotonicTime.now().milliseconds(since: startup.started)
+        let isExcused: Bool = endpoint == "livez" && age < Self.startupGraceMilliseconds
+        return StartupSteps.Step.allCases.flatMap { (step: StartupSteps.Step) -> [Check] in
+            let failure: String? = isExcused || startup.isDone(step) ? nil : step.failure
+            return step.checkNames.map { Check(name: $0, failure: failure) }
+        }
+    }
+
+    /// A thread that logs waits while nobody reads the standard error.
+    private func logFailure() -> String? {
+        var output = pollfd(fd: STDERR_FILENO, events: Int16(POLLOUT), revents: 0)
+        let isBlocked: Bool = unsafe poll(&output, 1, 0) == 0
+        let duration: UInt64 = logBlockedSince.withLock { since in
+            let now: MonotonicTime = .now()
+            since = isBlocked ? since ?? now : nil
+            return now.milliseconds(since: since ?? now)
+        }
+        return duration > Self.logBlockedMillisecondsMax ? "the log is not being read" : nil
+    }
+
+    /// The store must answer. Except for `livez` it must know a leader, and for `readyz` no alarm
+    /// may stop writes.
+    private func storeFailure(_ endpoint: String) async -> String? {
+        let needsWrites: Bool = endpoint == "readyz"
         do {
             let status = try await store.status()
+            if endpoint == "livez" { return nil }
             if needsWrites, let refusal = status.writeRefusal { return refusal.message }
             if status.leaderID == 0 { return StoreError.noLeader.message }
             // On etcd, any member's alarm stops all writes.

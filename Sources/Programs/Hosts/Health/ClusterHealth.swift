@@ -128,8 +128,12 @@ package struct ClusterHealth {
         let response: HTTPClientResponse = try await connection.request(
             HTTPClientRequest(target: "/readyz"), body: [], bodyBytesMax: 1 << 20)
         guard response.status != 200 else { return "ready" }
+        // Several checks may fail for one cause, which follows the check's name.
+        var causes: Set<Substring> = []
         let lines: [Substring] = String(decoding: response.body, as: UTF8.self)
-            .split(separator: "\n").filter { !$0.hasPrefix("[+]") }
+            .split(separator: "\n").filter { line in
+                !line.hasPrefix("[+]") && causes.insert(line.drop { $0 != " " }).inserted
+            }
         throw CommandError("not ready: " + lines.joined(separator: "; "))
     }
 

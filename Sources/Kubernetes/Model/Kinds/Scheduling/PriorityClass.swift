@@ -25,14 +25,18 @@ extension ResourceKind {
     }
 }
 
-private let systemClasses: [String: Int64] = [
-    "system-node-critical": 2_000_001_000, "system-cluster-critical": 2_000_000_000,
-]
+public enum SystemPriority {
+    /// The values of the PriorityClasses that every cluster has, by name.
+    public static let classes: [String: Int64] = [
+        "system-node-critical": 2_000_001_000, "system-cluster-critical": 2_000_000_000,
+    ]
+}
 
 private func validate(_ priority: Field) {
     let name: Field = priority["metadata"]["name"]
     if name.text.hasPrefix("system-") {
-        if systemClasses[name.text] != priority["value"].number || priority["globalDefault"].isTrue
+        if SystemPriority.classes[name.text] != priority["value"].number
+            || priority["globalDefault"].isTrue
         {
             name.forbidden("the prefix system- is reserved for the built-in classes")
         }

@@ -5,11 +5,6 @@ import Views
 
 /// Resolves a new pod's PriorityClass.
 struct PodPriority: MutatingAdmission {
-    /// These resolve even before their objects exist.
-    private static let systemClasses: [String: Int64] = [
-        "system-node-critical": 2_000_001_000, "system-cluster-critical": 2_000_000_000,
-    ]
-
     var addsCompleteValues: Bool { true }
 
     func handles(_ request: AdmissionRequest) -> Bool { request.writes(.pod) }
@@ -31,7 +26,8 @@ struct PodPriority: MutatingAdmission {
             let classes = try await session.settings(.priorityClass)
                 .map { SchedulingV1.PriorityClass($0) }
             chosen = classes.filter(\.globalDefault).min { $0.value < $1.value } ?? chosen
-        } else if let value = Self.systemClasses[name] {
+        } else if let value = SystemPriority.classes[name] {
+            // These resolve even before their objects exist.
             chosen.value = value
         } else if let found = try await session.object(.priorityClass, name: name) {
             chosen = SchedulingV1.PriorityClass(found)
@@ -52,6 +48,18 @@ struct PodPriority: MutatingAdmission {
             spec.priority = chosen.value
             spec.preemptionPolicy = policy
         }
+    }
+}
+
+/// The built-in PriorityClasses cannot be deleted.
+struct SystemPriorityProtection: ValidatingAdmission {
+    func handles(_ request: AdmissionRequest) -> Bool {
+        request.kind == .priorityClass && request.operation == .delete
+            && SystemPriority.classes[request.name] != nil
+    }
+
+    func validate(_ request: AdmissionRequest, _ session: AdmissionSession) async throws(APIError) {
+        throw request.forbidden("this is a system priority class and cannot be deleted")
     }
 }
 
