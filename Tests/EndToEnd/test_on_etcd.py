@@ -227,6 +227,27 @@ class EtcdFlagTests(unittest.TestCase):
                     *etcd.martlet_flags], check=False)
         self.assertIn("--name does not go with --store-endpoints", done.err)
 
+    def test_an_agent_by_hand_runs_pods_without_a_network_process(self):
+        etcd = Etcd(members=1)
+        self.addCleanup(etcd.close)
+        etcd.start()
+        directory = etcd.path("alone")
+        kubectl = [KUBECTL, "--kubeconfig", directory + "/kubeconfig"]
+
+        def start(*words):
+            process = subprocess.Popen([MARTLET, *words, "--data-dir", directory],
+                                       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            self.addCleanup(process.wait, timeout=60)
+            self.addCleanup(process.terminate)
+
+        start("server", "--api-port", str(free_ports(1)), *etcd.martlet_flags)
+        wait_for("the namespace has its account", lambda: run(
+            [*kubectl, "get", "serviceaccount", "default"], check=False).code == 0)
+        start("agent", "--node", "node-1")
+        run([*kubectl, "run", "once", "--image=none", "--restart=Never", "--command", "--", "true"])
+        wait_for("the pod has run", lambda: run(
+            [*kubectl, "get", "pod", "once", "-o", "jsonpath={.status.phase}"]).out == "Succeeded")
+
     def test_a_folder_keeps_to_its_kind_of_store(self):
         etcd = Etcd(members=1)
         self.addCleanup(etcd.close)

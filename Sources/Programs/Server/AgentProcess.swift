@@ -2,6 +2,7 @@ import Basics
 import CRI
 import Documents
 import HTTP
+import Host
 package import Hosts
 import Kinds
 package import Logging
@@ -58,8 +59,7 @@ package struct AgentProcess {
         }
         configuration.clusterDNS = network.nameserver(kubernetes)
         configuration.servedPorts = network.servedPorts(layout, joined, kubernetes)
-        configuration.awaitsPolicies =
-            NetworkSettings.isPrivileged && kubernetes.isEnabled(.networkPolicy)
+        configuration.awaitsPolicies = policyRequirement()
         configuration.api = APIClient(endpoints: { servers.endpoints }, tls: tls, channel: channel)
         if let membership { configuration.register = { await membership.register() } }
         configuration.settings = try NodeSettings(arguments: kubernetes.kubeletArguments)
@@ -113,6 +113,20 @@ package struct AgentProcess {
         configuration.podRange = podRange
         configuration.node = network
         return try await ProcessRuntime(configuration, group: group)
+    }
+
+    /// Whether a container waits for the network process. An agent that was started by hand does
+    /// not wait for one that has never run in its directory.
+    private func policyRequirement() -> @Sendable () -> Bool {
+        guard NetworkSettings.isPrivileged, kubernetes.isEnabled(.networkPolicy) else {
+            return { false }
+        }
+        guard link == nil else { return { true } }
+        let lock: String = NetworkProcess.lockPath(in: directory)
+        if !Files.exists(lock) {
+            log.warning("Services, DNS and NetworkPolicies are off until `martlet network` runs")
+        }
+        return { Files.exists(lock) }
     }
 
     /// A node of `martlet up`, which has a `podRange`, takes a free port on its own address and

@@ -90,9 +90,11 @@ package struct NetworkProcess: Sendable {
         link?.send(.notice("warning: " + text))
     }
 
+    static func lockPath(in directory: DataDirectory) -> String { directory.path + "/network.lock" }
+
     /// One whose supervisor was killed may still be removing its rules.
     private func waitForPredecessor() async throws -> DirectoryLock {
-        let path: String = directory.path + "/network.lock"
+        let path: String = Self.lockPath(in: directory)
         for _ in 0..<100 {
             if let lock = try? DirectoryLock(path: path) { return lock }
             try await Task.sleep(for: .milliseconds(50))

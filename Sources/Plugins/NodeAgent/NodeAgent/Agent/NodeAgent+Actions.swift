@@ -300,7 +300,7 @@ extension NodeAgent {
         try await requireConfinement(of: container.name, in: object)
         let image: RuntimeImage? = try await ensureImage(
             container, of: object, isObsolete: entry.arePullsObsolete)
-        if self.configuration.awaitsPolicies {
+        if self.configuration.awaitsPolicies() {
             try await addresses.waitForRules(of: object, isObsolete: entry.arePullsObsolete)
         }
         let sources: ConfigSources = try await sources(object, for: container)

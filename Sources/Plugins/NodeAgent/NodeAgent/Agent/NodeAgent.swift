@@ -37,7 +37,7 @@ public final class NodeAgent: Sendable {
         /// The ports of Martlet's processes on this host, which no pod gets as a host port.
         public var servedPorts: [HostPort] = []
         /// Whether containers wait until the network process has their NetworkPolicy rules.
-        public var awaitsPolicies: Bool = false
+        public var awaitsPolicies: @Sendable () -> Bool = { false }
         /// For ServiceAccount tokens.
         public var api: APIClient?
         public var settings: NodeSettings = NodeSettings()
