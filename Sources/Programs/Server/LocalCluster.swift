@@ -106,7 +106,7 @@ package struct LocalCluster {
             },
             whenReady: {
                 try? flags?.write(to: directory)
-                say(readyLine(layout, directory))
+                say(readyLine(layout, isSimulated: settings.kind == .simulated))
                 if let manifests { applying = Task { await manifests.run() } }
             },
             upkeep: { renewal.renewIfDue(now: .now()) })
@@ -207,7 +207,7 @@ package struct LocalCluster {
         }
     }
 
-    private func readyLine(_ layout: ClusterLayout, _ directory: DataDirectory) -> String {
+    private func readyLine(_ layout: ClusterLayout, isSimulated: Bool) -> String {
         if layout.isStoreOnly {
             return "ready: store at \(layout.storeEndpoints.joined(separator: ","));"
                 + " next: martlet store status --data-dir \(directory.path)"
@@ -216,7 +216,11 @@ package struct LocalCluster {
         let servers =
             layout.externalStore.map { "\(counted(count, "server")) on etcd at \($0.text)" }
             ?? counted(count, "replica")
-        return "ready: \(servers), \(counted(layout.nodes.count, "node"));"
+        // A fork's nodes are in its store, not in its layout.
+        let nodes: String =
+            isSimulated && layout.nodes.isEmpty
+            ? "simulated nodes" : counted(layout.nodes.count, "node")
+        return "ready: \(servers), \(nodes);"
             + " next: KUBECONFIG=\(directory.kubeconfigPath) kubectl get nodes"
     }
 }
