@@ -49,11 +49,10 @@ struct NamespaceProgress {
             fine: ("ResourcesDiscovered", "All resources successfully discovered"),
             otherwise: ("DiscoveryFailed", "Some APIs cannot be listed"))
         // An APIService's group and version are validated, so this never fails.
-        status.setCondition(
-            Condition(
-                type: "NamespaceDeletionGroupVersionParsingFailure", status: "False",
-                reason: "ParsedGroupVersions", message: "All legacy kube types successfully parsed"),
-            now: now)
+        let parsed = Condition(
+            type: "NamespaceDeletionGroupVersionParsingFailure", status: "False",
+            reason: "ParsedGroupVersions", message: "All legacy kube types successfully parsed")
+        status.setCondition(parsed, now: now)
         set(
             "NamespaceDeletionContentFailure", deletionFailures,
             fine: (
