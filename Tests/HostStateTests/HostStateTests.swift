@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Glibc
 import Host
 import HostState
 import Kinds
@@ -44,6 +45,18 @@ struct HostStateTests {
                     HostPort.servedAnnotation: "6443/TCP,30443/TCP",
                     HostPort.listeningAnnotation: "22/TCP,80/TCP,123/UDP",
                 ])
+    }
+
+    @Test func `The kernel names the listeners that its tables list`() throws {
+        let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
+        defer { close(listener) }
+        // Without an address it gets a free port.
+        try #require(listen(listener, 1) == 0)
+        // Other tests open and close ports meanwhile.
+        let before = Set(HostPort.listening(inTables: ["tcp", "tcp6"]))
+        let asked = Set(HostPort.listening())
+        let lasting = before.intersection(HostPort.listening(inTables: ["tcp", "tcp6"]))
+        #expect(!lasting.isEmpty && lasting.isSubset(of: asked))
     }
 
     @Test func `A file that is cut anywhere gives a state that existed`() throws {

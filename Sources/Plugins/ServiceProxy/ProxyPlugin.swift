@@ -237,6 +237,7 @@ public final class ProxyPlugin: Sendable {
         var listeners = ListenerSet(
             group: group, reserved: host.withLock { $0.servedPorts }, health: health, log: log)
         var flows = StaleFlows()
+        var ruleset = RulesetWatch()
         var succeeded: Bool?
         var changed: MonotonicTime?
         while !Task.isCancelled {
@@ -257,7 +258,8 @@ public final class ProxyPlugin: Sendable {
             }
             flows.note(old: old, new: new)
             var isCurrent: Bool = succeeded == true
-            if isCurrent { isCurrent = await update(old, new, verifying: batch.isCheckDue) }
+            let verifies: Bool = batch.isCheckDue && (!(backend is NftablesBackend) || ruleset.isDue())
+            if isCurrent { isCurrent = await update(old, new, verifying: verifies) }
             var failure: ProxyError?
             if !isCurrent {
                 let all: RouteSet = table.all

@@ -6,11 +6,13 @@ public final class FolderWatch {
     private let source: any DispatchSourceRead
 
     /// Nil if the kernel gives no watch, for example at its limit. The caller must then poll.
-    public init?(_ folders: [String], onChange: @escaping @Sendable () -> Void) {
+    /// `reportsCreation` adds new entries, and the removal of the folder itself.
+    public init?(_ folders: [String], reportsCreation: Bool = false, onChange: @escaping @Sendable () -> Void) {
+        let mask = UInt32(IN_MOVED_TO | (reportsCreation ? IN_CREATE | IN_DELETE_SELF : 0))
         let descriptor: Int32 = inotify_init1(O_NONBLOCK | O_CLOEXEC)
         guard descriptor >= 0 else { return nil }
         for folder in folders {
-            guard unsafe inotify_add_watch(descriptor, folder, UInt32(IN_MOVED_TO)) >= 0 else {
+            guard unsafe inotify_add_watch(descriptor, folder, mask) >= 0 else {
                 close(descriptor)
                 return nil
             }

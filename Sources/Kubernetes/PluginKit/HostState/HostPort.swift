@@ -61,7 +61,31 @@ public struct HostPort: Sendable, Hashable {
 
     /// The listening sockets of this network namespace.
     public static func listening() -> [HostPort] {
-        ["tcp", "tcp6", "udp", "udp6"].flatMap { (table: String) -> [HostPort] in
+        (listeningOnTCP() ?? listening(inTables: ["tcp", "tcp6"])) + listening(inTables: ["udp", "udp6"])
+    }
+
+    /// Asks for the listeners alone, whereas `/proc/net/tcp` walks all of the kernel's connections.
+    package static func listeningOnTCP() -> [HostPort]? {
+        var ports: [HostPort] = []
+        for family: UInt8 in [2, 10] {
+            // SOCK_DIAG_BY_FAMILY for TCP, in the state LISTEN.
+            let request: Bytes = [family, 6, 0, 0] + Netlink.bytes(UInt32(1 << 10)) + Bytes(repeating: 0, count: 48)
+            guard let answers = Netlink.ask(.socketDiagnostics, type: 20, isDump: true, request)
+            else { return nil }
+            for answer in answers where answer.count >= 24 {
+                var address = Bytes(answer[8..<(family == 2 ? 12 : 24)])
+                if address.starts(with: Bytes(repeating: 0, count: 10) + [255, 255]) {
+                    address.removeFirst(12)
+                }
+                let number: UInt16 = UInt16(answer[4]) << 8 | UInt16(answer[5])
+                ports.append(HostPort(number, at: IPAddress(bytes: address)))
+            }
+        }
+        return ports
+    }
+
+    package static func listening(inTables tables: [String]) -> [HostPort] {
+        tables.flatMap { (table: String) -> [HostPort] in
             // The kernel lists listening TCP sockets before the connections.
             let bytes: Bytes = (try? Files.read("/proc/net/" + table, bytesMax: 1 << 20)) ?? []
             return listening(in: bytes, isUDP: table.hasPrefix("udp"))

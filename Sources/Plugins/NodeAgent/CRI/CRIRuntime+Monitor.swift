@@ -27,6 +27,7 @@ extension CRIRuntime {
             group.addTask {
                 // Docker rotates its own files, and cannot reopen them.
                 while !Task.isCancelled, !self.isDocker {
+                    await self.state.wait { $0.containers.values.contains { $0.state == .running } }
                     // A container that floods its log is checked more often.
                     let pause: Int = await self.rotateLogs() ? 100 : 1_000
                     try? await Task.sleep(for: .milliseconds(pause))

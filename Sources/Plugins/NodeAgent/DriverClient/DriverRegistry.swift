@@ -1,6 +1,7 @@
 import Glibc
 import HTTP
 import Host
+import HostState
 import PodRuntime
 
 /// The node's side of one type of plugin.
@@ -43,6 +44,7 @@ package struct DriverRegistry: Sendable {
         }
         var running: [Socket: Task<Void, Never>] = [:]
         repeat {
+            if running.isEmpty { await waitForEntry(in: folder) }
             guard
                 let found = try? await host.runtime.blocking("Error", { Self.sockets(in: folder) })
             else { continue }
@@ -55,6 +57,16 @@ package struct DriverRegistry: Sendable {
         } while (try? await Task.sleep(for: .seconds(1))) != nil
         for task in running.values { task.cancel() }
         for task in running.values { await task.value }
+    }
+
+    /// Most nodes have no driver, so an empty folder is not polled.
+    private func waitForEntry(in folder: String) async {
+        let hasChanged = Watched(false)
+        let watch = FolderWatch([folder], reportsCreation: true) { hasChanged.update { $0 = true } }
+        guard watch != nil, (try? await host.runtime.blocking("Error", { Files.list(folder).isEmpty })) == true
+        else { return }
+        await hasChanged.wait(milliseconds: 60_000) { $0 }
+        withExtendedLifetime(watch) {}
     }
 
     private static func sockets(in folder: String, depth: Int = 0) -> Set<Socket> {

@@ -1,4 +1,5 @@
 import Basics
+import HostState
 import Kinds
 
 /// Lets the cluster's packets through a host that drops forwarded ones by default, as Docker and
@@ -32,7 +33,10 @@ public struct ForwardPolicy: Sendable {
 
     /// Calls `open` every few seconds, because Docker may start later, until the task is cancelled.
     public func keep() async {
-        while (try? await Task.sleep(for: .seconds(5))) != nil { try? await open() }
+        var ruleset = RulesetWatch()
+        while (try? await Task.sleep(for: .seconds(5))) != nil {
+            if ruleset.isDue(), (try? await open()) == nil { ruleset = RulesetWatch() }
+        }
     }
 
     /// The nftables tables that drop forwarded packets by default, and that `open` cannot change.

@@ -40,8 +40,10 @@ public struct HostGuard: Sendable {
     /// the task is cancelled.
     public func keep(servers: () -> [AddressPort]) async {
         var installed: Set<AddressPort>?
+        var ruleset = RulesetWatch()
         while (try? await Task.sleep(for: .seconds(5))) != nil {
             let wanted: [AddressPort] = servers().filter { $0.address.family == host.family }
+            guard ruleset.isDue() || installed != Set(wanted) else { continue }
             let hasNoRules: Bool =
                 wanted.isEmpty
                 && host.servedPorts.allSatisfy { $0.address?.family == host.family.other }

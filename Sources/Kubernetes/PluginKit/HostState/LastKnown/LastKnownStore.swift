@@ -31,6 +31,7 @@ public final class LastKnownStore: Store {
     private let nodes: [String: String]
     private let log: Logger
     private let state: Locked<State> = Locked(State())
+    private let outages = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
 
     /// `nodes` has the directories with the pod records of this host's nodes, by name.
     public init(_ remote: any Store, folder: String, nodes: [String: String], log: Logger) {
@@ -47,16 +48,20 @@ public final class LastKnownStore: Store {
             tasks.addTask {
                 while (try? await Task.sleep(for: interval)) != nil { await self.sweep() }
             }
-            tasks.addTask {
-                while (try? await Task.sleep(for: .milliseconds(250))) != nil {
-                    if self.isAway { self.followRecords() }
+            for await _ in outages.stream {
+                await withTaskGroup(of: Void.self) { outage in
+                    outage.addTask { await self.whileAway { self.followRecords() } }
+                    outage.addTask { await self.whileAway { await self.probe() } }
+                    await outage.next()
+                    outage.cancelAll()
                 }
-            }
-            while (try? await Task.sleep(for: .milliseconds(250))) != nil {
-                if isAway { await probe() }
             }
         }
         await copies.keep { _ in true }
+    }
+
+    private func whileAway(_ step: () async -> Void) async {
+        while (try? await Task.sleep(for: .milliseconds(250))) != nil, isAway { await step() }
     }
 
     public func range(_ request: RangeRequest, _ done: @escaping Completion<RangeResponse>) {
@@ -162,7 +167,10 @@ public final class LastKnownStore: Store {
             return state.isAway
         }
         guard wasAway != isAway else { return }
-        if isAway { return log.warning("no server answers; using the last known objects") }
+        if isAway {
+            outages.continuation.yield()
+            return log.warning("no server answers; using the last known objects")
+        }
         log.info("a server answers again")
         for entry in state.withLock({ $0.waiting }).values { entry.watch.end(Self.outdated) }
     }
