@@ -8,7 +8,7 @@ import unittest
 
 from cluster import Cluster, run, wait_for
 from images import BUSYBOX, Image, Registry, require_containerd
-from pods import IDLE, PodTools, container, mount, pod
+from pods import IDLE, PodTools, container, mount, pod, resource
 
 V2 = os.path.exists("/sys/fs/cgroup/cgroup.controllers")
 SCRATCH = {"name": "v", "emptyDir": {}}
@@ -110,6 +110,52 @@ class NodeCare(PodTools, unittest.TestCase):
         settled(everything)
         self.cluster.kubectl("delete", "pod", "sized")
         self.assertEqual(values(quota), [])
+
+    def test_freed_room_goes_to_the_resize_that_has_waited_longest(self):
+        def cpu(amount):
+            return {"requests": {"cpu": f"{amount}m"}}
+
+        most = int(self.node_status()["allocatable"]["cpu"]) * 600
+        names = ["first", "second"]
+        self.cluster.kubectl("delete", "pods", "--all", "--grace-period=1")
+        self.create(pod("blocker", container("sleep 600", resources=cpu(most))),
+                    *[pod(name, container(IDLE, resources=cpu(10))) for name in names])
+        for name in names:
+            self.ready(name)
+        for name in names:
+            self.patch(name, "resize", containers=[{"name": "main", "resources": cpu(most)}])
+            self.until(name, lambda name=name: "PodResizePending" in conditions(self.status(name)))
+        self.cluster.kubectl("delete", "pod", "blocker", "--wait=false")
+        self.cluster.kubectl("label", "pod", "second", "touched=yes")
+        self.until("first", lambda: self.main("first")["resources"] != cpu(10))
+        self.assertEqual(self.status("second")["allocatedResources"], {"cpu": "10m"})
+
+    def test_volumes_of_the_wrong_type_or_node_hold_their_pods_up(self):
+        elsewhere = {"key": "kubernetes.io/hostname", "operator": "In", "values": ["other"]}
+        claim = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+        self.create(
+            resource("PersistentVolume", "far", spec={
+                **claim, "capacity": {"storage": "1Gi"}, "local": {"path": "/tmp"},
+                "nodeAffinity": {"required": {"nodeSelectorTerms": [
+                    {"matchExpressions": [elsewhere]}]}}}),
+            resource("PersistentVolumeClaim", "far", spec={
+                **claim, "volumeName": "far", "resources": {"requests": {"storage": "1Gi"}}}),
+            pod("far", container(IDLE, volumeMounts=MOUNTS),
+                volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": "far"}}]),
+            pod("device", container(IDLE, volumeMounts=MOUNTS),
+                volumes=[{"name": "v", "hostPath": {"path": "/dev/null", "type": "File"}}]))
+        self.event("far", "nodeAffinity that does not match the node node-1")
+        self.event("device", "/dev/null is not a file")
+
+    def test_the_node_tells_of_its_start_and_counts_ended_containers(self):
+        for reason in ("Starting", "NodeReady", "NodeHasNoDiskPressure"):
+            self.event("node-1", reason + ":")
+        self.create(pod("crash", container("exit 139")))
+        self.finished("crash")
+        self.assertIn(
+            'kubelet_terminated_containers_total{container_type="container",exit_code="139",'
+            'reason="Error"} 1',
+            self.cluster.kubectl("get", "--raw", "/api/v1/nodes/node-1/proxy/metrics").out)
 
     def test_an_ephemeral_container_sees_its_target_and_runs_once(self):
         self.create(pod("patient", container(IDLE), restartPolicy="Always"))

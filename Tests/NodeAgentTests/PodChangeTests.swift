@@ -179,4 +179,27 @@ import Testing
         }
         #expect(driver.status()["reason"] == "DeadlineExceeded")
     }
+
+    @Test func aNewImageResetsTheCrashBackOff() {
+        var driver = running(pod())
+        for attempt in 0..<3 {
+            _ = driver.exited("c", attempt: attempt, code: 1)
+            _ = driver.pass(20_000)
+            _ = driver.started("c", attempt: attempt + 1)
+        }
+        #expect(driver.exited("c", attempt: 3, code: 1).starts.isEmpty)
+        let changed = PodDescription(pod(["image": "j"]))
+        #expect(driver.lifecycle.podChanged(changed, now: driver.now).starts == ["c4"])
+        _ = driver.started("c", attempt: 4)
+        #expect(driver.exited("c", attempt: 4, code: 1).starts == ["c5"])
+    }
+
+    @Test(arguments: [0, 30]) func readinessFollowsTheStartupAfterItsOwnDelay(delay: Int64) {
+        let readiness: JSON = ["exec": [:], "initialDelaySeconds": .integer(delay)]
+        var driver = running(pod(["startupProbe": ["exec": [:]], "readinessProbe": readiness]))
+        let actions = driver.lifecycle.probeFinished(
+            "c", id: "c0", kind: .startup, succeeded: true, output: "", now: driver.now)
+        #expect(actions.probes == (delay == 0 ? [.readiness] : []))
+        #expect(driver.pass(30_000).probes == (delay == 0 ? [] : [.readiness]))
+    }
 }

@@ -6,6 +6,7 @@ import Documents
 import Kinds
 import NodeAgent
 import Objects
+import PodRules
 import PodRuntime
 import Resources
 import Testing
@@ -114,6 +115,27 @@ import Views
             return pod
         }
         #expect(PodAdmission.resizeOrder(pods.reversed()).map(\.uid) == pods.map(\.uid))
+    }
+
+    @Test func resizesOfOneSecondKeepTheirOrder() {
+        let pods: [Object] = ["a", "b"].map { PodBuilder.pod($0, uid: $0) }
+        let times = ["a": MonotonicTime(nanoseconds: 2), "b": MonotonicTime(nanoseconds: 1)]
+        #expect(PodAdmission.resizeOrder(pods, deferredAt: times).map(\.uid) == ["b", "a"])
+    }
+
+    @Test func oomScoresCountSidecarsAndThePodsOwnRequest() {
+        func memory(_ amount: JSON) -> JSON { ["requests": ["memory": amount]] }
+        let sidecar: JSON = ["name": "s", "restartPolicy": "Always", "resources": memory("10")]
+        var pod = CoreV1.Pod(
+            PodBuilder.pod(
+                "p", containers: [["name": "c", "resources": memory("200")]],
+                more: ["initContainers": [sidecar]]))
+        func scores() -> [Int64] {
+            pod.spec.allContainers.map { oomScore(of: $0, in: pod, memoryBytes: 1_000) }
+        }
+        #expect(scores() == [800, 800])
+        pod.spec.json["resources"] = memory("410")
+        #expect(scores() == [700, 700])
     }
 
     @Test func badModesAndRunawayVariablesAreErrors() {

@@ -258,7 +258,8 @@ public final class ProxyPlugin: Sendable {
             }
             flows.note(old: old, new: new)
             var isCurrent: Bool = succeeded == true
-            let verifies: Bool = batch.isCheckDue && (!(backend is NftablesBackend) || ruleset.isDue())
+            let verifies: Bool =
+                batch.isCheckDue && (!(backend is NftablesBackend) || ruleset.isDue())
             if isCurrent { isCurrent = await update(old, new, verifying: verifies) }
             var failure: ProxyError?
             if !isCurrent {

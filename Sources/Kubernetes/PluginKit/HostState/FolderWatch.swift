@@ -7,7 +7,9 @@ public final class FolderWatch {
 
     /// Nil if the kernel gives no watch, for example at its limit. The caller must then poll.
     /// `reportsCreation` adds new entries, and the removal of the folder itself.
-    public init?(_ folders: [String], reportsCreation: Bool = false, onChange: @escaping @Sendable () -> Void) {
+    public init?(
+        _ folders: [String], reportsCreation: Bool = false, onChange: @escaping @Sendable () -> Void
+    ) {
         let mask = UInt32(IN_MOVED_TO | (reportsCreation ? IN_CREATE | IN_DELETE_SELF : 0))
         let descriptor: Int32 = inotify_init1(O_NONBLOCK | O_CLOEXEC)
         guard descriptor >= 0 else { return nil }

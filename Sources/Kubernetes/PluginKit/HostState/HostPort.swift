@@ -61,7 +61,8 @@ public struct HostPort: Sendable, Hashable {
 
     /// The listening sockets of this network namespace.
     public static func listening() -> [HostPort] {
-        (listeningOnTCP() ?? listening(inTables: ["tcp", "tcp6"])) + listening(inTables: ["udp", "udp6"])
+        (listeningOnTCP() ?? listening(inTables: ["tcp", "tcp6"]))
+            + listening(inTables: ["udp", "udp6"])
     }
 
     /// Asks for the listeners alone, whereas `/proc/net/tcp` walks all of the kernel's connections.
@@ -69,7 +70,8 @@ public struct HostPort: Sendable, Hashable {
         var ports: [HostPort] = []
         for family: UInt8 in [2, 10] {
             // SOCK_DIAG_BY_FAMILY for TCP, in the state LISTEN.
-            let request: Bytes = [family, 6, 0, 0] + Netlink.bytes(UInt32(1 << 10)) + Bytes(repeating: 0, count: 48)
+            let request: Bytes =
+                [family, 6, 0, 0] + Netlink.bytes(UInt32(1 << 10)) + Bytes(repeating: 0, count: 48)
             guard let answers = Netlink.ask(.socketDiagnostics, type: 20, isDump: true, request)
             else { return nil }
             for answer in answers where answer.count >= 24 {

@@ -19,7 +19,9 @@ enum Netlink {
         defer { close(descriptor) }
         var message: Bytes = bytes(UInt32(headerBytes + request.count)) + bytes(type)
         message += bytes(UInt16(isDump ? 0x301 : 1)) + bytes(UInt64(0)) + request
-        guard unsafe send(descriptor, message, message.count, 0) == message.count else { return nil }
+        guard unsafe send(descriptor, message, message.count, 0) == message.count else {
+            return nil
+        }
         var answers: [Bytes] = []
         var buffer = Bytes(repeating: 0, count: 32_768)
         while answers.count < answersMax {

@@ -22,10 +22,13 @@ public struct RulesetWatch: Sendable {
     }
 
     private static func currentGeneration() -> Bytes? {
-        let legacy: [String] = ["ip", "ip6"].compactMap { Files.readText("/proc/net/\($0)_tables_names") }
+        let legacy: [String] = ["ip", "ip6"].compactMap {
+            Files.readText("/proc/net/\($0)_tables_names")
+        }
         // NFT_MSG_GETGEN. The first attribute of the answer is the generation.
         guard legacy.allSatisfy(\.isEmpty),
-            let answer = Netlink.ask(.netfilter, type: 10 << 8 | 16, isDump: false, [0, 0, 0, 0])?.first,
+            let answer = Netlink.ask(.netfilter, type: 10 << 8 | 16, isDump: false, [0, 0, 0, 0])?
+                .first,
             answer.count >= 12, answer[6] == 1
         else { return nil }
         return Bytes(answer[8..<12])

@@ -151,24 +151,13 @@ public struct CRIMapping: Sendable {
     func resources(
         _ container: CoreV1.Container, in pod: CoreV1.Pod
     ) -> CRILinuxContainerResources {
-        func request(_ name: String) -> Quantity {
-            Quantity(container.resources.requests[name] ?? container.resources.limits[name])
-                ?? .zero
-        }
         var result = CRILinuxContainerResources()
         let limits = CgroupLimits(container, in: pod.spec)
         result.cpuShares = limits.cpuShares
         result.cpuPeriod = limits.cpuQuota > 0 ? CgroupLimits.periodMicroseconds : 0
         result.cpuQuota = limits.cpuQuota
         result.memoryLimitInBytes = limits.memoryBytes
-        switch pod.status.qosClass {
-        case _ where pod.spec.priorityClassName == "system-node-critical", "Guaranteed":
-            result.oomScoreAdj = -997
-        case "BestEffort": result.oomScoreAdj = 1_000
-        default:
-            let permille: Int64 = request("memory").value / max(1, memoryBytes / 1_000)
-            result.oomScoreAdj = 1_000 - min(max(permille, 1), 997)
-        }
+        result.oomScoreAdj = oomScore(of: container, in: pod, memoryBytes: memoryBytes)
         return result
     }
 

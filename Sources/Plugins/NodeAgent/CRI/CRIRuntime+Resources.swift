@@ -28,18 +28,23 @@ extension CRIRuntime {
     public func resize(_ pod: JSON, to resized: JSON) async throws {
         let (old, new) = (CoreV1.Pod(pod), CoreV1.Pod(resized))
         var changes: [String: CRILinuxContainerResources] = [:]
+        var total: Int64 = 0
+        // With cgroups v2, the kernel would kill a container.
+        func check(_ limit: Int64, _ used: Int64, _ owner: String) throws {
+            guard limit > 0, used > limit else { return }
+            throw RuntimeError(
+                "Error", "\(owner): memory limit (\(limit)) below current usage (\(used))")
+        }
         for container in await listContainers(sandbox: new.metadata.uid)
         where container.state == .running {
             let spec: CoreV1.Container? = new.spec.allContainers.first { $0.name == container.name }
             let resources = mapping.resources(spec ?? CoreV1.Container(), in: new)
             let used: Int64 = await process(of: container)?.cgroup?.usage()?.workingSetBytes ?? 0
-            // With cgroups v2, the kernel would kill the container.
-            guard resources.memoryLimitInBytes == 0 || used <= resources.memoryLimitInBytes else {
-                throw RuntimeError(
-                    "Error", "container \(container.name) uses more memory than its new limit")
-            }
+            try check(resources.memoryLimitInBytes, used, "container \(container.name)")
+            total += used
             changes[container.id] = resources
         }
+        try check(CgroupLimits(new.spec).memoryBytes, total, "the pod")
         let cgroups: PodCgroups = mapping.cgroups
         do {
             try await host.blocking { try cgroups.liftQuota(old) }

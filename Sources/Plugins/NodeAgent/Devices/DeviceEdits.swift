@@ -1,3 +1,4 @@
+package import AgentCore
 import DriverClient
 package import PodRuntime
 
@@ -31,5 +32,16 @@ package struct DeviceEdits: Sendable {
                 annotations[key] = value
             }
         }
+    }
+}
+
+extension DeviceEdits {
+    /// An agent without root cannot give a container more groups, and starts it without them.
+    package func warningWithoutRoot(for container: String) -> PodEvent? {
+        guard !groups.isEmpty else { return nil }
+        let names: String = groups.map { "\($0)" }.joined(separator: ", ")
+        return PodEvent(
+            "UnsupportedField", "the groups of a device (\(names)) need an agent with root",
+            container: container, isWarning: true)
     }
 }

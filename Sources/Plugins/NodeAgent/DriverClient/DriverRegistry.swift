@@ -63,7 +63,8 @@ package struct DriverRegistry: Sendable {
     private func waitForEntry(in folder: String) async {
         let hasChanged = Watched(false)
         let watch = FolderWatch([folder], reportsCreation: true) { hasChanged.update { $0 = true } }
-        guard watch != nil, (try? await host.runtime.blocking("Error", { Files.list(folder).isEmpty })) == true
+        guard watch != nil,
+            (try? await host.runtime.blocking("Error", { Files.list(folder).isEmpty })) == true
         else { return }
         await hasChanged.wait(milliseconds: 60_000) { $0 }
         withExtendedLifetime(watch) {}

@@ -41,13 +41,15 @@ struct HostPath {
         let format: mode_t? = VolumeTree.Entry(resolved: resolved).map {
             $0.status.st_mode & S_IFMT
         }
-        let special: [String: mode_t] = [
-            "Socket": S_IFSOCK, "CharDevice": S_IFCHR, "BlockDevice": S_IFBLK,
+        let kinds: [(type: String, format: mode_t, name: String)] = [
+            ("Directory", S_IFDIR, "directory"), ("File", S_IFREG, "file"),
+            ("Socket", S_IFSOCK, "socket file"), ("CharDevice", S_IFCHR, "character device"),
+            ("BlockDevice", S_IFBLK, "block device"),
         ]
-        if type.hasPrefix("Directory"), format != S_IFDIR { throw mismatch("directory") }
-        if type.hasPrefix("File"), format == nil || format == S_IFDIR { throw mismatch("file") }
+        if let wanted = kinds.first(where: { type.hasPrefix($0.type) }), format != wanted.format {
+            throw mismatch(wanted.name)
+        }
         if format == nil { throw RuntimeError("FailedMount", "hostPath \(given) does not exist") }
-        if let wanted = special[type], format != wanted { throw mismatch(type) }
     }
 
     private func mismatch(_ kind: String) -> RuntimeError {

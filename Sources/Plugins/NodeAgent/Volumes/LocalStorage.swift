@@ -30,6 +30,8 @@ package struct LocalStorage: Sendable {
     let access: ObjectAccess
     let host: RuntimeHost
     let nodeName: String
+    /// If set, a volume's `nodeAffinity` must match them.
+    package var nodeLabels: [String: String]?
 
     package init(access: ObjectAccess, host: RuntimeHost, nodeName: String) {
         self.access = access
@@ -87,6 +89,12 @@ package struct LocalStorage: Sendable {
             guard wrong.contains(use.name) else { continue }
             let list: String = isBlock ? "volumeDevices" : "volumeMounts"
             throw failure(volume, "has a volumeMode that needs \(list)")
+        }
+        let affinity = NodeAffinity(selector: volume.spec.path("nodeAffinity", "required"))
+        if let nodeLabels, !spec.csi.exists, Self.provisionedNode(volume) == nil,
+            !affinity.matches(name: nodeName, labels: nodeLabels)
+        {
+            throw failure(volume, "has a nodeAffinity that does not match the node \(nodeName)")
         }
         if spec.csi.exists || (spec.nfs.exists && !isBlock) {
             let path = try await mount(VolumeUse(use, of: pod, claim: claim, bound: volume))

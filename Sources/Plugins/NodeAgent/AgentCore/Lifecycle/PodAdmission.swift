@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import Documents
 import Kinds
 public import Objects
@@ -36,7 +36,8 @@ public enum PodAdmission {
         if UnsupportedFields.of(pod, isolation: isolation, features: .all).count < fields.count {
             message += "; its container runtime lacks the feature (containerd has it from 2.0)"
         }
-        return RuntimeError("UnsupportedField", message)
+        let isForeign: Bool = fields.contains("spec.os.name")
+        return RuntimeError(isForeign ? "PodOSNotSupported" : "UnsupportedField", message)
     }
 
     /// The fields of the pod and of one ephemeral container, if `container` names one, whose
@@ -53,14 +54,17 @@ public enum PodAdmission {
     }
 
     /// The order in which deferred resizes get room: by priority, then Guaranteed pods, then the
-    /// one that has waited longest.
-    public static func resizeOrder(_ pods: [Object]) -> [Object] {
-        func rank(_ object: Object) -> (Int64, Int, Int64, String) {
+    /// one that has waited longest. `deferredAt`, by uid, decides within one second.
+    public static func resizeOrder(
+        _ pods: [Object], deferredAt: [String: MonotonicTime] = [:]
+    ) -> [Object] {
+        func rank(_ object: Object) -> (Int64, Int, Int64, UInt64, String) {
             let pod = CoreV1.Pod(object)
             let pending = pod.status.conditions.first { $0.type == "PodResizePending" }
             return (
                 ~(pod.spec.priority ?? 0), pod.status.qosClass == "Guaranteed" ? 0 : 1,
-                pending?.lastTransitionTime?.seconds ?? .max, object.uid
+                pending?.lastTransitionTime?.seconds ?? .max,
+                deferredAt[object.uid]?.nanoseconds ?? .max, object.uid
             )
         }
         return pods.sorted { rank($0) < rank($1) }

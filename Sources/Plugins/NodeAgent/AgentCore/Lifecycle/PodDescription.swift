@@ -77,7 +77,7 @@ public struct ContainerDescription: Sendable, Hashable {
     public var name: String
     public var image: String
     public var isInit = false
-    var isEphemeral: Bool = false
+    public internal(set) var isEphemeral: Bool = false
     var isMain: Bool { !isInit && !isEphemeral }
     /// An init container with `restartPolicy: Always`: it runs beside the others.
     public var isSidecar: Bool

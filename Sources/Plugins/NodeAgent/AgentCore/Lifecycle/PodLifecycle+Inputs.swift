@@ -17,6 +17,7 @@ extension PodLifecycle {
             if records[index].description.image != container.image {
                 records[index].retryAt = nil
                 records[index].pullFailures = 0
+                records[index].backoffStep = 0
             }
             records[index].description = container
         }
@@ -273,7 +274,6 @@ extension PodLifecycle {
         case .startup where succeeded:
             records[index].isStarted = true
             records[index].beginProbes(now)
-            records[index].probes[.readiness]?.hasten(now: now)
             return []
         case .liveness where succeeded: return []
         case .startup, .liveness:

@@ -1,4 +1,6 @@
 public import Basics
+import Documents
+import Objects
 public import PodRules
 public import Resources
 import Views
@@ -9,6 +11,30 @@ extension PodLifecycle {
     /// Whether the node has to decide on the size that the pod asks for.
     public var wantsResize: Bool { (pod.size != allocated || resizeMisfit != nil) && !isEnding }
 
+    /// Since when this very size has been waiting for room; nil for a new request.
+    public var deferredAt: MonotonicTime? { refused?.size == pod.size ? refused?.since : nil }
+
+    /// The requests of the whole pod that the node has granted, without the runtime's overhead.
+    var allocatedRequests: JSON? {
+        var spec = CoreV1.PodSpec()
+        for record in records where !record.description.isEphemeral {
+            var container = CoreV1.Container(record.description.json)
+            container.json["resources"] = allocated.containers[record.name]
+            if record.description.isInit {
+                spec.initContainers.append(container)
+            } else {
+                spec.containers.append(container)
+            }
+        }
+        if !allocated.pod.isNull { spec.json["resources"] = allocated.pod }
+        let requests: ResourceList = PodResources(spec).total(.requests)
+        var json: JSON = [:]
+        for (name, amount) in requests.sorted(by: { $0.key < $1.key }) {
+            json[name] = .string(amount.canonical)
+        }
+        return requests.isEmpty ? nil : json
+    }
+
     /// No container starts meanwhile, because it would get the old size.
     var isResizing: Bool { resizing == .underWay || (resizing == .idle && allocated != actuated) }
 
@@ -18,6 +44,7 @@ extension PodLifecycle {
             actions = [.event(PodEvent("Resize" + misfit.reason, misfit.message, isWarning: true))]
         }
         resizeMisfit = misfit
+        refused = misfit == nil ? nil : (pod.size, refused?.since ?? now)
         if misfit == nil, allocated != pod.size {
             allocated = pod.size
             if case .failed = resizing { resizing = .failed(message: "", retryAt: now) }

@@ -71,10 +71,8 @@ extension PodLifecycle {
             status["initContainerStatuses"] = nil
             status["containerStatuses"] = nil
         }
-        if !actuated.pod.isNull {
-            status["resources"] = actuated.pod
-            status["allocatedResources"] = allocated.pod["requests"]
-        }
+        if !actuated.pod.isNull { status["resources"] = actuated.pod }
+        status["allocatedResources"] = allocatedRequests
         status["conditions"] = .array(conditions(stored: stored, phase: phase, wall: wall))
         return status
     }
@@ -121,8 +119,14 @@ extension PodLifecycle {
                 message: "The pod ended before the container started", finishedAt: "")
             return terminated(record.lastTermination ?? unknown)
         case .waiting(let reason, let message):
-            let isBlocked =
-                isInitializing && (record.description.isMain || reason == "ContainerCreating")
+            let isNew: Bool = reason == "ContainerCreating"
+            let awaitsSidecar: Bool =
+                !hasInitialized
+                && records.contains {
+                    $0.description.isInit && !$0.isStarted && $0.description.isSidecar
+                }
+            let isBlocked: Bool =
+                isInitializing ? record.description.isMain || isNew : isNew && awaitsSidecar
             return waiting(isBlocked ? "PodInitializing" : reason, message)
         }
     }

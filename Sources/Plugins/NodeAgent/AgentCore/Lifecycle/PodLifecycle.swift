@@ -51,6 +51,8 @@ public struct PodLifecycle: Sendable {
     public var actuated: PodSize
     var resizing: Step = .idle
     var resizeMisfit: NodeFit.Misfit?
+    /// The size that did not fit, and since when the pod has been waiting for room.
+    var refused: (size: PodSize, since: MonotonicTime)?
     var resizeFailure: String?
     /// The scheme of container ids in the status.
     public var runtimeName: String = "martlet"

@@ -57,9 +57,4 @@ public struct ProbeState: Sendable, Hashable {
     public mutating func assume() {
         verdict = true
     }
-
-    /// Makes the next run happen at once, as upstream does for readiness after the startup.
-    public mutating func hasten(now: MonotonicTime) {
-        if due > now { due = now }
-    }
 }

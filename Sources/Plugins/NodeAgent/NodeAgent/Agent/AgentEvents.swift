@@ -4,6 +4,7 @@ import Documents
 import Host
 import Kinds
 import Objects
+import PodRuntime
 import Reconciling
 import Store
 
@@ -33,11 +34,23 @@ final class AgentEvents: Sendable {
     }
 
     func warnAboutNode(_ reason: String, _ message: String) {
+        recordAboutNode(PodEvent(reason, message, isWarning: true))
+    }
+
+    func recordAboutNode(_ event: PodEvent) {
         // `kubectl describe node` looks for the name as the uid.
         let metadata: JSON = ["name": .string(nodeName), "uid": .string(nodeName)]
-        record(
-            PodEvent(reason, message, isWarning: true),
-            pod: Object(kind: .node, json: ["metadata": metadata]))
+        record(event, pod: Object(kind: .node, json: ["metadata": metadata]))
+    }
+
+    /// Tells of the node's cordons as the agent learns of them, until the task is cancelled.
+    func followCordons(_ state: Watched<NodeReporter.State>) async {
+        var changes = NodeChanges()
+        while !Task.isCancelled {
+            let node: Object? = state.value.object
+            for event in node.map({ changes.observe($0) }) ?? [] { recordAboutNode(event) }
+            await state.wait { $0.object?.revision != node?.revision }
+        }
     }
 
     func run() async {

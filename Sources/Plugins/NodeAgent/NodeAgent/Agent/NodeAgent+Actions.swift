@@ -151,8 +151,12 @@ extension NodeAgent {
                 sources.tokens = try await tokens.current(for: object, now: .now())
                 lastKnown.save(tokens: sources.tokens, of: object.uid)
             }
-            let storage = LocalStorage(
+            var storage = LocalStorage(
                 access: access(for: object), host: runtime.host, nodeName: configuration.nodeName)
+            // A pod that has run here keeps its volumes, whatever the labels are by now.
+            if entry.lifecycle.records.allSatisfy(\.containerID.isEmpty) {
+                storage.nodeLabels = nodeState.value.object?.labels
+            }
             var claims: [String: ClaimedVolume]?
             if !isRefresh {
                 claims = try await storage.claims(of: object) { use async throws(RuntimeError) in
@@ -321,7 +325,9 @@ extension NodeAgent {
                 assembly.runtimeImages = self.runtime.host.pod(object.uid).mountedImages
             }
             var result = try assembly.configuration(container.json, attempt: attempt)
-            try assembly.add(edits, runtime: self.runtime.version, to: &result)
+            if let warning = try assembly.add(edits, runtime: self.runtime.version, to: &result) {
+                self.events.record(warning, pod: object)
+            }
             return result
         }
         // The current attempt and the one before keep their logs.

@@ -21,6 +21,8 @@ struct AgentState {
     var rejections: [String: UInt64] = [:]
     /// Pods are being stopped for the end of the whole cluster: nothing is started or written.
     var isStopping = false
+    /// A pod has ended or changed its size since the deferred resizes were last tried.
+    var mayHaveRoom: Bool = false
 }
 
 extension NodeAgent {
@@ -33,6 +35,7 @@ extension NodeAgent {
             for message in await mailbox.next() {
                 if case .cancelled = message { return }
                 await handle(message, &state, &group)
+                while exchange(&state.mayHaveRoom, with: false) { retryResizes(&state, &group) }
             }
         }
     }
@@ -103,6 +106,10 @@ extension NodeAgent {
     ) {
         switch event {
         case .containerExited(let container):
+            let known: PodLifecycle? = state.pods[container.sandbox]?.lifecycle
+            if let record = known?.records.first(where: { $0.runningID == container.id }) {
+                metrics.ended(container, record.description)
+            }
             apply(container.sandbox, &state, &group) { lifecycle, now, wall in
                 lifecycle.containerExited(container, now: now, wall: wall)
             }
@@ -212,8 +219,12 @@ extension NodeAgent {
 
     private func retryResizes(_ state: inout AgentState, _ group: inout DiscardingTaskGroup) {
         let waiting: [Object] = state.pods.values.filter(\.lifecycle.wantsResize).map(\.object)
-        for pod in PodAdmission.resizeOrder(waiting) {
-            apply(pod.uid, &state, &group) { _, _, _ in [] }
+        guard !waiting.isEmpty else { return }
+        let times: [String: MonotonicTime] = state.pods.compactMapValues(\.lifecycle.deferredAt)
+        for pod in PodAdmission.resizeOrder(waiting, deferredAt: times) {
+            // Room that an earlier pod has freed goes to the first in line.
+            if state.mayHaveRoom { return }
+            apply(pod.uid, &state, &group, retriesResize: true) { _, _, _ in [] }
         }
     }
 
@@ -250,8 +261,10 @@ extension NodeAgent {
     private func discard(_ uid: String) async {
         lastKnown.forget(uid)
         await runtime.stopPodSandbox(uid)
+        addresses.noteChange()
         await drivers.release(uid)
         await runtime.removePodSandbox(uid)
+        addresses.noteChange()
     }
 
     func remove(
@@ -270,6 +283,7 @@ extension NodeAgent {
         releasedPods.update { _ = $0.remove(uid) }
         if entry.isStatic { mirrors.show(nil, at: entry.object.key) }
         knownPods.withLock { $0[uid] = nil }
+        addresses.noteChange()
         let key = entry.object.key.readable
         if state.uidOfKey[key] == uid { state.uidOfKey[key] = nil }
         let name = "\(entry.object.namespace)/\(entry.object.name)"
@@ -290,20 +304,26 @@ extension NodeAgent {
 
     private func apply(
         _ uid: String, _ state: inout AgentState, _ group: inout DiscardingTaskGroup,
-        _ input: AgentMessage.Input
+        retriesResize: Bool = false, _ input: AgentMessage.Input
     ) {
         guard var entry = state.pods[uid], !state.isStopping else { return }
         let now = MonotonicTime.now()
         var wake: MonotonicTime?
+        let wasEnding: Bool = entry.lifecycle.endingSince != nil
         let actions: [PodAction]? = crashGuard.run(entry.object) {
             defer { wake = entry.lifecycle.wake() }
             let actions: [PodAction] = input(&entry.lifecycle, now, .now())
             // What fits is known only after the first list.
-            guard entry.lifecycle.wantsResize, state.hasListed else { return actions }
+            guard entry.lifecycle.wantsResize, state.hasListed,
+                retriesResize || entry.lifecycle.deferredAt == nil
+            else { return actions }
             let misfit: NodeFit.Misfit? = reserveSize(of: entry, &state)
+            if misfit == nil { state.mayHaveRoom = true }
             return actions + entry.lifecycle.resizeDecided(misfit: misfit, now: now)
         }
         if entry.lifecycle.endingSince != nil { entry.arePullsObsolete.update { $0 = true } }
+        if entry.lifecycle.endingSince != nil, !wasEnding { state.mayHaveRoom = true }
+        addresses.noteChange()
         state.pods[uid]?.lifecycle = entry.lifecycle
         for action in actions ?? [] {
             if case .remove = action {
@@ -340,6 +360,7 @@ extension NodeAgent {
         }
         if !entry.lifecycle.wasOver { drivers.plugins.showHealth(in: &object) }
         knownPods.withLock { [object] in $0[uid] = object }
+        addresses.noteChange()
         lastKnown.save(object)
         guard !entry.isWriting else { return }
         let isChanged = object.status != entry.object.status

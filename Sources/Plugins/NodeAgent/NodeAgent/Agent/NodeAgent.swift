@@ -127,7 +127,7 @@ public final class NodeAgent: Sendable {
         let reporter = NodeReporter(
             access: access, nodeName: configuration.nodeName, facts: facts, state: nodeState,
             runtime: runtime, storageDirectory: storage.directory, labels: configuration.labels,
-            register: configuration.register, annotations: portAnnotations)
+            register: configuration.register, annotations: portAnnotations, events: events)
         let watcher = PodWatcher(
             store: store, nodeName: configuration.nodeName, mailbox: mailbox,
             isServerAway: lastKnown.isServerAway)
@@ -135,7 +135,9 @@ public final class NodeAgent: Sendable {
             await withDiscardingTaskGroup { group in
                 makeKubeletFolders()
                 group.addTask { await self.keepPort() }
+                events.recordAboutNode(PodEvent("Starting", "Starting the node agent."))
                 group.addTask { await reporter.run() }
+                group.addTask { await self.events.followCordons(self.nodeState) }
                 var manifests = ManifestDirectory(
                     path: manifestPath, nodeName: configuration.nodeName)
                 readStaticPods(&manifests)

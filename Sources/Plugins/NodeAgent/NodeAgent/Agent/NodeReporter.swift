@@ -38,6 +38,7 @@ struct NodeReporter: Sendable {
     let labels: [(String, String)]
     let register: (@Sendable () async -> Void)?
     let annotations: @Sendable () -> [String: String]
+    let events: AgentEvents
 
     func run() async {
         var lastStatus: MonotonicTime?
@@ -105,7 +106,9 @@ struct NodeReporter: Sendable {
             node.setAnnotation(LocalStorage.pathAnnotation, storageDirectory)
             for (key, value) in annotations { node.setAnnotation(key, value) }
             switch await access.put(node) {
-            case .written: return true
+            case .written:
+                NodeChanges.between(found, node).forEach(events.recordAboutNode)
+                return true
             case .conflict(let other): found = other
             case .failed: return false
             }
@@ -208,6 +211,10 @@ struct NodeReporter: Sendable {
             "operatingSystem": "linux", "architecture": .string(facts.architecture),
         ]
         status["conditions"] = .array(conditions(stored["conditions"]?.elements ?? [], wall))
+        status["declaredFeatures"] = [
+            "InPlacePodLevelResourcesVerticalScaling", "InPlacePodVerticalScalingInitContainers",
+            "RestartAllContainersOnContainerExits",
+        ]
         var result = CoreV1.NodeStatus(status)
         runtime.features.report(in: &result)
         return result.json

@@ -10,8 +10,9 @@ import Volumes
 
 extension ContainerAssembly {
     /// Adds the container's block volumes and what its devices need. `runtime` is `NAME://VERSION`.
+    /// Returns a warning if the container runs without a part of that.
     func add(_ given: DeviceEdits, runtime: String, to container: inout ContainerConfiguration)
-        throws
+        throws -> PodEvent?
     {
         var edits: DeviceEdits = given
         // The pod's own variables win over a device plugin's, and those of CDI over both.
@@ -43,6 +44,7 @@ extension ContainerAssembly {
         container.cdiDevices = edits.cdiDevices
         container.deviceAnnotations = edits.annotations
         container.supplementalGroups += edits.groups
+        return isIsolated ? nil : edits.warningWithoutRoot(for: container.name)
     }
 
     private func blockVolumes(of container: CoreV1.Container) throws -> [DeviceNode] {

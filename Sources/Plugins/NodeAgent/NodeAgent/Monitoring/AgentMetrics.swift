@@ -24,6 +24,18 @@ final class AgentMetrics: MetricSource {
     private let podStart = Histogram(AgentMetrics.slow)
     /// By uid.
     private let pods: Locked<[String: PodCounts]> = Locked([:])
+    /// By the series' labels.
+    private let terminations: Locked<[String: UInt64]> = Locked([:])
+
+    func ended(_ container: RuntimeContainer, _ spec: ContainerDescription) {
+        guard case .exited(let code, _) = container.state else { return }
+        let type: String = spec.isInit ? "init_" : spec.isEphemeral ? "ephemeral_" : ""
+        let plain: String = code == 0 ? "Completed" : "Error"
+        let reason: String = container.reason == "OOMKilled" ? container.reason : plain
+        let labels: String =
+            "container_type=\"\(type)container\",exit_code=\"\(code)\",reason=\"\(reason)\""
+        terminations.withLock { $0[labels, default: 0] += 1 }
+    }
 
     func admitted(_ uid: String, isNew: Bool) {
         pods.withLock { $0[uid] = PodCounts(firstSeen: isNew ? .now() : nil) }
@@ -67,6 +79,11 @@ final class AgentMetrics: MetricSource {
         text.sample(
             "kubernetes_build_info", .gauge, "Always 1.",
             labels: "git_version=\"\(NodeReporter.kubeletVersion)\"", value: "1")
+        for (labels, count) in terminations.withLock({ $0 }).sorted(by: { $0.key < $1.key }) {
+            text.sample(
+                "kubelet_terminated_containers_total", .counter, "Containers that have ended.",
+                labels: labels, value: "\(count)")
+        }
         text.histogram(
             "kubelet_pod_start_duration_seconds",
             "From the first sight of a pod until its containers have started.", podStart)

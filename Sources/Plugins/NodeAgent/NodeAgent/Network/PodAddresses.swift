@@ -19,6 +19,10 @@ final class PodAddresses: Sendable {
         /// What the file holds, by uid.
         var published: [String: PodRecord] = [:]
         var failure: String?
+        /// Whether a pod has changed since the last round began.
+        var isOutdated: Bool = false
+        /// Whether `run` waits for a change.
+        var isResting: Bool = false
     }
 
     private static let patienceMilliseconds: UInt64 = 15_000
@@ -44,6 +48,7 @@ final class PodAddresses: Sendable {
             isLast = Task.isCancelled
             let starting: [String: Object] = state.withLock { state in
                 state.roundsBegun += 1
+                (state.isOutdated, state.isResting) = (false, false)
                 defer { state.starting = [:] }
                 return state.starting
             }
@@ -62,8 +67,24 @@ final class PodAddresses: Sendable {
                 state.failure = failure
                 state.roundsDone = state.roundsBegun
             }
+            // Changes share one round a second, unless a pod waits for its start.
             await wakeup.wait(until: .now().advanced(milliseconds: 1_000))
+            let rests: Bool = state.withLock { state in
+                state.isResting =
+                    !state.isOutdated && state.starting.isEmpty && state.failure == nil
+                return state.isResting
+            }
+            if rests { await wakeup.wait(until: .now().advanced(milliseconds: 60_000)) }
         }
+    }
+
+    /// Call after a change of a pod or of its sandbox.
+    func noteChange() {
+        let wasResting: Bool = state.withLock { state in
+            state.isOutdated = true
+            return exchange(&state.isResting, with: false)
+        }
+        if wasResting { wakeup.signal() }
     }
 
     /// Returns once the kernel has the NetworkPolicy rules for the pod's present address.
