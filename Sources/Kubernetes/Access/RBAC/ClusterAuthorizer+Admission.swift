@@ -7,5 +7,6 @@ extension ClusterAuthorizer {
         chain.mutators.append(certificates)
         chain.validators.append(certificates)
         chain.validators.append(EscalationCheck(authorizer: self))
+        chain.validators.append(ClaimStatusAccess(authorizer: self))
     }
 }

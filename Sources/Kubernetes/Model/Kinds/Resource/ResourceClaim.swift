@@ -12,6 +12,13 @@ extension ResourceKind {
         rules.defaults = { $0.updatePresent("spec", Defaults.applyDeviceClaim) }
         rules.validate = { $0["spec"].checkDeviceClaim() }
         rules.validateUpdate = { $0.immutable(["spec"], $1.old) }
+        rules.prepareUpdate = { claim, update in
+            // Whoever frees the devices need not know what their drivers have reported.
+            guard update.old.path("status", "allocation") != nil,
+                claim.path("status", "allocation") == nil
+            else { return }
+            claim.updatePresent("status") { $0["devices"] = nil }
+        }
         rules.validateStatus = validateStatus
         rules.table = TablePrinter([
             Column<JSON>.name, .text("State", "Progress of the allocation.", state), .age,
@@ -103,6 +110,7 @@ private func validateStatus(_ claim: Field, _ update: KindRules.Update) {
         consumer.requireAll("resource", "name", "uid")
         consumer["uid"].unique(in: &uids)
     }
+    validateDeviceStatuses(claim["status"])
     guard allocation.exists else { return consumers.forbid("needs an allocation") }
     if let old: JSON = update.old.path("status", "allocation") { allocation.immutable(old) }
     allocation["nodeSelector"].present?.checkNodeSelector()
@@ -115,6 +123,25 @@ private func validateStatus(_ claim: Field, _ update: KindRules.Update) {
         result["driver"].checkDriverName()
         result["pool"].checkPoolName()
         result["device"].check(NameRules.dnsLabel)
+    }
+}
+
+private func validateDeviceStatuses(_ status: Field) {
+    func identity(_ device: Field) -> JSON {
+        .array(["driver", "pool", "device", "shareID"].map { .string(device[$0].text) })
+    }
+    let allocated = Set(status["allocation"]["devices"]["results"].items.map(identity))
+    var seen = SeenValues()
+    for device in status["devices"].items {
+        let name: Field = device.holding(identity(device))
+        name.unique(in: &seen)
+        if !allocated.contains(name.json) { name.invalid("must be an allocated device in the claim") }
+        device["conditions"].atMost(items: 8)
+        device["conditions"].checkConditions()
+        if device["data"].json.bytes().count > 10240 { device["data"].tooLong(10240) }
+        device["networkData"]["interfaceName"].atMost(bytes: 256)
+        device["networkData"]["hardwareAddress"].atMost(bytes: 128)
+        device["networkData"]["ips"].atMost(items: 16)
     }
 }
 
