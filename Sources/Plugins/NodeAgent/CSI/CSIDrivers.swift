@@ -69,16 +69,23 @@ package final class CSIDrivers: DriverHandler {
     package func serve(_ driver: Driver) async {
         defer { set(driver, nil) }
         let key: Bytes = ResourceKind.csiDriver.key(namespace: "", name: driver.name)
-        while !Task.isCancelled {
+        var waited: Int64 = 0
+        while (try? await Task.sleep(for: .seconds(10))) != nil {
+            waited += 10
             let spec: JSON? = try? await host.access.get(key)?.spec
-            let period: Int64? = spec?["nodeAllocatableUpdatePeriodSeconds"]?.intValue
-            try? await Task.sleep(for: .seconds(min(max(period ?? 300, 10), 86_400)))
-            guard period != nil, let info = try? await info(of: driver),
-                var entry = table.current[driver.name], entry.driver.serial == driver.serial,
-                entry.details.info.maxVolumes != info.maxVolumes
+            guard let period = spec?["nodeAllocatableUpdatePeriodSeconds"]?.intValue,
+                waited >= period
             else { continue }
-            entry.details.info.maxVolumes = info.maxVolumes
-            set(driver, entry.details)
+            waited = 0
+            await refreshLimit(of: driver)
         }
+    }
+
+    func refreshLimit(of driver: Driver) async {
+        guard let info = try? await info(of: driver), var entry = table.current[driver.name],
+            entry.driver.serial == driver.serial, entry.details.info.maxVolumes != info.maxVolumes
+        else { return }
+        entry.details.info.maxVolumes = info.maxVolumes
+        set(entry.driver, entry.details)
     }
 }

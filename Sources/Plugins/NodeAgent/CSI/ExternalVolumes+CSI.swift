@@ -35,13 +35,20 @@ extension ExternalVolumes {
             driver: driver, details: details, settings: object?.spec ?? .null, access: access)
     }
 
-    func publish(_ volume: CSIMount, _ access: ObjectAccess) async throws {
+    /// Returns false if the volume was published before.
+    func publish(_ volume: CSIMount, _ access: ObjectAccess) async throws -> Bool {
         let (path, uid): (String, String) = (volume.target, volume.pod.uid)
         let known: Publication? = ledger[uid][path]
         guard known == nil || known?.volume == volume.identity else {
             throw DriverError("another volume of the pod is named \(volume.use.sourceName)")
         }
-        if let known, try await isReady(known, at: path) { return }
+        if let known, try await isReady(known, at: path) { return false }
+        if volume.use.spec.accessModes.contains("ReadWriteOncePod"), known == nil,
+            pods.subtracting([uid]).contains(where: { ledger[$0].values.contains { $0.volume == volume.identity } })
+        {
+            throw DriverError(
+                "volume uses the ReadWriteOncePod access mode and is already in use by another pod")
+        }
         var session: Session = try await session(for: volume, access)
         let modes: [JSON] = session.settings["volumeLifecycleModes"]?.elements ?? ["Persistent"]
         guard modes.contains(.string(volume.mode)) else {
@@ -61,12 +68,24 @@ extension ExternalVolumes {
                 try await begin(.attach)
                 try await reporter.reportVolumes()
             }
-            session.attachment = try await attachment(of: volume, access)
+            session.attachment = try await attachment(of: volume, session)
         }
         if !volume.isInline, session.details.capabilities.contains(.stage) {
             entry.staging = volume.staging
             try await begin(.stage)
-            try await stage(volume, session)
+            do {
+                try await stage(volume, session)
+            } catch let error as DriverError where error.isFinal && entry.step == .stage {
+                // The driver has done nothing, and must not be asked to undo it.
+                if try await !isMounted(entry.staging) {
+                    let place: String = exchange(&entry.staging, with: "")
+                    try await begin(.attach)
+                    if users(ofStaging: place) == 0 {
+                        try await host.runtime.blocking { self.removeFolders(of: place) }
+                    }
+                }
+                throw error
+            }
         }
         try await begin(.publish)
         let (target, node): (String, String) = (local(path), host.nodeName)
@@ -83,26 +102,39 @@ extension ExternalVolumes {
         try await begin(.done)
         // Some drivers can grow a volume only while no container uses it.
         await expandIfDue(volume, session, claim: volume.use.claim)
+        return true
     }
 
     /// Waits until the volume is attached, and returns what the attacher has learnt.
-    func attachment(of volume: CSIMount, _ access: ObjectAccess) async throws -> [String: String] {
+    func attachment(of volume: CSIMount, _ session: Session) async throws -> [String: String] {
         let name: String = volume.identity.attachmentName(node: host.nodeName)
         let key: Bytes = ResourceKind.volumeAttachment.key(namespace: "", name: name)
         let subject: String = "CSI driver \(volume.identity.driver)"
+        func failure(_ problem: String) -> DriverError {
+            let message = "AttachVolume.Attach failed for volume \"\(volume.use.sourceName)\" : "
+            host.warn(volume.pod.uid, "FailedAttachVolume", message + problem)
+            return DriverError(problem)
+        }
         for attempt in 1...20 {
-            if let object: Object = try await access.get(key), !object.isBeingDeleted {
+            if let object: Object = try await session.access.get(key), !object.isBeingDeleted {
                 if object.status["attached"] == true {
                     let facts = object.status["attachmentMetadata"]?.objectValue ?? JSONObject()
                     return Dictionary(facts.map { ($0.key, $0.value.stringValue ?? "") }) { $1 }
                 }
                 if let problem = object.status.path("attachError", "message")?.stringValue {
-                    throw DriverError("\(subject) cannot attach the volume: \(problem)")
+                    let message: String = "\(subject) cannot attach the volume: \(problem)"
+                    let code: Int64? = object.status.path("attachError", "errorCode")?.intValue
+                    guard code == Int64(GRPCStatus.Code.resourceExhausted.rawValue),
+                        session.settings["nodeAllocatableUpdatePeriodSeconds"] != nil
+                    else { throw failure(message) }
+                    // The scheduler went by a limit that no longer holds.
+                    await drivers.refreshLimit(of: session.driver)
+                    throw RuntimeError(RuntimeError.attachmentLimit, message)
                 }
             }
             try await Task.sleep(for: .milliseconds(50 * attempt))
         }
-        throw DriverError(
+        throw failure(
             "\(subject) has not attached the volume; see the VolumeAttachment \(name)")
     }
 
@@ -197,16 +229,31 @@ extension ExternalVolumes {
                 let _: DriverEmpty = try await driver.call(CSIDrivers.service + method, request)
             } catch {
                 // A driver that refused the volume from the start may refuse this too.
-                let isMoot: Bool = error.code == .notFound || (error.isFinal && entry.step != .done)
+                let wasRefused: Bool = error.isFinal && [.stage, .publish].contains(entry.step)
+                let isMoot: Bool = error.code == .notFound || wasRefused
                 guard isMoot, try await !isMounted(place) else { throw error }
             }
             guard try await isMounted(place) else { return }
             throw driver.failure(method, .aborted, "\(local(place)) is still mounted")
         }
-        if entry.step != .stage { try await undo("NodeUnpublishVolume", path) }
-        let users: Int = ledger.all.values.flatMap(\.values).count { $0.staging == entry.staging }
-        guard !entry.staging.isEmpty, users == 1 else { return }
-        try await undo("NodeUnstageVolume", entry.staging)
+        if entry.step == .publish || entry.step == .done {
+            try await undo("NodeUnpublishVolume", path)
+        }
+        guard !entry.staging.isEmpty, users(ofStaging: entry.staging) == 1 else { return }
+        do {
+            try await undo("NodeUnstageVolume", entry.staging)
+        } catch  where pod != Self.orphans {
+            // The pod no longer has the volume, so it need not wait.
+            var left: Publication = entry
+            (left.step, left.bootID) = (entry.step == .done ? .unstage : .stage, "")
+            try await save(left, path, Self.orphans)
+            orphaned.update { $0 += 1 }
+            return
+        }
         try await host.runtime.blocking { self.removeFolders(of: entry.staging) }
+    }
+
+    private func users(ofStaging place: String) -> Int {
+        ledger.all.values.flatMap(\.values).count { $0.staging == place }
     }
 }

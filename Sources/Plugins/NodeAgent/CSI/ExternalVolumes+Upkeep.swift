@@ -16,8 +16,9 @@ extension ExternalVolumes {
     private static let periodMilliseconds: UInt64 = 60_000
 
     /// Runs until the task is cancelled. It acts each minute, and when the claim changes.
-    func maintain(_ volume: CSIMount) async {
-        var published: MonotonicTime = .now()
+    /// A volume that is not new may have been published long ago, with tokens about to expire.
+    func maintain(_ volume: CSIMount, isNew: Bool) async {
+        var published: MonotonicTime? = isNew ? .now() : nil
         var size: Quantity? = Quantity(volume.use.claim?.status.path("capacity", "storage"))
         while !Task.isCancelled {
             guard let session = try? await session(for: volume, host.access),
@@ -27,7 +28,8 @@ extension ExternalVolumes {
                 continue
             }
             let isDue: Bool =
-                MonotonicTime.now().milliseconds(since: published) >= Self.periodMilliseconds
+                published.map(MonotonicTime.now().milliseconds(since:)) ?? .max
+                >= Self.periodMilliseconds
             try? await turns.take(volume.identity.uniqueName) {
                 if isDue, session.settings["requiresRepublish"] == true {
                     published = .now()
@@ -73,7 +75,7 @@ extension ExternalVolumes {
         do {
             var session: Session = given
             if entry.isAttached {
-                session.attachment = try await attachment(of: volume, host.access)
+                session.attachment = try await attachment(of: volume, session)
             }
             try await callPublish(volume, session, staging: entry.staging)
         } catch {

@@ -17,6 +17,9 @@ package final class ExternalVolumes: Sendable {
         @Sendable (_ pod: Object, _ audience: String, _ seconds: Int64?)
         async throws -> (text: String, expiry: WallTime)
 
+    /// Stands in the ledger for pods that are gone, and holds the volumes that are still staged.
+    static let orphans: String = "unstaging"
+
     package let drivers: CSIDrivers
     let host: DriverHost
     let ledger: Ledger<Publication>
@@ -26,6 +29,8 @@ package final class ExternalVolumes: Sendable {
     let turns: Turns = Turns()
     /// The last known usage, by the mount's path on this host.
     let usages: Locked<[String: FileSystemUsage]> = Locked([:])
+    /// Counts the volumes that were left to `orphans`.
+    let orphaned: Watched<Int> = Watched(0)
     /// The tasks that look after mounted volumes, by pod and path.
     private let upkeep: Locked<[String: [String: Task<Void, Never>]]> = Locked([:])
 
@@ -44,12 +49,32 @@ package final class ExternalVolumes: Sendable {
 
     /// Runs until the task is cancelled. `node` gives the Node as it was last read.
     package func run(node: @Sendable () -> Object?) async {
+        async let unstaging: Void = unstageOrphans()
         await reporter.run(node: node)
+        await unstaging
         for task in upkeep.withLock({ $0 }).values.flatMap(\.values) { task.cancel() }
     }
 
+    /// One volume that cannot be unstaged does not hold up another for longer than a call.
+    private func unstageOrphans() async {
+        var pause: UInt64 = 0
+        while !Task.isCancelled {
+            let seen: Int = orphaned.value
+            for (path, entry) in ledger[Self.orphans] {
+                do {
+                    try await unmount(entry, at: path, of: Self.orphans)
+                } catch {
+                    guard !Task.isCancelled else { return }
+                    host.warn(nil, "FailedUnmount", RuntimeError("Error", error).message)
+                }
+            }
+            pause = ledger[Self.orphans].isEmpty ? 0 : min(max(pause * 2, 500), 60_000)
+            await orphaned.wait(milliseconds: pause > 0 ? pause : 86_400_000) { $0 != seen }
+        }
+    }
+
     /// The pods that hold volumes, by uid.
-    package var pods: Set<String> { Set(ledger.all.keys) }
+    package var pods: Set<String> { Set(ledger.all.keys).subtracting([Self.orphans]) }
 
     /// Whether the path is that of a volume mounted here, whose file system may not answer.
     package func owns(_ path: String, of pod: String) -> Bool {
@@ -77,7 +102,7 @@ package final class ExternalVolumes: Sendable {
 
     /// Makes the volume available to its pod, and returns where it is. One that an earlier agent
     /// has mounted needs neither its driver nor a server. `access` reads for the pod.
-    package func mount(_ use: VolumeUse, access: ObjectAccess) async throws(RuntimeError) -> String
+    package func mount(_ use: VolumeUse, access: ObjectAccess) async -> Result<String, RuntimeError>
     {
         do {
             guard host.runtime.isolation != .unprivileged else {
@@ -86,15 +111,19 @@ package final class ExternalVolumes: Sendable {
             guard let volume = CSIMount(use) else {
                 let path: String = try await mountNFS(use)
                 look(after: path, of: use.pod) { await self.measure(path) }
-                return local(path)
+                return .success(local(path))
             }
-            try await turns.take(volume.identity.uniqueName) { try await publish(volume, access) }
-            look(after: volume.target, of: use.pod) { await self.maintain(volume) }
-            return local(volume.target)
+            let isNew: Bool = try await turns.take(volume.identity.uniqueName) {
+                try await publish(volume, access)
+            }
+            look(after: volume.target, of: use.pod) { await self.maintain(volume, isNew: isNew) }
+            return .success(local(volume.target))
+        } catch let error as RuntimeError where error.reason == RuntimeError.attachmentLimit {
+            return .failure(error)
         } catch {
             let message: String = RuntimeError("FailedMount", error).message
-            throw RuntimeError(
-                "FailedMount", "MountVolume.SetUp failed for volume \"\(use.name)\" : \(message)")
+            let subject: String = "MountVolume.SetUp failed for volume \"\(use.name)\""
+            return .failure(RuntimeError("FailedMount", "\(subject) : \(message)"))
         }
     }
 

@@ -6,7 +6,7 @@ import Kinds
 struct Publication: LedgerEntry {
     /// The last thing that was begun.
     enum Step: String {
-        case attach, stage, publish, done
+        case attach, stage, publish, done, unstage
     }
 
     /// Nil for an NFS volume.

@@ -46,6 +46,9 @@ package struct DriverHost: Sendable {
 }
 
 extension RuntimeError {
+    /// The reason with which a pod fails if its node cannot attach another volume.
+    package static let attachmentLimit: String = "VolumeAttachmentLimitExceeded"
+
     /// Any error's text under another reason.
     package init(_ reason: String, _ error: any Error) {
         self.init(reason, (error as? RuntimeError)?.message ?? "\(error)")

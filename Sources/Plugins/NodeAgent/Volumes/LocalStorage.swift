@@ -87,8 +87,8 @@ package struct LocalStorage: Sendable {
             let wrong: [String] =
                 isBlock ? container.volumeMounts.map(\.name) : container.volumeDevices.map(\.name)
             guard wrong.contains(use.name) else { continue }
-            let list: String = isBlock ? "volumeDevices" : "volumeMounts"
-            throw failure(volume, "has a volumeMode that needs \(list)")
+            let (mode, list) = isBlock ? ("Block", "volumeMounts") : ("Filesystem", "volumeDevices")
+            throw failure(volume, "has volumeMode \(mode), but is specified in \(list)")
         }
         let affinity = NodeAffinity(selector: volume.spec.path("nodeAffinity", "required"))
         if let nodeLabels, !spec.csi.exists, Self.provisionedNode(volume) == nil,

@@ -2,6 +2,7 @@ import AgentCore
 import Basics
 import Devices
 import Documents
+import DriverClient
 import Host
 import Kinds
 import Objects
@@ -168,6 +169,9 @@ extension NodeAgent {
                 try directory.prepare(object, facts: facts, sources: sources, claims: claims)
             }
         } catch {
+            if error.reason == RuntimeError.attachmentLimit {
+                report(object.uid) { lifecycle, now, _ in lifecycle.fail(error, now: now) }
+            }
             failure = RuntimeError("FailedMount", error.message)
         }
         if !isRefresh {
