@@ -10,7 +10,7 @@ import Testing
     #expect(warnings.first?.hasSuffix("is not implemented by Martlet") == true)
     #expect(Strategy.warnings(.volumeAttachment, [:], old: nil).isEmpty)
     let gpus: JSON = ["spec": ["extendedResourceName": "example.com/gpu"]]
-    #expect(Strategy.warnings(.deviceClass, gpus, old: nil).count == 1)
+    #expect(Strategy.warnings(.deviceClass, gpus, old: nil).isEmpty)
     #expect(Strategy.warnings(.job, job, old: job).isEmpty)
 }
 

@@ -45,6 +45,7 @@ struct Round {
     var allocated: [JSON] = []
     /// Pods for the next round.
     var deferred: [ObjectReference] = []
+    private var context: ReconcileContext
     private var budgets: [String: [Budget]] = [:]
     private var podsByNode: [String: [Victim]] = [:]
 
@@ -53,6 +54,14 @@ struct Round {
         now = context.now
         steadyNow = context.view.clockSteps.steady(context.now)
         random = context.random
+        self.context = context
+    }
+
+    /// Plans a new object in the namespace. Throws if it is invalid or admission has rejected it.
+    mutating func create(_ object: Object, in namespace: String) throws(APIError) {
+        context.random = random
+        defer { random = context.random }
+        plan.create(try context.make(object.kind, object.json, namespace: namespace))
     }
 
     var isFull: Bool {

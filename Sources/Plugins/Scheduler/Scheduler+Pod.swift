@@ -60,9 +60,14 @@ extension Scheduler {
         }
         let volumes: PodVolumes
         var devices: PodDevices?
+        let usesClasses: Bool = usesDeviceClasses(needs)
         do {
             volumes = try PodVolumes(pod, profile, round.view, taken: round.taken)
-            if !deviceClaims.isEmpty { devices = try PodDevices(pod, round) }
+            if profile.filters.contains(.dynamicResources),
+                !deviceClaims.isEmpty || usesClasses || DeviceClaims.extendedClaim(of: pod) != nil
+            {
+                devices = try PodDevices(pod, requesting: needs.footprint.requests, round)
+            }
         } catch {
             let diagnosis = Diagnosis(error, nodeCount: cluster.nodeCount)
             return explain(pod, .unschedulable, diagnosis.message, &round)
@@ -72,13 +77,21 @@ extension Scheduler {
             volumes: volumes, devices: devices, chain: chain, answer: answer,
             search: takeSearch(needs, profile))
         if !volumes.claims.isEmpty { attempt.search.extraFilters = [{ volumes.refusal($0, $1) }] }
-        if let devices { attempt.search.extraFilters.append { devices.refusal($0, $1) } }
+        if let devices {
+            attempt.search.extraFilters.append { devices.refusal($0, $1) }
+        } else if usesClasses {
+            attempt.search.extraFilters.append { PodDevices.shortage(needs, on: $0, $1) }
+        }
         decide(&attempt, &round)
         round.effort += devices?.effort ?? 0
         attempt.search.extraFilters = []
         if searches.count >= Self.templatesMax { searches = [:] }
         searches[needs] = attempt.search
         latestSearch = needs
+    }
+
+    private func usesDeviceClasses(_ needs: PodNeeds) -> Bool {
+        needs.footprint.requests.extended.contains { cluster.deviceClasses.backs($0.name) }
     }
 
     private mutating func takeSearch(_ needs: PodNeeds, _ profile: Profile) -> NodeSearch {
@@ -104,6 +117,10 @@ extension Scheduler {
         }
         let nodes: [Int] =
             preferred.map { [$0] } ?? attempt.search.feasibleNodes(&cluster, cursor: &cursor)
+        if let failure: String = attempt.devices?.selectorFailure {
+            pending.park(attempt.reference, usesDevices: true)
+            return explain(attempt.pod, .error, failure, &round)
+        }
         if !nodes.isEmpty, verdict == nil, attempt.chain.ranksNodes {
             let offered: [Object] = nodes.compactMap {
                 round.view.object(.node, "", cluster.nodes[$0].name)
@@ -140,7 +157,12 @@ extension Scheduler {
         let writes: Int = round.plan.writes.count
         let devices: PodDevices.Progress? = attempt.devices?.reserve(on: node, cluster, &round)
         if round.plan.writes.count > writes { written.append((attempt.reference, nil)) }
-        if let claim: String = attempt.volumes.awaited {
+        if case .failed(let message)? = devices {
+            backOff(attempt.reference, now: round.steadyNow)
+            explain(attempt.pod, .error, message, &round)
+        } else if case .recorded? = devices {
+            hold(node, attempt, &round)
+        } else if let claim: String = attempt.volumes.awaited {
             for (old, new) in attempt.volumes.reservations(on: cluster.nodes[node])
             where old.json != new {
                 round.plan.update(old, to: new)
@@ -219,7 +241,10 @@ extension Scheduler {
     ) {
         let reference = ObjectReference(pod)
         if reason != .gated, reason != .error {
-            pending.park(reference, usesDevices: pod.spec["resourceClaims"] != nil)
+            let usesDevices: Bool =
+                pod.spec["resourceClaims"] != nil || DeviceClaims.extendedClaim(of: pod) != nil
+                || pending.entries[reference].map { usesDeviceClasses($0.needs) } == true
+            pending.park(reference, usesDevices: usesDevices)
         }
         if round.explain(pod, reason, message, node: node) { written.append((reference, message)) }
     }

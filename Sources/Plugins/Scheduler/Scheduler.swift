@@ -35,6 +35,7 @@ public struct Scheduler: Reconciler {
     /// The key of the search that was used last.
     var latestSearch: PodNeeds?
     var cursor: Int = 0
+    private var areClassesStale: Bool = false
     private var metrics: SchedulerMetrics?
     /// The pods that the last plan wrote: with their new message, or nil if it bound them.
     var written: [(pod: ObjectReference, message: String?)] = []
@@ -85,7 +86,10 @@ public struct Scheduler: Reconciler {
         case .persistentVolume, .persistentVolumeClaim, .storageClass, .csiNode, .csiDriver,
             .csiStorageCapacity, .volumeAttachment:
             pending.fire(.storage)
-        case .deviceClass, .resourceSlice, .resourceClaim: pending.fire(.devices)
+        case .deviceClass:
+            areClassesStale = true
+            pending.fire(.room)
+        case .resourceSlice, .resourceClaim: pending.fire(.devices)
         default: return
         }
         if pending.hasWork || !ignoredTerms.isEmpty { dirty.mark(Self.key) }
@@ -161,7 +165,9 @@ public struct Scheduler: Reconciler {
         guard isOurs, let object: Object = change.new else { return }
         if pending.entries[reference] != nil, change.old?.spec == object.spec,
             change.old?.labels == object.labels,
-            change.old?.status["resourceClaimStatuses"] == object.status["resourceClaimStatuses"]
+            ["resourceClaimStatuses", "extendedResourceClaimStatus"].allSatisfy({
+                change.old?.status[$0] == object.status[$0]
+            })
         {
             return
         }
@@ -178,6 +184,9 @@ public struct Scheduler: Reconciler {
         -> Plan
     {
         var round = Round(context)
+        if exchange(&areClassesStale, with: false) {
+            cluster.update(DeviceClasses(round.view.all(.deviceClass)))
+        }
         retryFailedWrites(round)
         collectAnswers(&round)
         for (reference, reason) in ignoredTerms {

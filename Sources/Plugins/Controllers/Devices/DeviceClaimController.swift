@@ -15,6 +15,11 @@ struct DeviceClaimController: Reconciler {
         pod.podHasEnded || (pod.isBeingDeleted && pod.podNode.isEmpty)
     }
 
+    private static func isGenerated(_ claim: Object) -> Bool {
+        claim.annotation(PodClaimController.entryAnnotation) != nil
+            || claim.annotation(DeviceClaims.extendedAnnotation) != nil
+    }
+
     func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
     ) {
@@ -25,6 +30,7 @@ struct DeviceClaimController: Reconciler {
         for name in [old, change.latest].flatMap(DeviceClaims.uses).compactMap(\.claim) {
             dirty.mark(ObjectReference(.resourceClaim, namespace: old.namespace, name: name))
         }
+        for claim in view.controlled(.resourceClaim, byUID: old.uid) { dirty.mark(claim) }
     }
 
     func reconcile(_ key: ObjectReference, _ context: inout ReconcileContext) -> Plan {
@@ -48,7 +54,7 @@ struct DeviceClaimController: Reconciler {
             changed = DeviceClaims.deallocating(claim)
         } else if consumers != before {
             changed.status["reservedFor"] = consumers.isEmpty ? nil : .array(consumers)
-        } else if consumers.isEmpty, claim.annotation(PodClaimController.entryAnnotation) != nil,
+        } else if consumers.isEmpty, Self.isGenerated(claim),
             let owner = claim.controllerOwner, let pod = view.object(uid: owner.uid),
             pod.kind == .pod, Self.isDone(pod)
         {

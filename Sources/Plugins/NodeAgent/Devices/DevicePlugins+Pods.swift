@@ -3,6 +3,7 @@ import Basics
 import Documents
 import DriverClient
 import HTTP
+import Kinds
 package import Objects
 import PodRuntime
 import SwiftProtobuf
@@ -47,7 +48,8 @@ extension DevicePlugins {
 
     /// Gives each container the devices in its limits. It keeps them until `release`.
     package func allocate(_ pod: Object) async throws {
-        let known: [String: Count] = counts.value
+        let claimed: Set<String> = DeviceClaims.claimedResources(of: pod)
+        let known: [String: Count] = counts.value.filter { !claimed.contains($0.key) }
         guard !known.isEmpty else { return }
         let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
         // The devices of init containers that have ended, by resource.

@@ -50,6 +50,16 @@ struct PreparedClaim: LedgerEntry {
         return DriverClaims.with { $0.claims = [claim] }
     }
 
+    /// With only the devices that serve one of the requests. The empty name stands for all.
+    func narrowed(to requests: [String]) -> PreparedClaim {
+        var own: PreparedClaim = self
+        own.answer.devices.removeAll { device in
+            let served: [String] = device.requests.map { String($0.prefix { $0 != "/" }) }
+            return !served.isEmpty && !requests.contains { $0.isEmpty || served.contains($0) }
+        }
+        return own
+    }
+
     /// Whether the other is an earlier allocation of this claim or of one of its devices.
     func conflicts(with other: PreparedClaim) -> Bool {
         other.key == key

@@ -14,13 +14,14 @@ package import Views
 package final class ResourceDrivers: DriverHandler {
     private static let versions: [String] = ["v1.DRAPlugin", "v1beta1.DRAPlugin"]
     /// A driver that restarts within this time keeps its ResourceSlices.
-    private static let absenceSeconds: Int = 30
+    private static let absenceMilliseconds: UInt64 = 30_000
 
     package let kind: String = "DRA driver"
     let ledger: Ledger<PreparedClaim>
     private let host: DriverHost
     /// The details are the path of the driver's service.
-    private let table: DriverTable<String> = DriverTable(kind: "DRA driver")
+    let table: DriverTable<String> = DriverTable(kind: "DRA driver")
+    let health: Watched<DeviceHealth> = Watched(DeviceHealth())
     private let turns: Turns = Turns()
     /// Drivers that have gone, and since when.
     private let absent: Watched<[String: MonotonicTime]> = Watched([:])
@@ -42,6 +43,7 @@ package final class ResourceDrivers: DriverHandler {
     }
 
     package func serve(_ driver: Driver) async {
+        if driver.versions.contains(Self.healthService) { await followHealth(of: driver) }
         await Watched(false).wait { $0 }
         table.set(driver, nil)
         absent.update { $0[driver.name] = .now() }
@@ -52,8 +54,11 @@ package final class ResourceDrivers: DriverHandler {
     package func run() async {
         while !Task.isCancelled {
             await absent.wait { !$0.isEmpty }
-            let gone: [String: MonotonicTime] = absent.value
-            guard (try? await Task.sleep(for: .seconds(Self.absenceSeconds))) != nil else { return }
+            guard (try? await Task.sleep(for: .seconds(2))) != nil else { return }
+            let gone: [String: MonotonicTime] = absent.value.filter {
+                MonotonicTime.now().milliseconds(since: $0.value) >= Self.absenceMilliseconds
+            }
+            guard !gone.isEmpty else { continue }
             let request = RangeRequest(ResourceKind.resourceSlice.prefix())
             guard let stored = try? await host.access.store.range(request) else { continue }
             var done: [String: MonotonicTime] = gone.filter { absent.value[$0.key] == $0.value }
@@ -76,14 +81,18 @@ package final class ResourceDrivers: DriverHandler {
 
     /// Has the drivers prepare a pod's claims. What an earlier agent has prepared needs no driver.
     package func prepare(_ pod: Object, access: ObjectAccess) async throws {
-        for use in DeviceClaims.uses(of: pod) {
+        var claims: [(name: String, isOwn: Bool)] = try DeviceClaims.uses(of: pod).map { use in
             guard let name: String = use.claim else {
                 throw DriverError("the ResourceClaim for \"\(use.name)\" is not created yet")
             }
+            return (name, use.template != nil)
+        }
+        if let name = DeviceClaims.extendedClaim(of: pod) { claims.append((name, true)) }
+        for (name, isOwn) in claims {
             let claim: Object = try await access.require(
                 .resourceClaim, namespace: pod.namespace, name: name)
             guard DeviceClaims.isReserved(claim, for: pod),
-                use.template == nil || claim.controllerOwner?.uid == pod.uid
+                !isOwn || claim.controllerOwner?.uid == pod.uid
             else { throw DriverError("the ResourceClaim \(name) is not reserved for the pod") }
             for driver in Set(DeviceClaims.results(of: claim).map { $0.string("driver") }).sorted()
             {
@@ -97,6 +106,13 @@ package final class ResourceDrivers: DriverHandler {
         if ledger[pod][wanted.key]?.bootID == host.bootID { return }
         // A claim is freed when its pod has ended, which can be before the driver has let go.
         let others: [PreparedClaim] = ledger.others(than: pod)
+        if let old = others.first(where: {
+            $0.namespace == wanted.namespace && $0.name == wanted.name && $0.uid != wanted.uid
+        }) {
+            throw DriverError(
+                "old ResourceClaim with same name \(old.name) and different UID \(old.uid) still "
+                    + "exists: DRA driver \(old.driver) has not yet released it")
+        }
         if let holder: PreparedClaim = others.first(where: wanted.conflicts) {
             throw DriverError(
                 "DRA driver \(wanted.driver) has not yet released the claim \(holder.name)")
@@ -145,19 +161,18 @@ package final class ResourceDrivers: DriverHandler {
 
     /// The prepared claims that a container names, each with only the devices that it asks for.
     func claims(of container: CoreV1.Container, in pod: Object) -> [PreparedClaim] {
-        guard !container.resources.claims.isEmpty else { return [] }
+        guard !ledger[pod.uid].isEmpty else { return [] }
+        let extended: [String] = DeviceClaims.extendedRequests(of: pod)
+            .filter { $0.string("containerName") == container.name }.map { $0.string("requestName") }
         let uses: [DeviceClaims.Use] = DeviceClaims.uses(of: pod)
         return ledger[pod.uid].sorted { $0.key < $1.key }.compactMap { _, entry -> PreparedClaim? in
+            if entry.name == DeviceClaims.extendedClaim(of: pod), !extended.isEmpty {
+                return entry.narrowed(to: extended)
+            }
             let requests: [String] = container.resources.claims.filter { wanted in
                 uses.contains { $0.name == wanted.name && $0.claim == entry.name }
             }.map(\.request)
-            guard !requests.isEmpty else { return nil }
-            var own: PreparedClaim = entry
-            own.answer.devices.removeAll { device in
-                let served: [String] = device.requests.map { String($0.prefix { $0 != "/" }) }
-                return !served.isEmpty && !requests.contains { $0.isEmpty || served.contains($0) }
-            }
-            return own
+            return requests.isEmpty ? nil : entry.narrowed(to: requests)
         }
     }
 

@@ -19,7 +19,7 @@ struct DeviceAllocation {
         return allocation
     }
 
-    private static func result(_ choice: DeviceAllocator.Choice, _ random: inout SeededRandom)
+    static func result(_ choice: DeviceAllocator.Choice, _ random: inout SeededRandom)
         -> JSON
     {
         let device: OfferedDevice = choice.device

@@ -32,6 +32,8 @@ struct DeviceAllocator {
     private var candidates: [[Int]: [Choice]] = [:]
     /// The work so far, in units of CEL's cost.
     private(set) var cost: UInt64 = 0
+    /// Why a selector could not be evaluated.
+    private(set) var selectorFailure: String?
 
     init(_ requests: [DeviceRequest], _ stock: DeviceStock, budget: UInt64) {
         self.requests = requests
@@ -132,7 +134,9 @@ struct DeviceAllocator {
             return true
         } catch {
             let problem: Substring = error.description.prefix(200)
-            throw .final("node(s) failed a selector of claim \(claim), \(option.name): \(problem)")
+            let message = "CEL runtime error in claim \(claim), \(option.name): \(problem)"
+            selectorFailure = message
+            throw .final(message)
         }
     }
 }

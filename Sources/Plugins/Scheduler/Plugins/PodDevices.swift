@@ -20,6 +20,9 @@ final class PodDevices: Sendable {
         case ready
         /// With the time at which the wait is given up, if there is one.
         case waiting(claim: String, until: WallTime?)
+        /// The plan writes the pod's status, which brings the pod back to the queue.
+        case recorded
+        case failed(String)
     }
 
     private struct Findings {
@@ -27,10 +30,16 @@ final class PodDevices: Sendable {
         /// Allocated claims that kept the pod from a node which would otherwise take it.
         var obstacles: Set<String> = []
         var cost: UInt64 = 0
+        var selectorFailure: String?
+        /// By the classes that a node needs.
+        var drafts: [[String: String]: ExtendedClaim] = [:]
     }
 
     let claims: [Object]
     private let pod: Object
+    private let resources: Resources
+    /// The stored claim for extended resources. It is also in `claims`.
+    private let extended: Object?
     private let view: ClusterView
     private let promised: [JSON]
     private let requests: [DeviceRequest]
@@ -38,11 +47,19 @@ final class PodDevices: Sendable {
     private let findings: Locked<Findings> = Locked(Findings())
 
     /// Throws if no node can take the pod.
-    init(_ pod: Object, _ round: Round) throws(Refusal) {
+    init(_ pod: Object, requesting resources: Resources, _ round: Round) throws(Refusal) {
+        var named: [Object] = []
+        for use in DeviceClaims.uses(of: pod) {
+            named.append(
+                try Self.claim(use.claim, for: use.name, isOwn: use.template != nil, pod, round.view))
+        }
+        let name: String = ExtendedClaim.name(for: pod)
+        let isMade: Bool = round.view.object(.resourceClaim, pod.namespace, name) != nil
+        extended = isMade ? try Self.claim(name, for: name, isOwn: true, pod, round.view) : nil
+        if let extended { named.append(extended) }
         var claims: [Object] = []
         var requests: [DeviceRequest] = []
-        for use in DeviceClaims.uses(of: pod) {
-            let claim: Object = try Self.claim(for: use, of: pod, round.view)
+        for claim in named {
             if claims.contains(where: { $0.name == claim.name }) { continue }
             claims.append(claim)
             let listed: [JSON] = claim.spec.path("devices", "requests")?.elements ?? []
@@ -53,24 +70,24 @@ final class PodDevices: Sendable {
             }
         }
         (self.pod, self.claims, self.requests) = (pod, claims, requests)
-        (view, promised) = (round.view, round.allocated)
+        (view, promised, self.resources) = (round.view, round.allocated, resources)
         reach = claims.map {
             ($0.name, NodeAffinity(selector: $0.status.path("allocation", "nodeSelector")))
         }
     }
 
-    private static func claim(for use: DeviceClaims.Use, of pod: Object, _ view: ClusterView)
-        throws(Refusal) -> Object
-    {
-        guard let name: String = use.claim else {
-            throw .final("the resourceclaim for \"\(use.name)\" is not created yet")
+    private static func claim(
+        _ name: String?, for entry: String, isOwn: Bool, _ pod: Object, _ view: ClusterView
+    ) throws(Refusal) -> Object {
+        guard let name else {
+            throw .final("the resourceclaim for \"\(entry)\" is not created yet")
         }
         let subject: String = "resourceclaim \"\(name)\""
         guard let claim: Object = view.object(.resourceClaim, pod.namespace, name) else {
             throw .final(subject + " not found")
         }
         if claim.isBeingDeleted { throw .final(subject + " is being deleted") }
-        if use.template != nil, claim.controllerOwner?.uid != pod.uid {
+        if isOwn, claim.controllerOwner?.uid != pod.uid {
             throw .final(subject + " was not created for this pod")
         }
         if DeviceClaims.consumers(of: claim).count >= DeviceClaims.consumersMax,
@@ -84,9 +101,30 @@ final class PodDevices: Sendable {
     /// The work so far, in the units of `Round.effort`.
     var effort: Int { Int(clamping: findings.withLock { $0.cost } / 10) }
 
+    /// A selector that fails on one node keeps the pod from all, so that the mistake is noticed.
+    var selectorFailure: String? { findings.withLock { $0.selectorFailure } }
+
     // MARK: Filtering and scoring
 
+    /// For a profile without this plugin, in which a DeviceClass cannot stand for a resource.
+    static func shortage(_ needs: PodNeeds, on index: Int, _ cluster: ClusterState) -> Refusal? {
+        cluster.deviceClasses.needed(for: needs.footprint.requests, on: cluster.nodes[index])
+            .keys.min().map { .final("Insufficient \($0)") }
+    }
+
+    private func draft(_ index: Int, _ cluster: ClusterState) -> ExtendedClaim {
+        let classes = cluster.deviceClasses.needed(for: resources, on: cluster.nodes[index])
+        if let known = findings.withLock({ $0.drafts[classes] }) { return known }
+        let made = ExtendedClaim(pod, classes: classes)
+        findings.withLock { $0.drafts[classes] = made }
+        return made
+    }
+
     func refusal(_ index: Int, _ cluster: ClusterState) -> Refusal? {
+        if let extended, !draft(index, cluster).isMet(by: extended) {
+            findings.withLock { _ = $0.obstacles.insert(extended.name) }
+            return .final("node(s) need another claim for the extended resources")
+        }
         if let far = reach.first(where: { !cluster.nodes[index].matches($0.nodes) }) {
             findings.withLock { _ = $0.obstacles.insert(far.claim) }
             return .final("resourceclaim not available on the node")
@@ -98,9 +136,23 @@ final class PodDevices: Sendable {
     private func search(_ index: Int, _ cluster: ClusterState)
         -> Result<[DeviceAllocator.Choice], Refusal>
     {
-        if requests.isEmpty { return .success([]) }
         let (known, spent) = findings.withLock { ($0.byNode[index], $0.cost) }
         if let known { return known }
+        var requests: [DeviceRequest] = requests
+        if extended == nil, case let draft = draft(index, cluster), !draft.requests.isEmpty {
+            guard draft.requests.count <= 32 else {
+                return .failure(.final("the pod has over 32 requests for extended resources"))
+            }
+            let claim: Object = draft.object
+            for request in draft.requests {
+                do {
+                    requests.append(try DeviceRequest(request, of: claim, view))
+                } catch {
+                    return .failure(error)
+                }
+            }
+        }
+        if requests.isEmpty { return .success([]) }
         var allocator = DeviceAllocator(
             requests, DeviceStock(on: cluster.nodes[index], view, promised: promised),
             budget: min(Self.nodeCostMax, Self.attemptCostMax.saturatingSubtract(spent)))
@@ -111,7 +163,8 @@ final class PodDevices: Sendable {
         } catch {
             result = .failure(error)
         }
-        findings.withLock { [result, cost = allocator.cost] in
+        findings.withLock { [result, cost = allocator.cost, failure = allocator.selectorFailure] in
+            $0.selectorFailure = $0.selectorFailure ?? failure
             $0.byNode[index] = result
             $0.cost = $0.cost.saturatingAdd(cost)
         }
@@ -138,6 +191,8 @@ final class PodDevices: Sendable {
     /// Plans what the claims still lack for the pod to be bound to the node.
     func reserve(on index: Int, _ cluster: ClusterState, _ round: inout Round) -> Progress {
         let choices: [DeviceAllocator.Choice] = (try? search(index, cluster).get()) ?? []
+        let draft: ExtendedClaim = draft(index, cluster)
+        if extended == nil, draft.status != nil { return create(draft.object, choices, &round) }
         var progress: Progress = .ready
         for claim in claims {
             var changed: Object = DeviceClaims.reserving(claim, for: pod)
@@ -167,7 +222,26 @@ final class PodDevices: Sendable {
             round.taken.insert(ObjectReference(claim))
             progress = .waiting(claim: claim.name, until: nil)
         }
-        return progress
+        guard pod.status["extendedResourceClaimStatus"] != draft.status else { return progress }
+        var changed: Object = pod
+        changed.status["extendedResourceClaimStatus"] = draft.status
+        round.plan.update(pod, to: changed.json)
+        return .recorded
+    }
+
+    /// A later round allocates the new claim. Until then, this round keeps its devices free.
+    private func create(_ claim: Object, _ choices: [DeviceAllocator.Choice], _ round: inout Round)
+        -> Progress
+    {
+        do {
+            try round.create(claim, in: pod.namespace)
+        } catch {
+            return .failed("Cannot create the claim for extended resources: \(error.message)")
+        }
+        for choice in choices {
+            round.allocated.append(DeviceAllocation.result(choice, &round.random))
+        }
+        return .waiting(claim: claim.name, until: nil)
     }
 
     /// Frees a claim that keeps the pod from other nodes. Returns whether there was one.
@@ -175,7 +249,11 @@ final class PodDevices: Sendable {
         let obstacles: Set<String> = findings.withLock { $0.obstacles }
         guard let claim = claims.first(where: { obstacles.contains($0.name) && mayDeallocate($0) })
         else { return false }
-        round.plan.update(claim, to: DeviceClaims.deallocating(claim).json)
+        if claim.name == extended?.name, claim.status["allocation"] == nil {
+            round.plan.delete(claim, now: round.now)
+        } else {
+            round.plan.update(claim, to: DeviceClaims.deallocating(claim).json)
+        }
         round.taken.insert(ObjectReference(claim))
         return true
     }

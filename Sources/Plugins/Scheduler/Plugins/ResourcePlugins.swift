@@ -75,8 +75,10 @@ struct NodeResourcesFit: FilterPlugin, ScorePlugin {
             }
             if bits == 0, extended.isEmpty { return nil }
             var reasons: [String] = Self.shortages[bits]
-            for amount in extended
-            where lacks(amount.value, used.amount(amount.name), offered.amount(amount.name)) {
+            for amount in extended {
+                let capacity: Int128 = offered.amount(amount.name)
+                if capacity <= 0, cluster.deviceClasses.backs(amount.name) { continue }
+                guard lacks(amount.value, used.amount(amount.name), capacity) else { continue }
                 reasons.append("Insufficient \(amount.name)")
                 if reasons.count >= Self.reasonsMax { break }
             }

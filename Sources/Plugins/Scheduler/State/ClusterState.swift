@@ -20,6 +20,7 @@ struct ClusterState: Sendable {
     private(set) var nodeCount: Int = 0
     private(set) var softTaintCount: Int = 0
     private(set) var namespaces: [String: [String: String]] = [:]
+    private(set) var deviceClasses: DeviceClasses = DeviceClasses()
     /// Each image's size by node.
     private(set) var images: [String: [Int: Int64]] = [:]
     /// How many pods on each node have the term.
@@ -81,6 +82,13 @@ struct ClusterState: Sendable {
         namespaces[name] = labels
         dropTallies()
         return true
+    }
+
+    mutating func update(_ classes: DeviceClasses) {
+        guard classes != deviceClasses else { return }
+        deviceClasses = classes
+        for index in stamps.indices { stamps[index] += 1 }
+        dropCaches()
     }
 
     /// The existing nodes with their zones interleaved, so that any run is a fair sample.

@@ -15,6 +15,23 @@ public enum DeviceClaims {
     /// Keeps a claim for as long as it is allocated.
     public static let finalizer: String = "resource.kubernetes.io/delete-protection"
     public static let consumersMax: Int = 256
+    /// Marks the claim that the scheduler has made for a pod's extended resources.
+    public static let extendedAnnotation: String = "resource.kubernetes.io/extended-resource-claim"
+
+    /// The name of the claim for the pod's extended resources, if the scheduler has made one.
+    public static func extendedClaim(of pod: Object) -> String? {
+        pod.status.path("extendedResourceClaimStatus", "resourceClaimName")?.stringValue
+    }
+
+    /// Which container gets which request of that claim, for which resource.
+    public static func extendedRequests(of pod: Object) -> [JSON] {
+        pod.status.path("extendedResourceClaimStatus", "requestMappings")?.elements ?? []
+    }
+
+    /// The extended resources that the pod gets through that claim, and not from its node.
+    public static func claimedResources(of pod: Object) -> Set<String> {
+        Set(extendedRequests(of: pod).compactMap { $0["resourceName"]?.stringValue })
+    }
 
     /// The pod's claims, without those that its status shows to be unnecessary.
     public static func uses(of pod: Object) -> [Use] {

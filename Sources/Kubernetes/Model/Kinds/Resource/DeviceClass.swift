@@ -18,11 +18,6 @@ extension ResourceKind {
                     ? NameRules.qualifiedName($0) : ["must be an extended resource name"]
             }
         }
-        rules.warnings = { deviceClass, _ in
-            Field.warnings(in: deviceClass) {
-                $0["spec"]["extendedResourceName"].present?.warn("is not implemented by Martlet")
-            }
-        }
         rules.table = .nameAndAge
     }
 }

@@ -358,7 +358,7 @@ extension NodeAgent {
                 stored: entry.object.status, hostIP: facts.hostIP, hostIPv6: facts.hostIPv6,
                 wall: .now())
         }
-        if !entry.lifecycle.wasOver { drivers.plugins.showHealth(in: &object) }
+        if !entry.lifecycle.wasOver { drivers.showHealth(in: &object) }
         knownPods.withLock { [object] in $0[uid] = object }
         addresses.noteChange()
         lastKnown.save(object)

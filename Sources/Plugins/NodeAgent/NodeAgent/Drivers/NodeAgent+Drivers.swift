@@ -20,6 +20,9 @@ extension NodeAgent {
             group.addTask { await resources.run() }
             group.addTask { await self.drivers.plugins.run() }
             group.addTask { await self.drivers.claims.run() }
+            group.addTask {
+                await self.drivers.claims.reportHealth { self.mailbox.post(.wake(uid: $0)) }
+            }
             group.addTask { await self.drivers.volumes.run { self.nodeState.value.object } }
             await reportDevices()
         }

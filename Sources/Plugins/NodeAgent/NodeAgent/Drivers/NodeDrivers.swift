@@ -35,9 +35,10 @@ struct NodeDrivers: Sendable {
     func mount(_ use: VolumeUse, _ access: ObjectAccess, isObsolete: Watched<Bool>)
         async throws(RuntimeError) -> String
     {
-        try await Self.run("FailedMount", until: isObsolete) {
-            try await volumes.mount(use, access: access)
+        let result: Result<String, RuntimeError> = try await Self.run("FailedMount", until: isObsolete) {
+            await volumes.mount(use, access: access)
         }
+        return try result.get()
     }
 
     /// Allocates and prepares the pod's devices, unless the pod changes or ends first.
@@ -49,7 +50,8 @@ struct NodeDrivers: Sendable {
                 try await plugins.allocate(pod)
             }
         }
-        guard pod.spec["resourceClaims"] != nil else { return }
+        guard pod.spec["resourceClaims"] != nil || pod.status["extendedResourceClaimStatus"] != nil
+        else { return }
         try await Self.run("FailedPrepareDynamicResources", until: isObsolete) {
             try await claims.prepare(pod, access: access)
         }
@@ -74,6 +76,12 @@ struct NodeDrivers: Sendable {
         } catch {
             throw RuntimeError("CreateContainerError", error)
         }
+    }
+
+    /// Shows the health of the pod's devices in its status.
+    func showHealth(in pod: inout Object) {
+        plugins.showHealth(in: &pod)
+        claims.showHealth(in: &pod)
     }
 
     /// Gives back what a pod holds. Returns when that is done, or the task is cancelled.

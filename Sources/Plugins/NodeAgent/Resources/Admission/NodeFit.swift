@@ -15,7 +15,8 @@ public struct PodFootprint: Sendable {
         let sidecars: [CoreV1.Container] = spec.initContainers.filter {
             $0.restartPolicy == "Always"
         }
-        requests = spec.totalRequests
+        let claimed: Set<String> = DeviceClaims.claimedResources(of: pod)
+        requests = spec.totalRequests.filter { !claimed.contains($0.key) }
         ports = (sidecars + spec.containers).flatMap(\.ports).filter { $0.hostPort > 0 }
     }
 }
