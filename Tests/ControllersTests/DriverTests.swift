@@ -207,6 +207,70 @@ struct DeviceAllocationTests {
         #expect(cluster.message(of: "bad").contains("claim bad, r: no such key: missing"))
     }
 
+    @Test mutating func `A selector that fails on one node keeps the pod from all`() {
+        offer("{name: a, attributes: {ok: {bool: true}}}")
+        offer("{name: b}", on: "n2")
+        claim("p", request(selecting("device.attributes['d'].ok")))
+        #expect(cluster.message(of: "p").hasPrefix("CEL runtime error"))
+        cluster.patch(.resourceSlice, "n2", "spec: {devices: []}")
+        #expect(cluster.node(of: "p") == "n1")
+    }
+
+    private func wanting(_ count: Int, _ name: String = "c", _ more: String = "image: i") -> String
+    {
+        "{name: \(name), \(more), resources: {limits: {example.com/gpu: \(count)}}}"
+    }
+
+    @Test mutating func `A class stands for an extended resource where no plugin offers it`() {
+        offer("{name: a}")
+        for name in ["p", "q", "r"] {
+            cluster.add(.pod, name, "spec: {containers: [\(wanting(1))]}")
+        }
+        #expect(cluster.message(of: "p").contains("2 Insufficient example.com/gpu"))
+        cluster.add(.deviceClass, "gpus", "spec: {extendedResourceName: example.com/gpu}")
+        cluster.patch(.node, "n2", "status: {allocatable: {example.com/gpu: '1'}}")
+        cluster.wait(seconds: 5)
+        #expect(["p", "q", "r"].map(cluster.node) == ["n1", "n2", nil])
+        let names = ["p", "q"].map { cluster.get(.pod, $0).flatMap(DeviceClaims.extendedClaim) }
+        #expect(names[1] == nil && devices(of: names[0] ?? "") == ["a"])
+        cluster.patch(.pod, "p", "status: {phase: Succeeded}")
+        cluster.wait(seconds: 5)
+        #expect(cluster.node(of: "r") == "n1")
+        #expect(cluster.all(.resourceClaim).map { $0.name.prefix(2) } == ["r-"])
+    }
+
+    @Test mutating func `Init containers borrow the extended resources of later containers`() {
+        offer((0..<5).map { "{name: d\($0)}" }.joined(separator: ","))
+        cluster.add(.deviceClass, "gpus", "spec: {extendedResourceName: example.com/gpu}")
+        let first = [
+            wanting(3, "large"), wanting(1, "side", "image: i, restartPolicy: Always"),
+            wanting(1, "small"),
+        ].joined(separator: ",")
+        cluster.add(.pod, "p", "spec: {initContainers: [\(first)], containers: [\(wanting(1))]}")
+        cluster.wait(seconds: 5)
+        let pod = cluster.get(.pod, "p")
+        #expect(devices(of: pod.flatMap(DeviceClaims.extendedClaim) ?? "").count == 3)
+        let shown = (pod.map(DeviceClaims.extendedRequests) ?? []).map {
+            "\($0["containerName"]?.stringValue ?? "") \($0["requestName"]?.stringValue ?? "")"
+        }
+        let wanted = [
+            ("large", 1), ("large", 3), ("large", 0), ("side", 1), ("small", 3), ("c", 3),
+        ]
+        #expect(shown == wanted.map { "\($0) container-\($1)-request-0" })
+    }
+
+    @Test mutating func `A claim for extended resources goes when its pod gets a plugin's device`()
+    {
+        offer("{name: a, bindingConditions: [Up], bindingFailureConditions: [Down]}")
+        cluster.add(.deviceClass, "gpus", "spec: {extendedResourceName: example.com/gpu}")
+        cluster.add(.pod, "p", "spec: {containers: [\(wanting(1))]}")
+        #expect(cluster.all(.resourceClaim).count == 1 && cluster.node(of: "p") == nil)
+        cluster.patch(.node, "n1", "status: {allocatable: {example.com/gpu: '1'}}")
+        cluster.wait(seconds: 30)
+        #expect(cluster.all(.resourceClaim).isEmpty && cluster.node(of: "p") == "n1")
+        #expect(cluster.get(.pod, "p").flatMap(DeviceClaims.extendedClaim) == nil)
+    }
+
     @Test mutating func `An earlier alternative wins across nodes`() {
         offer("{name: small}")
         offer("{name: large, attributes: {large: {bool: true}}}", on: "n2")

@@ -3,7 +3,7 @@
 Usage: node_driver.py csi|device|dra NAME KUBELET-ROOT STATE-FOLDER
 
 Each call is appended to STATE/NAME.calls. A file STATE/NAME.METHOD with the word `hang`, `crash`,
-`garbage`, `huge`, `link` or `idle` makes that method misbehave.
+`garbage`, `huge`, `refuse`, `link` or `idle` makes that method misbehave.
 """
 
 import json
@@ -63,7 +63,8 @@ class Registrar:
     def GetInfo(self, _):
         kind, version = {"csi": ("CSIPlugin", "1.0.0"), "dra": ("DRAPlugin", "v1.DRAPlugin")}[KIND]
         endpoint = "/etc/passwd" if fault("GetInfo") == "link" else f"{ROOT}/plugins/{NAME}/d.sock"
-        return text(1, kind) + text(2, NAME) + text(3, endpoint) + text(4, version)
+        health = text(4, "v1alpha1.DRAResourceHealth") if KIND == "dra" else b""
+        return text(1, kind) + text(2, NAME) + text(3, endpoint) + text(4, version) + health
 
     def NotifyRegistrationStatus(self, request):
         record("Registered" if 1 in request else "Refused", error=first(request, 2))
@@ -159,7 +160,18 @@ class DevicePlugin:
 
 
 class ResourceDriver:
-    """Gives each claim one CDI device, which shows the claim's name."""
+    """Gives each claim one CDI device, which shows the claim's name. It is unhealthy, with the
+    text as the reason, while there is a file STATE/NAME.broken."""
+
+    def watch(self, _, context):
+        sent = None
+        while context.is_active():
+            problem = fault("broken")
+            answer = field(1, field(1, text(1, "node-1") + text(2, "any"))
+                           + field(2, 2 if problem else 1) + field(4, 600) + text(5, problem or ""))
+            if answer != sent:
+                yield (sent := answer)
+            time.sleep(0.1)
 
     def NodePrepareResources(self, request):
         claim = fields(request[1][0])
@@ -189,15 +201,20 @@ def serve(folder, socket, service, handler):
                 return b""
             if fault(name) == "crash":
                 os._exit(1)
+            if fault(name) == "refuse":
+                record("Refuse" + name)
+                context.abort(grpc.StatusCode.INVALID_ARGUMENT, "refused")
             bad = {"garbage": b"\xff\xff\xff", "huge": field(9, bytes(5 << 20))}
             return bad.get(fault(name)) or getattr(handler, name)(fields(request)) or b""
         return grpc.unary_unary_rpc_method_handler(call)
 
     methods = {name: method(name) for name in dir(handler) if name[0].isupper()}
     if hasattr(handler, "watch"):
-        methods["ListAndWatch"] = grpc.unary_stream_rpc_method_handler(handler.watch)
+        stream = grpc.unary_stream_rpc_method_handler(handler.watch)
+        methods["ListAndWatch"] = methods["NodeWatchResources"] = stream
     server = grpc.server(ThreadPoolExecutor(8))
-    server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler(service, methods)])
+    server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler(name, methods)
+                                     for name in (service, "v1alpha1.DRAResourceHealth")])
     os.makedirs(folder, exist_ok=True)
     # The whole path may be too long for a socket's address.
     server.add_insecure_port(f"unix:/proc/self/fd/{os.open(folder, os.O_RDONLY)}/{socket}")

@@ -236,17 +236,21 @@ class Drivers(PodTools, unittest.TestCase):
         used = b'volume_stats_used_bytes{namespace="default",persistentvolumeclaim="data"} 400'
         wait_for("the usage", lambda: used in self.api.ask("GET", NODE + "/proxy/metrics")[1])
 
-        claim, size = CORE + "persistentvolumeclaims/data", {"storage": "2Mi"}
-        self.patch(claim, spec={"resources": {"requests": size}})
-        self.patch(VOLUMES + "/data", spec={"capacity": size})
-        self.patch(claim + "/status", status={
-            "allocatedResourceStatuses": {"storage": "NodeResizePending"},
-            "allocatedResources": size,
-            "conditions": [{"type": "FileSystemResizePending", "status": "True"}]})
+        claim, size = self.expand("data", "2Mi")
         self.until("writer", lambda: self.get(claim)["status"]["capacity"] == size)
         for key in "conditions", "allocatedResourceStatuses":
             self.assertNotIn(key, self.get(claim)["status"])
         self.assertEqual([call["bytes"] for call in self.calls(DISK, "Expand")], [2 << 20])
+
+    def expand(self, name, amount):
+        claim, size = f"{CORE}persistentvolumeclaims/{name}", {"storage": amount}
+        self.patch(claim, spec={"resources": {"requests": size}})
+        self.patch(f"{VOLUMES}/{name}", spec={"capacity": size})
+        self.patch(claim + "/status", status={
+            "allocatedResourceStatuses": {"storage": "NodeResizePending"},
+            "allocatedResources": size,
+            "conditions": [{"type": "FileSystemResizePending", "status": "True"}]})
+        return claim, size
 
     def test_3_a_volume_outlives_the_agent_and_the_node(self):
         self.kill_agent()
@@ -303,6 +307,54 @@ class Drivers(PodTools, unittest.TestCase):
         self.delete("mixed")
         self.assertEqual(self.mounts(), [])
         self.assertTrue((export / "f").exists())
+
+    def test_6_a_volume_grows_at_its_next_mount_and_is_published_again(self):
+        claim, size = self.expand("data", "3Mi")
+        self.patch(STORAGE + "csidrivers/" + DISK, spec={"requiresRepublish": True})
+        self.create(user("late", claimed("data"), f"echo up; {IDLE}"))
+        self.attach("data")
+        self.log("late")
+        self.assertEqual(self.get(claim)["status"]["capacity"], size)
+        self.assertEqual(self.calls(DISK, "Expand")[-1]["bytes"], 3 << 20)
+        before = len(self.calls(DISK, "Publish"))
+        self.kill_agent()
+        self.until("late", lambda: len(self.calls(DISK, "Publish")) > before)
+        self.patch(STORAGE + "csidrivers/" + DISK, spec={"requiresRepublish": False})
+
+    def test_7_a_pod_does_not_wait_for_unstaging(self):
+        self.fault(DISK, "NodeUnstageVolume", "refuse")
+        self.delete("late")
+        wait_for("the event", lambda: "NodeUnstageVolume: inv" in self.events("node-1"))
+        self.assertEqual(self.api.get(self.attachment("data")), 200)
+        self.fault(DISK, "NodeUnstageVolume")
+        self.api.until(self.attachment("data"), 404)
+        self.assertEqual(self.mounts(), [])
+
+    def test_8_a_refused_volume_is_not_unstaged_and_has_one_pod(self):
+        self.claim("sole", accessModes=["ReadWriteOncePod"])
+        self.fault(DISK, "NodeStageVolume", "refuse")
+        self.create(user("refused", claimed("sole"), "true"))
+        self.provision("sole", accessModes=["ReadWriteOncePod"])
+        self.attach("sole")
+        self.event("refused", "NodeStageVolume: invalidArgument")
+        self.create({**(rival := user("rival", claimed("sole"), "true")),
+                     "spec": {**rival["spec"], "nodeName": "node-1"}})
+        self.event("rival", "ReadWriteOncePod access mode and is already in use")
+        self.delete("rival")
+        self.delete("refused")
+        self.api.until(self.attachment("sole"), 404)
+        self.fault(DISK, "NodeStageVolume")
+        self.assertNotIn("sole", [call["id"] for call in self.calls(DISK, "Unstage")])
+
+    def test_9_a_pod_fails_if_its_node_can_attach_no_more(self):
+        self.create(user("surplus", claimed("sole"), "true"))
+        self.api.until(self.attachment("sole"), 200)
+        self.patch(self.attachment("sole") + "/status",
+                   status={"attachError": {"message": "full", "errorCode": 8}})
+        self.event("surplus", 'FailedAttachVolume: AttachVolume.Attach failed .*"sole".*full')
+        self.patch(STORAGE + "csidrivers/" + DISK, spec={"nodeAllocatableUpdatePeriodSeconds": 600})
+        self.assertEqual(self.finished("surplus")["reason"], "VolumeAttachmentLimitExceeded")
+        self.delete("surplus")
 
     def test_a_bad_csi_driver_affects_only_its_pods(self):
         name, method = "bad.example", "NodePublishVolume"
@@ -407,6 +459,12 @@ class Drivers(PodTools, unittest.TestCase):
         allocation = self.get(f"{claims}/{claim}")["status"]["allocation"]
         self.assertEqual([one["device"] for one in allocation["devices"]["results"]], ["8gi"])
         self.assertEqual(wire.fields(self.container_resources("holder")[5][0])[2], [claim.encode()])
+        self.fault(name, "broken", "too hot")
+        self.until("holder", lambda: [
+            (one["name"], one["resources"][0]["health"], one["resources"][0].get("message"))
+            for one in self.main("holder")["allocatedResourcesStatus"]
+        ] == [("claim:g", "Unhealthy", "too hot")])
+        self.check_status_permissions(f"{claims}/{claim}/status", name)
         self.create(wanting("next"))
         self.event("next", "cannot allocate all claims")
         self.kill_agent()
@@ -419,4 +477,31 @@ class Drivers(PodTools, unittest.TestCase):
         for method in "Prepare", "Unprepare":
             self.assertEqual([call["claim"] for call in self.calls(name, method)],
                              [claim, following])
+        limits = {"limits": {"deviceclass.resource.kubernetes.io/gadgets": 1}}
+        self.create(pod("extended", container("echo $CLAIM", resources=limits), nodeName=""))
+        self.assertRegex(self.log("extended"), "^extended-extended-resources-")
         wait_for("the claims are deleted", lambda: not self.get(claims)["items"])
+
+    def check_status_permissions(self, path, driver):
+        roles, group = "/apis/rbac.authorization.k8s.io/v1/", ["resource.k8s.io"]
+        self.api.create(roles + "clusterroles", named("reporter", rules=[
+            {"apiGroups": group, "resources": ["resourceclaims/status"], "verbs": ["patch"]},
+            {"apiGroups": group, "resources": ["resourceclaims/driver"],
+             "verbs": ["associated-node:patch"], "resourceNames": [driver]}]))
+        self.api.create(roles + "clusterrolebindings", named(
+            "reporter", roleRef={"kind": "ClusterRole", "name": "reporter"},
+            subjects=[{"kind": "ServiceAccount", "namespace": "default", "name": "default"}]))
+
+        def report(node, **status):
+            return self.api.ask("PATCH", path, {"status": status}, {
+                "Content-Type": "application/merge-patch+json",
+                "Impersonate-User": "system:serviceaccount:default:default",
+                "Impersonate-Extra-authentication.kubernetes.io%2fnode-name": node})
+
+        device = {"driver": driver, "pool": "node-1", "device": "8gi", "data": {"a": 1}}
+        for node, status, problem in [
+                ("node-2", {"devices": [device]}, "cannot arbitrary-node:patch"),
+                ("node-1", {"devices": [{**device, "device": "1gi"}]}, "must be an allocated"),
+                ("node-1", {"reservedFor": None}, 'resource "resourceclaims/binding"')]:
+            self.assertIn(problem, report(node, **status)[1]["message"])
+        self.assertEqual(report("node-1", devices=[device])[0], 200)

@@ -44,7 +44,9 @@ extension ExternalVolumes {
         }
         if let known, try await isReady(known, at: path) { return false }
         if volume.use.spec.accessModes.contains("ReadWriteOncePod"), known == nil,
-            pods.subtracting([uid]).contains(where: { ledger[$0].values.contains { $0.volume == volume.identity } })
+            pods.subtracting([uid]).contains(where: {
+                ledger[$0].values.contains { $0.volume == volume.identity }
+            })
         {
             throw DriverError(
                 "volume uses the ReadWriteOncePod access mode and is already in use by another pod")

@@ -26,7 +26,8 @@ struct DeviceHealth: Sendable {
             let key: String = "\(device.id.pool)/\(device.id.name)"
             let old: Report? = reports[driver]?[key]
             guard old != nil || reports[driver]?.count ?? 0 < Self.devicesMax else { continue }
-            let seconds: Int64 = device.timeoutSeconds > 0 ? min(device.timeoutSeconds, 1 << 30) : 30
+            let seconds: Int64 =
+                device.timeoutSeconds > 0 ? min(device.timeoutSeconds, 1 << 30) : 30
             let new = Report(
                 state: device.health, message: Self.shortened(device.text),
                 expiry: now.advanced(milliseconds: UInt64(seconds) * 1_000))

@@ -68,7 +68,8 @@ extension ResourceDrivers {
                     }
                 }.filter { seen.insert($0["resourceID"]).inserted }
                 guard !devices.isEmpty else { continue }
-                let name: String = wanted.name + (wanted.request.isEmpty ? "" : "/\(wanted.request)")
+                let name: String =
+                    wanted.name + (wanted.request.isEmpty ? "" : "/\(wanted.request)")
                 shown.append(["name": .string("claim:" + name), "resources": .array(devices)])
             }
             if !shown.isEmpty { status["allocatedResourcesStatus"] = .array(shown) }

@@ -163,7 +163,9 @@ package final class ResourceDrivers: DriverHandler {
     func claims(of container: CoreV1.Container, in pod: Object) -> [PreparedClaim] {
         guard !ledger[pod.uid].isEmpty else { return [] }
         let extended: [String] = DeviceClaims.extendedRequests(of: pod)
-            .filter { $0.string("containerName") == container.name }.map { $0.string("requestName") }
+            .filter { $0.string("containerName") == container.name }.map {
+                $0.string("requestName")
+            }
         let uses: [DeviceClaims.Use] = DeviceClaims.uses(of: pod)
         return ledger[pod.uid].sorted { $0.key < $1.key }.compactMap { _, entry -> PreparedClaim? in
             if entry.name == DeviceClaims.extendedClaim(of: pod), !extended.isEmpty {

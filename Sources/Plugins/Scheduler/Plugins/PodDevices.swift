@@ -51,7 +51,8 @@ final class PodDevices: Sendable {
         var named: [Object] = []
         for use in DeviceClaims.uses(of: pod) {
             named.append(
-                try Self.claim(use.claim, for: use.name, isOwn: use.template != nil, pod, round.view))
+                try Self.claim(
+                    use.claim, for: use.name, isOwn: use.template != nil, pod, round.view))
         }
         let name: String = ExtendedClaim.name(for: pod)
         let isMade: Bool = round.view.object(.resourceClaim, pod.namespace, name) != nil

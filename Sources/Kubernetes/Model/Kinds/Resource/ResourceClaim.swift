@@ -135,7 +135,9 @@ private func validateDeviceStatuses(_ status: Field) {
     for device in status["devices"].items {
         let name: Field = device.holding(identity(device))
         name.unique(in: &seen)
-        if !allocated.contains(name.json) { name.invalid("must be an allocated device in the claim") }
+        if !allocated.contains(name.json) {
+            name.invalid("must be an allocated device in the claim")
+        }
         device["conditions"].atMost(items: 8)
         device["conditions"].checkConditions()
         if device["data"].json.bytes().count > 10240 { device["data"].tooLong(10240) }

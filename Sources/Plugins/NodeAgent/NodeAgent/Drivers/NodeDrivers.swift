@@ -35,7 +35,9 @@ struct NodeDrivers: Sendable {
     func mount(_ use: VolumeUse, _ access: ObjectAccess, isObsolete: Watched<Bool>)
         async throws(RuntimeError) -> String
     {
-        let result: Result<String, RuntimeError> = try await Self.run("FailedMount", until: isObsolete) {
+        let result: Result<String, RuntimeError> = try await Self.run(
+            "FailedMount", until: isObsolete
+        ) {
             await volumes.mount(use, access: access)
         }
         return try result.get()
