@@ -268,6 +268,7 @@ public final class KeyspaceStore: Store {
             watch.next(bytesMax: bytesMax, done)
         }
 
+        func eventsAtHand(bytesMax: Int) -> WatchBatch? { watch.eventsAtHand(bytesMax: bytesMax) }
         func requestProgress() { watch.requestProgress() }
         func cancel() { watch.cancel() }
     }

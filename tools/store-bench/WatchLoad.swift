@@ -74,12 +74,11 @@ final class WatchLoad: @unchecked Sendable {
         onCreated = nil
     }
 
-    func received(_ event: Event, at now: MonotonicTime) {
+    /// - Parameter sent: the time in the event's value.
+    func received(sent: UInt64, at now: MonotonicTime) {
         // Once it has failed the report is being made.
         guard failure.isEmpty else { return }
-        var reader = ByteReader(event.keyValue.value)
-        guard let sent: UInt64 = try? reader.readLittleEndian("time") else { return }
-        times.append(UInt32(clamping: (now.nanoseconds - sent) / 1000))
+        times.append(UInt32(clamping: (now.nanoseconds &- sent) / 1000))
         if times.count == expected { finish() }
     }
 
@@ -102,7 +101,10 @@ final class WatchLoad: @unchecked Sendable {
 final class WatchReceiver: HTTPResponseReceiver, @unchecked Sendable {
     private let load: WatchLoad
     private var stream: (any HTTPClientStream)?
-    private var deframer = GRPCDeframer(messageBytesMax: 1 << 30)
+    /// The beginning of a message that is not whole yet.
+    private var pending = ByteBuffer()
+    /// Of the newest event of each watcher, by id: both stores count ids from 0.
+    private var revisions: [UInt64] = []
 
     init(_ load: WatchLoad) {
         self.load = load
@@ -114,6 +116,7 @@ final class WatchReceiver: HTTPResponseReceiver, @unchecked Sendable {
             headers: ["content-type": "application/grpc", "te": "trailers"])
         let stream = connection.open(head, endsRequest: false, receiver: self)
         self.stream = stream
+        revisions = Array(repeating: 0, count: watchers)
         let request = WatchCreateRequest(WatchRequest(KeyRange.prefix(Workload.prefix)))
         for _ in 0..<watchers {
             var body = ByteBuffer()
@@ -126,13 +129,60 @@ final class WatchReceiver: HTTPResponseReceiver, @unchecked Sendable {
 
     func receive(_ bytes: ByteBuffer) {
         stream?.consumed(bytes.readableBytes)
-        deframer.append(bytes)
+        pending.writeImmutableBuffer(bytes)
         let now = MonotonicTime.now()
-        while let message = try? deframer.next() {
-            guard let response = try? WatchStreamResponse(protobuf: message) else { continue }
-            if response.created { load.watcherCreated() }
-            for event in response.events { load.received(event, at: now) }
+        while let length: UInt32 = pending.getInteger(at: pending.readerIndex + 1),
+            pending.readableBytes >= 5 + Int(length)
+        {
+            unsafe pending.withUnsafeReadableBytes { bytes in
+                do throws(WatchFault) {
+                    try take(unsafe WireFields(bytes, 5..<5 + Int(length)), at: now)
+                } catch {
+                    load.ended(error.text)
+                }
+            }
+            pending.moveReaderIndex(forwardBy: 5 + Int(length))
         }
+        pending.discardReadBytes()
+    }
+
+    /// Reads a `WatchResponse` in place: decoding its events would cost more than sending them.
+    private func take(_ response: WireFields, at now: MonotonicTime) throws(WatchFault) {
+        var response = response
+        var watcher: UInt64 = 0
+        while let field = try response.next() {
+            switch field.number {
+            case 2: watcher = field.value
+            case 3: load.watcherCreated()
+            case 4: throw WatchFault(text: "a watch was cancelled")
+            case 11: try take(event: response.within(field), of: watcher, at: now)
+            default: break
+            }
+        }
+    }
+
+    private func take(
+        event: WireFields, of watcher: UInt64, at now: MonotonicTime
+    ) throws(WatchFault) {
+        var event = event
+        var revision: UInt64 = 0
+        var sent: UInt64?
+        while let field = try event.next() {
+            guard field.number == 2 else { continue }
+            var keyValue = event.within(field)
+            while let field = try keyValue.next() {
+                if field.number == 3 { revision = field.value }
+                if field.number == 5 { sent = keyValue.firstEightBytes(of: field) }
+            }
+        }
+        guard let sent else { throw WatchFault(text: "an event without its value") }
+        guard watcher < revisions.count else { throw WatchFault(text: "an unknown watcher") }
+        let last = revisions[Int(watcher)]
+        guard last == 0 || revision == last + 1 else {
+            throw WatchFault(text: "revision \(revision) came after \(last)")
+        }
+        revisions[Int(watcher)] = revision
+        load.received(sent: sent, at: now)
     }
 
     func receiveEnd(trailers: HTTPHeaders) { load.ended("a watch ended: \(trailers.fields)") }

@@ -1,24 +1,26 @@
-package import Basics
+import Basics
 import EtcdMessages
-import NIOCore
+package import NIOCore
 package import Store
 
-/// Events as bytes of an answer, kept for the next watcher: those that are alike get the same
-/// array, one behind the other.
+/// Events as bytes of an answer, kept for the next watchers: those that are alike get the same
+/// array at about the same time.
 package final class EventEncoding: @unchecked Sendable {
     // Sendable because one event loop uses it.
 
     /// More is not kept: the next event may be long in coming.
     private static let keptBytesMax = 64 * 1024
 
-    private var last: (events: [Event], bytes: Bytes) = ([], [])
+    private var recent = RecentFew<(events: [Event], bytes: ByteBuffer)>()
 
     package init() {}
 
-    package func bytes(_ events: [Event]) -> Bytes {
-        if events.isSameArray(as: last.events) { return last.bytes }
-        let bytes = Event.watchResponseBytes(events)
-        last = bytes.count <= Self.keptBytesMax ? (events, bytes) : ([], [])
+    package func bytes(_ events: [Event]) -> ByteBuffer {
+        if let known = recent.first(where: { $0.events.isSameArray(as: events) }) {
+            return known.bytes
+        }
+        let bytes = ByteBuffer(bytes: Event.watchResponseBytes(events))
+        if bytes.readableBytes <= Self.keptBytesMax { recent.add((events, bytes)) }
         return bytes
     }
 }

@@ -54,6 +54,8 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     /// With the event that goes beyond it, still within the 32 KiB that a buffer rounds up to.
     private static let batchBytesMax = 24 * 1024
     private static let batchBytesMin = 2 * 1024
+    /// What watchers that are behind send in one turn, however many they are.
+    private static let turnBytesMax = 256 * 1024
     /// Requests while the client has not taken what was sent before.
     private static let unreadAnswersMax = 50_000
     /// The first pause before watchers are asked again for progress; each is twice the one before.
@@ -77,7 +79,8 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     private var progress: Progress?
     private var laterQuestion: Scheduled<Void>?
     /// Watchers that go on when the client has taken what is buffered.
-    private var blocked: [Watcher] = []
+    private var blocked = CircularBuffer<Watcher>(initialCapacity: 1)
+    private var isTurnAsked = false
     private var unreadAnswers = 0
     private var isOver = false
     private var timer: RepeatedTask?
@@ -255,11 +258,27 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     private func pull(_ watcher: Watcher) {
         guard !watcher.isPulling, !isOver else { return }
         guard stream.isDrained else { return block(watcher) }
+        advance(watcher)
+    }
+
+    /// A watcher that is behind sends one large batch and queues up again: a message costs both
+    /// ends far more than an event in it. One that has to wait asks for its share only, since all
+    /// may be answered at once.
+    ///
+    /// - Returns: whether it sent.
+    @discardableResult
+    private func advance(_ watcher: Watcher) -> Bool {
+        if let batch = watcher.watch.eventsAtHand(bytesMax: Self.batchBytesMax) {
+            send(batch, watcher)
+            block(watcher)
+            return true
+        }
         watcher.isPulling = true
         let bytesMax = max(Self.batchBytesMin, Self.batchBytesMax / max(1, watchers.count))
         watcher.watch.next(bytesMax: bytesMax) { result in
-            self.stream.eventLoop.execute { self.deliver(watcher, result) }
+            self.stream.later { self.deliver(watcher, result) }
         }
+        return false
     }
 
     /// Waits until the client has taken what is buffered.
@@ -267,15 +286,29 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         guard !watcher.isBlocked else { return }
         watcher.isBlocked = true
         blocked.append(watcher)
-        guard blocked.count == 1 else { return }
-        stream.whenWritable {
-            let waiting = self.blocked
-            self.blocked = []
-            for watcher in waiting {
-                watcher.isBlocked = false
-                if self.watchers[watcher.id] === watcher { self.pull(watcher) }
-            }
+        askForTurn()
+    }
+
+    private func askForTurn() {
+        guard !isTurnAsked, !blocked.isEmpty else { return }
+        isTurnAsked = true
+        // Not within the flush that calls back, which would go on as long as the client reads.
+        stream.whenWritable { self.stream.later { self.takeBlocked() } }
+    }
+
+    /// Lets the watchers that have waited longest send as much as all of them might have asked for.
+    private func takeBlocked() {
+        let bytesMax = min(Self.turnBytesMax, watchers.count * Self.batchBytesMin)
+        let before = stream.bufferedBytes
+        var left = stream.isDrained ? blocked.count : 0
+        while left > 0, let watcher = blocked.popFirst() {
+            left -= 1
+            watcher.isBlocked = false
+            guard watchers[watcher.id] === watcher else { continue }
+            if advance(watcher), stream.bufferedBytes - before >= bytesMax { break }
         }
+        isTurnAsked = false
+        askForTurn()
     }
 
     private func deliver(_ watcher: Watcher, _ result: Result<WatchBatch, StoreError>) {
@@ -316,11 +349,11 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
             let count = fragment(events[...])
             guard count < events.count else { break }
             response.isFragment = true
-            stream.send(response.protobufBytes, encoding.bytes(Array(events.prefix(count))))
+            stream.send(response.protobufBytes, sharing: encoding.bytes(Array(events.prefix(count))))
             events.removeFirst(count)
         }
         response.isFragment = false
-        stream.send(response.protobufBytes, encoding.bytes(events))
+        stream.send(response.protobufBytes, sharing: encoding.bytes(events))
     }
 
     /// How many of these events fit into one message that is no larger than etcd's.

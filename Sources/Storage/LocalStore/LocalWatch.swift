@@ -14,6 +14,10 @@ final class LocalWatch: WatchStream {
         watch.next(bytesMax: bytesMax, done)
     }
 
+    func eventsAtHand(bytesMax: Int) -> WatchBatch? {
+        watch.eventsAtHand(bytesMax: bytesMax)
+    }
+
     func requestProgress() {
         watch.requestProgress()
     }

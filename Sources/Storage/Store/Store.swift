@@ -112,6 +112,9 @@ public protocol WatchStream: AnyObject, Sendable {
     /// of keys and values, at least one revision. One call at a time. After an error the stream
     /// is over; `compacted` carries the revision up to which history is gone.
     func next(bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void)
+    /// What `next` would answer at once, if that is events; otherwise nil, and only `next` tells.
+    /// Not while a `next` is pending. A reader can so take much without asking for much to come.
+    func eventsAtHand(bytesMax: Int) -> WatchBatch?
     /// Makes the pending or next `next` answer, without events if there are none, with the
     /// revision up to which the watcher is complete.
     func requestProgress()
@@ -206,6 +209,8 @@ extension Store {
 }
 
 extension WatchStream {
+    public func eventsAtHand(bytesMax: Int) -> WatchBatch? { nil }
+
     public func next(bytesMax: Int = 1 << 20) async throws(StoreError) -> WatchBatch {
         try await answer { self.next(bytesMax: bytesMax, $0) }
     }

@@ -50,11 +50,36 @@ public final class GRPCServerStream: @unchecked Sendable {
         stream.send(buffer)
     }
 
+    /// A body of this size or more is queued as it is, and shared with whoever else sends it.
+    private static let sharedBytesMin = 2048
+
+    /// As `send(_:_:)`, without a copy of a large body. Only from the event loop, and only if
+    /// nobody sends on this stream from elsewhere.
+    package func send(_ head: Bytes, sharing body: ByteBuffer) {
+        let count = head.count + body.readableBytes
+        let isShared = body.readableBytes >= Self.sharedBytesMin
+        var buffer = ByteBufferAllocator().buffer(capacity: 5 + (isShared ? head.count : count))
+        buffer.writeGRPCPrefix(UInt32(count))
+        buffer.writeBytes(head)
+        if !isShared { buffer.writeImmutableBuffer(body) }
+        meter.sent(messageBytes: count)
+        stream.send(buffer)
+        if isShared { stream.send(body) }
+    }
+
+    /// Runs `work` on the event loop, never before this returns; many calls cost one wake-up.
+    package func later(_ work: @escaping @Sendable () -> Void) {
+        if let queue = stream.workQueue { queue.run(work) } else { eventLoop.execute(work) }
+    }
+
     /// False when the client is slow: send no more until `whenWritable` calls.
     public var isWritable: Bool { stream.isWritable }
     /// Whether the client has taken what was sent, but for little: `whenWritable` would call at
     /// once.
     public var isDrained: Bool { stream.bufferedBytes <= HTTPLimits.streamLowWaterBytes }
+
+    /// Sent, and not yet taken by the client.
+    package var bufferedBytes: Int { stream.bufferedBytes }
 
     /// Answered to the end, or the client is gone.
     public var isOver: Bool { hasEnded.load(ordering: .relaxed) }

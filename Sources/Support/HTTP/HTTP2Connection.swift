@@ -205,7 +205,8 @@ final class HTTP2Connection: ChannelInboundHandler, @unchecked Sendable {
         var more = true
         while more, context.channel.isWritable, !isClosed {
             var out = context.channel.allocator.buffer(capacity: 4096)
-            more = session.produce(into: &out, bytesMax: limits.writeBytesMax)
+            more = session.produce(
+                into: &out, bytesMax: limits.writeBytesMax, expectedBytes: bufferedBytes + 256)
             if out.readableBytes > 0 {
                 context.writeAndFlush(wrapOutboundOut(out), promise: nil)
             }

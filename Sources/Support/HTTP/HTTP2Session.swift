@@ -35,6 +35,9 @@ protocol HTTP2SessionDelegate: AnyObject {
         var trailers: HTTPHeaders?
     }
 
+    /// The largest frame that nghttp2 sends, with its header.
+    static let frameBytes = 16 * 1024 + 9
+
     private var session: OpaquePointer?
     /// The delegate owns the session, and calls `destroy` before it goes.
     private unowned(unsafe) let delegate: any HTTP2SessionDelegate
@@ -131,13 +134,18 @@ protocol HTTP2SessionDelegate: AnyObject {
     }
 
     /// Appends frames to `out` until about `bytesMax` are there. True if more may be waiting.
-    func produce(into out: inout ByteBuffer, bytesMax: Int) -> Bool {
+    ///
+    /// - Parameter expectedBytes: room that is made at once when a large frame does not fit.
+    func produce(into out: inout ByteBuffer, bytesMax: Int, expectedBytes: Int) -> Bool {
         depth += 1
         defer { leave() }
         while !isDestroyed, out.readableBytes < bytesMax {
             var start: UnsafePointer<UInt8>?
             let count = unsafe nghttp2_session_mem_send(session, &start)
             if count <= 0 { return false }
+            if count > Self.frameBytes / 2, count > out.writableBytes {
+                out.reserveCapacity(min(expectedBytes, bytesMax + Self.frameBytes))
+            }
             unsafe out.writeBytes(UnsafeBufferPointer(start: start, count: count))
         }
         return !isDestroyed

@@ -64,8 +64,8 @@ public struct HTTPLimits: Sendable {
     /// It closes the connection if it then hears nothing for so long.
     public var pingAnswerSeconds: Int64 = 10
     /// HTTP/2 frames are written once this much has gathered. TLS keeps a buffer of the largest
-    /// write for as long as the connection lasts.
-    var writeBytesMax: Int = 128 * 1024
+    /// write for as long as the connection lasts. With one more frame it is a power of two.
+    var writeBytesMax: Int = 128 * 1024 - HTTP2Session.frameBytes
     /// A client's first stream id. Tests start near the last one.
     package var firstStreamID: Int32 = 1
 

@@ -52,6 +52,11 @@ public final class KeyspaceWatch: Sendable {
         hub.next(self, Pending(bytesMax: bytesMax, done: done))
     }
 
+    /// What `next` would answer at once, if that is events from memory; otherwise nil.
+    public func eventsAtHand(bytesMax: Int) -> WatchBatch? {
+        hub.inner.withLock { $0.eventsAtHand(for: self, bytesMax: bytesMax) }
+    }
+
     /// Makes the pending or a later `next` answer without events, once the watcher is complete.
     public func requestProgress() {
         hub.requestProgress(self)

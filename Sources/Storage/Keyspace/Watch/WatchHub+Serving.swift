@@ -45,6 +45,19 @@ extension WatchHub.Inner {
         return nil
     }
 
+    /// The part of `serve` that finds events in the ring; everything else is left to it.
+    mutating func eventsAtHand(for watch: KeyspaceWatch, bytesMax: Int) -> WatchBatch? {
+        let position = watch.progress.value.position
+        guard position <= head, position >= max(compactRevision, ring.first), !stopped,
+            watch.progress.value.ended == nil, watch.progress.value.pending == nil,
+            let batch = batch(for: watch, from: position, bytesMax: bytesMax)
+        else { return nil }
+        watch.progress.value.position = batch.revision + 1
+        guard !batch.events.isEmpty else { return nil }
+        watch.progress.value.answered = batch.revision
+        return batch
+    }
+
     func answer(
         _ watch: KeyspaceWatch, _ result: Result<WatchBatch, StoreError>
     ) -> WatchHub.Answer? {
@@ -58,14 +71,14 @@ extension WatchHub.Inner {
     private mutating func batch(
         for watch: KeyspaceWatch, from position: Int64, bytesMax: Int
     ) -> WatchBatch? {
-        if let collected, collected.position == position, collected.bytesMax == bytesMax,
-            collected.request.isAlike(watch.request)
-        {
-            return collected.batch
+        let known = collected.first {
+            $0.position == position && $0.bytesMax == bytesMax && $0.request.isAlike(watch.request)
         }
+        if let known { return known.batch }
         guard let batch = collect(watch, from: position, bytesMax: bytesMax) else { return nil }
-        collected = WatchHub.Collected(
-            request: watch.request, position: position, bytesMax: bytesMax, batch: batch)
+        collected.add(
+            WatchHub.Collected(
+                request: watch.request, position: position, bytesMax: bytesMax, batch: batch))
         return batch
     }
 
@@ -186,7 +199,7 @@ extension WatchHub.Inner {
         for watch in behind { watch.progress.value.isBehind = false }
         all += behind
         behind = []
-        collected = nil
+        collected.removeAll()
         return all
     }
 }

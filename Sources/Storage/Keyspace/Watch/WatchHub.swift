@@ -14,8 +14,8 @@ final class WatchHub: Sendable {
         var waitingForKey: [Bytes: WaitingList] = [:]
         /// Waiting watchers of ranges.
         var waitingForRange = RangeWaiters()
-        /// What the last watcher was answered from the ring: watchers that are alike share it.
-        var collected: Collected?
+        /// What the last watchers were answered from the ring: watchers that are alike share it.
+        var collected = RecentFew<Collected>()
         /// Watchers that have to read history.
         var behind: [KeyspaceWatch] = [] {
             didSet { behindCount.set(behind.count) }
@@ -106,13 +106,15 @@ final class WatchHub: Sendable {
     }
 
     func next(_ watch: KeyspaceWatch, _ pending: KeyspaceWatch.Pending) {
-        let answer = inner.withLock { inner -> Answer? in
+        let (answer, isBehind) = inner.withLock { inner -> (Answer?, Bool) in
             precondition(
                 watch.progress.value.pending == nil, "a watcher is pulled by one call at a time")
             watch.progress.value.pending = pending
-            return inner.serve(watch)
+            let answer = inner.serve(watch)
+            return (answer, watch.progress.value.isBehind)
         }
-        finish(answer)
+        if let answer { answer.done(answer.result) }
+        if isBehind { finish(nil) }
     }
 
     func requestProgress(_ watch: KeyspaceWatch) {
@@ -146,13 +148,15 @@ final class WatchHub: Sendable {
                 watch.progress.value.position = max(watch.progress.value.position, first)
             }
             inner.head = state.revision
-            inner.collected = nil
+            inner.collected.removeAll()
             answers.reserveCapacity(ready.count)
             for watch in ready {
                 if let answer = inner.serve(watch) { answers.append(answer) }
             }
         }
-        for answer in answers { answer.done(answer.result) }
+        if !answers.isEmpty {
+            WakeBatch.whole { for answer in answers { answer.done(answer.result) } }
+        }
         finish(nil)
     }
 
