@@ -349,7 +349,8 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
             let count = fragment(events[...])
             guard count < events.count else { break }
             response.isFragment = true
-            stream.send(response.protobufBytes, sharing: encoding.bytes(Array(events.prefix(count))))
+            stream.send(
+                response.protobufBytes, sharing: encoding.bytes(Array(events.prefix(count))))
             events.removeFirst(count)
         }
         response.isFragment = false

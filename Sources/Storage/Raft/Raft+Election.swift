@@ -2,11 +2,13 @@ import Basics
 
 extension Raft {
     /// One unit of time has passed.
-    public mutating func tick() {
+    ///
+    /// - Parameter beats: false if another tick follows at once, which sends the heartbeats.
+    public mutating func tick(beats: Bool = true) {
         electionElapsed += 1
         ticksSinceHeard += 1
         if role == .leader {
-            tickLeader()
+            tickLeader(beats: beats)
         } else {
             ageForwardedReads()
             if electionElapsed >= electionTicks { missLeader() }
@@ -22,7 +24,7 @@ extension Raft {
         campaign()
     }
 
-    private mutating func tickLeader() {
+    private mutating func tickLeader(beats: Bool) {
         for slot in peers.indices {
             peers[slot].tick(
                 lastIndex: log.lastIndex, electionTicks: configuration.electionTicksMin)
@@ -37,7 +39,7 @@ extension Raft {
         guard role == .leader else { return }
         advanceMembership()
         heartbeatElapsed += 1
-        if heartbeatElapsed >= configuration.heartbeatTicks {
+        if beats, heartbeatElapsed >= configuration.heartbeatTicks {
             startLeaseRound()
             sendHeartbeats()
         }

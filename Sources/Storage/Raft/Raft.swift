@@ -116,6 +116,14 @@ public struct Raft: Sendable {
     /// way, so that no other replica can commit or apply an entry before it does.
     public var leadsAlone: Bool { peers.isEmpty && hasCommittedInTerm && isOnlyVoter }
 
+    /// Whether this is a leader with nothing under way: every member has the whole log, and its
+    /// heartbeats only say that it is alive.
+    public var isIdleLeader: Bool {
+        role == .leader && log.applied == log.lastIndex && log.persisted == log.lastIndex
+            && transferee == 0 && reads.newestNumber == 0 && !reads.hasWaiting
+            && peers.allSatisfy { $0.state == .replicate && $0.match == log.lastIndex }
+    }
+
     /// How far the other members are, by id; empty unless this is the leader.
     public var progress: [MemberProgress] {
         peers.map { MemberProgress($0, electionTicks: configuration.electionTicksMin) }

@@ -24,6 +24,8 @@ extension ReplicaCore {
             raft?.hasCommittedInTerm ?? false, isStateKnown
         else { return }
         hashes.nextAsk = now.advanced(milliseconds: interval)
+        // With nobody to compare with, a check would only cost two syncs.
+        guard !isAlone || cluster.isCorrupt else { return }
         let hash = keyspace.hash
         // While the alarm is on nothing changes, but who is mended has to be noticed.
         guard hash != hashes.lastAsked || cluster.isCorrupt else { return }

@@ -87,6 +87,12 @@ public final class ReplicaCore {
     var lastLeader: UInt64 = 0
     /// Messages of peers came with the last tick.
     private var isHearing = false
+    /// `ticks` when messages of peers came last.
+    private var heardAtTick: UInt64?
+    /// Some came since the tick before the last one.
+    private var hasHeardLately = false
+    /// The next tick may wait for the one after it.
+    private var isResting = false
     /// What the environment was last told: `ReplicaEnvironment.publish(isAlone:)`.
     var isAlone = false
 
@@ -163,7 +169,17 @@ public final class ReplicaCore {
 
     /// When the next round is due if nothing comes in before.
     public var nextRound: MonotonicTime {
-        hasMore ? now : nextTick.advanced(milliseconds: slack)
+        hasMore ? now : nextTick.advanced(milliseconds: slack + rest)
+    }
+
+    private var rest: UInt64 { isResting ? settings.heartbeatMilliseconds : 0 }
+
+    /// A follower counts the tick that it slept through when it wakes, so it misses a leader no
+    /// later for resting.
+    private var mayRest: Bool {
+        guard settings.restsWhenIdle, electionTicks >= 6, !settings.hasReadLeases, !space.isLow
+        else { return false }
+        return raft?.role == .follower ? hasHeardLately : raft?.isIdleLeader == true
     }
 
     /// A follower's ticks ride on the leader's heartbeats as long as they come, so that an idle
@@ -178,17 +194,24 @@ public final class ReplicaCore {
     public func step(
         _ inputs: [ReplicaInput], now: MonotonicTime
     ) throws(ReplicaFailure) {
-        let slack = slack
+        let tickTime = now.advanced(milliseconds: slack / 2)
+        let restEnd = nextTick.advanced(milliseconds: rest)
+        let owesTick = isResting && tickTime >= restEnd
         self.now = now
         raft?.setClock(now.nanoseconds)
+        // Its time was before the heartbeat that may be among the inputs.
+        if owesTick, !space.isAside { raft?.tick(beats: false) }
         for input in inputs { try take(input) }
         submit()
-        if now.advanced(milliseconds: slack / 2) >= nextTick {
+        if tickTime >= nextTick {
             if raft?.role == .leader {
                 settings.metrics.heartbeat(
-                    due: nextTick, sent: now, interval: settings.heartbeatMilliseconds)
+                    due: min(restEnd, now), sent: now, interval: settings.heartbeatMilliseconds)
             }
-            try tick()
+            if !space.isAside { raft?.tick() }
+            hasHeardLately = heardAtTick == ticks
+            if owesTick { try doChores() }
+            try doChores()
             isHearing = inputs.contains { input in
                 if case .messages = input { true } else { false }
             }
@@ -197,6 +220,7 @@ public final class ReplicaCore {
         try drain()
         if invited != openInvitations { connect() }
         stopIfHandedOver()
+        isResting = mayRest
         publishStatus()
         reviewAloneAfterRound()
     }
@@ -208,6 +232,7 @@ public final class ReplicaCore {
         case .question(let question): newQuestions.append(question)
         case .messages where space.isAside: break
         case .messages(let messages):
+            heardAtTick = ticks
             for message in messages where message.to == memberID { raft?.step(message) }
             if let index = raft?.forgottenIndex { throw .forgot(index, settings.directory) }
         case .peerRequests(let peer, let requests, let share):
@@ -255,9 +280,9 @@ public final class ReplicaCore {
         if lessor.hasRenewals { expireLeases() }
     }
 
-    private func tick() throws(ReplicaFailure) {
+    /// What a tick is for beside Raft.
+    private func doChores() throws(ReplicaFailure) {
         ticks += 1
-        if !space.isAside { raft?.tick() }
         campaignIfFirst()
         expireLeases()
         advanceMembers()

@@ -18,6 +18,9 @@ public struct ReplicaSettings: Sendable {
     /// Stand for election at once if the log is empty.
     public var campaignsAtOnce = false
     public var heartbeatMilliseconds: UInt64 = 50
+    /// Whether an idle leader leaves out every second heartbeat, and replicas count two ticks in
+    /// one wake-up. Only with an election timeout of six heartbeats or more, and no read leases.
+    public var restsWhenIdle = false
     /// Followers campaign after this much silence at least, twice as much at most.
     public var electionMilliseconds: UInt64 = 300
     /// Whether a leader answers linearizable reads without asking the others for half an election

@@ -162,6 +162,7 @@ public struct Scenario: Sendable {
         settings.heartbeatMilliseconds = heartbeatMilliseconds
         settings.electionMilliseconds = electionMilliseconds
         settings.hasReadLeases = hasReadLeases
+        settings.restsWhenIdle = true
         settings.snapshotLogBytes = snapshotLogBytes
         settings.logSegmentBytes = segmentBytes
         settings.entriesInMemoryMax = entriesInMemoryMax

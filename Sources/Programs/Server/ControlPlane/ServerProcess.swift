@@ -85,6 +85,7 @@ package struct ServerProcess {
         // Applied entries serve only followers. One that joins later can read the log's files.
         if !layout.isStoreOnly, layout.members.count == 1 { configuration.entriesInMemoryMax = 500 }
         configuration.peerListener = options.peerListener
+        configuration.restsWhenIdle = options.heartbeatMilliseconds == nil
         if let heartbeat = options.heartbeatMilliseconds {
             configuration.heartbeatMilliseconds = heartbeat
         }

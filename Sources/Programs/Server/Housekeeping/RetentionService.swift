@@ -15,6 +15,9 @@ struct RetentionService: Sendable {
     let directory: String
     let log: Logger
 
+    /// A crash keeps history longer by up to this much: one to ten minutes.
+    private var saveMilliseconds: UInt64 { min(600, max(60, seconds / 100)) * 1000 }
+
     /// Runs until the task is cancelled.
     func run() async {
         guard seconds > 0 else { return }
@@ -40,7 +43,7 @@ struct RetentionService: Sendable {
                 if let target, status.leaderID != 0 { await compact(to: target) }
             }
             try? await Task.sleep(for: .milliseconds(retention.tickMilliseconds))
-            if Task.isCancelled || last.milliseconds(since: lastSave) >= 60_000 {
+            if Task.isCancelled || last.milliseconds(since: lastSave) >= saveMilliseconds {
                 // A failed save only keeps history longer after a restart.
                 try? Files.save(path, retention.saved.bytes(), mode: 0o600)
                 lastSave = last
