@@ -97,6 +97,38 @@ struct CompatibilityTests {
         }
     }
 
+    @Test func claimedDevicesCountAsTheirExtendedResource() async throws {
+        let cluster = try await TestCluster()
+        let group = "/apis/resource.k8s.io/v1/"
+        try await cluster.create(
+            group + "deviceclasses",
+            ["metadata": ["name": "gpu"], "spec": ["extendedResourceName": "example.com/gpu"]])
+        let hard: JSON = ["requests.example.com/gpu": "3"]
+        try await cluster.create(
+            base + "resourcequotas", ["metadata": ["name": "q"], "spec": ["hard": hard]])
+        let main: JSON = [
+            "name": "c", "image": "i", "resources": ["limits": ["example.com/gpu": 2]],
+        ]
+        let pod = await cluster.ask(
+            "POST", C.pods, ["metadata": ["name": "p"], "spec": ["containers": [main]]])
+        var owner: JSON = ["apiVersion": "v1", "kind": "Pod", "name": "p", "controller": true]
+        owner["uid"] = pod.json.path("metadata", "uid")
+        // The pod has paid for its first claim.
+        for (name, count, status) in [("a", 2, 201), ("b", 2, 403), ("c", 1, 201), ("d", 1, 403)] {
+            let exactly: JSON = ["deviceClassName": "gpu", "count": .integer(Int64(count))]
+            var claim: JSON = [
+                "spec": ["devices": ["requests": [["name": "r", "exactly": exactly]]]]
+            ]
+            claim["metadata"] = [
+                "name": .string(name), "ownerReferences": [owner],
+                "annotations": ["resource.kubernetes.io/extended-resource-claim": "true"],
+            ]
+            let answer = await cluster.ask(
+                "POST", group + "namespaces/default/resourceclaims", claim)
+            #expect(answer.status == status, "\(name): \(answer.message)")
+        }
+    }
+
     @Test func aResizeMustFitItsNodeAndLimitRange() async throws {
         let cluster = try await TestCluster()
         try await cluster.create(

@@ -16,7 +16,8 @@ public struct ResourceQuotaController: Reconciler {
     public init() {}
 
     public func observes(_ kind: ResourceKind) -> Bool {
-        kind == .customResourceDefinition || (kind.isNamespaced && kind != .event)
+        kind == .customResourceDefinition || kind == .deviceClass
+            || (kind.isNamespaced && kind != .event)
     }
 
     public func observe(
@@ -29,6 +30,11 @@ public struct ResourceQuotaController: Reconciler {
                 dirty.mark(quota)
             }
         }
+        if change.kind == .deviceClass {
+            for quota in view.all(.resourceQuota) where Quota(quota).limitsExtendedResources {
+                dirty.mark(quota)
+            }
+        }
         guard change.kind.isNamespaced, change.kind != .event, view.count(.resourceQuota) > 0 else {
             return
         }
@@ -36,6 +42,7 @@ public struct ResourceQuotaController: Reconciler {
             let quota = Quota(object)
             if Quota.releaseTime(of: change.old) != Quota.releaseTime(of: change.new)
                 || quota.usage(of: change.old) != quota.usage(of: change.new)
+                || (change.kind == .resourceClaim && quota.limitsExtendedResources)
             {
                 dirty.mark(object)
             }
@@ -46,6 +53,11 @@ public struct ResourceQuotaController: Reconciler {
         var plan = Plan()
         guard let object = context.view[key] else { return plan }
         var quota = Quota(object)
+        if quota.limitsExtendedResources, case let view = context.view, view.holds(.resourceClaim) {
+            quota.devices = DeviceCharges(
+                classes: view.all(.deviceClass), claims: view.all(.resourceClaim, in: key.namespace)
+            ) { view.object(.pod, key.namespace, $0) }
+        }
         for kind in quota.kinds where context.view.holds(kind) {
             let objects = context.view.entries(kind, index: .namespace, key: key.namespace)
                 .sorted { $0.name < $1.name }

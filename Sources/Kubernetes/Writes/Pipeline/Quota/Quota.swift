@@ -10,6 +10,8 @@ public struct Quota: Sendable {
     let object: Object
     let hard: ResourceList
     var used: ResourceList
+    /// Needed only for the usage of ResourceClaims, and only if `limitsExtendedResources`.
+    public var devices: DeviceCharges = DeviceCharges()
     private let scopes: [CoreV1.ScopedResourceSelectorRequirement]
 
     public init(_ object: Object) {
@@ -27,8 +29,15 @@ public struct Quota: Sendable {
         self.scopes = scopes
     }
 
-    /// The kinds whose objects count against this quota.
-    public var kinds: Set<ResourceKind> { Set(hard.keys.compactMap(QuotaUsage.kind(using:))) }
+    /// The kinds whose objects count against this quota, in the order for `recount`.
+    public var kinds: [ResourceKind] {
+        var kinds = Set(hard.keys.compactMap(QuotaUsage.kind(using:)))
+        let hasClaims: Bool = kinds.remove(.resourceClaim) != nil || limitsExtendedResources
+        return Array(kinds) + (hasClaims ? [.resourceClaim] : [])
+    }
+
+    /// Whether a limit counts both pods and the devices of ResourceClaims.
+    public var limitsExtendedResources: Bool { hard.keys.contains(where: DeviceCharges.concerns) }
 
     /// The ResourceQuota with its current status.
     public var json: JSON {
@@ -41,6 +50,7 @@ public struct Quota: Sendable {
     }
 
     /// Computes the usage of one kind from all its objects in the namespace.
+    /// ResourceClaims add to what pods use of extended resources, so count pods just before.
     /// Given the time, it releases overdue pods and returns when the next one is overdue.
     @discardableResult
     public mutating func recount(
@@ -72,7 +82,9 @@ public struct Quota: Sendable {
     /// What an object uses of the limited resources.
     public func usage(of object: Object?) -> [String: Quantity] {
         guard let object, selects(object) else { return [:] }
-        return QuotaUsage.of(object).filter { hard[$0.key] != nil }
+        var usage: ResourceList = QuotaUsage.of(object)
+        if object.kind == .resourceClaim { devices.add(object, to: &usage) }
+        return usage.filter { hard[$0.key] != nil }
     }
 
     func selects(_ object: Object) -> Bool { scopes.allSatisfy { Self.matches($0, object) } }

@@ -55,6 +55,9 @@ struct QuotaLedger {
         for index in ledger.quotas.indices where ledger.quotas[index].selects(object) {
             var quota: Quota = ledger.quotas[index]
             if request.creates(.pod) { try requireResources(request, quota) }
+            if request.kind == .resourceClaim, quota.limitsExtendedResources {
+                quota.devices = try await deviceCharges(in: namespace, adding: [object], session)
+            }
             var increase: ResourceList = quota.usage(of: object)
             for (name, before) in quota.usage(of: request.old) { increase[name]? -= before }
             increase = increase.filter { $0.value > .zero }
@@ -62,8 +65,14 @@ struct QuotaLedger {
             // A limit applies at once, also before the controller has counted its usage.
             if increase.keys.contains(where: { quota.used[$0] == nil }) {
                 let known: ResourceList = quota.used
-                let objects = try await session.list(request.kind, namespace: namespace)
-                quota.recount(request.kind, objects)
+                var kinds: [ResourceKind] = [request.kind]
+                if quota.limitsExtendedResources, [.pod, .resourceClaim].contains(request.kind) {
+                    kinds = [.pod, .resourceClaim]
+                    quota.devices = try await deviceCharges(in: namespace, adding: [], session)
+                }
+                for kind in kinds {
+                    quota.recount(kind, try await session.list(kind, namespace: namespace))
+                }
                 quota.used.merge(known) { _, stored in stored }
             }
             try requireRoom(for: increase, in: quota, request)
@@ -73,6 +82,18 @@ struct QuotaLedger {
             ledger.charged.insert(index)
         }
         session.ledgers[namespace] = ledger
+    }
+
+    private static func deviceCharges(
+        in namespace: String, adding new: [Object], _ session: AdmissionSession
+    ) async throws(APIError) -> DeviceCharges {
+        let claims: [Object] = try await session.list(.resourceClaim, namespace: namespace) + new
+        var pods: [String: Object] = [:]
+        for name in claims.filter(DeviceCharges.isForPod).compactMap(\.controllerOwner?.name) {
+            pods[name] = try await session.object(.pod, namespace: namespace, name: name)
+        }
+        let classes: [Object] = try await session.list(.deviceClass)
+        return DeviceCharges(classes: classes, claims: claims) { pods[$0] }
     }
 
     func write(to request: inout CommitRequest) {

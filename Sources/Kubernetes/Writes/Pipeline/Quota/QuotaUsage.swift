@@ -7,7 +7,7 @@ import Views
 /// What one object counts for, by the resource names of a ResourceQuota.
 enum QuotaUsage {
     static let classInfix = ".storageclass.storage.k8s.io/"
-    private static let deviceSuffix: String = ".deviceclass.resource.k8s.io/devices"
+    static let deviceSuffix: String = ".deviceclass.resource.k8s.io/devices"
     /// What a request for all devices counts for: the most that one claim can be given.
     private static let devicesMax: Int64 = 32
     private static let computeNames = ["cpu", "memory", "ephemeral-storage"]
