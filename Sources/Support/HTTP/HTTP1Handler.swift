@@ -20,7 +20,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     private var isReadHeld = false
     private var isFlushScheduled = false
     private var isDraining = false
-    private var isClosed = false
+    private(set) var isClosed = false
     private var timer: Scheduled<Void>?
     private var lastActivity = NIODeadline.now()
     /// Bytes written to the channel and not yet gone.

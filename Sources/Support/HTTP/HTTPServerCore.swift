@@ -1,12 +1,21 @@
 import Basics
 import Logging
 import NIOCore
+import NIOSSL
 
 /// What the connections of one port share.
 final class HTTPServerCore: Sendable {
     enum Connection: Sendable {
         case http2(HTTP2Connection)
         case http1(HTTP1Handler)
+
+        /// On its event loop.
+        var isClosed: Bool {
+            switch self {
+            case .http2(let connection): connection.isClosed
+            case .http1(let handler): handler.isClosed
+            }
+        }
     }
 
     private struct State {
@@ -68,10 +77,26 @@ final class HTTPServerCore: Sendable {
                 case .http1(let handler): handler.drain()
                 }
             }
-            channel.eventLoop.scheduleTask(in: .seconds(limits.drainSeconds)) {
-                channel.close(promise: nil)
-            }
+            let deadline = NIODeadline.now() + .seconds(limits.drainSeconds)
+            Self.cut(channel, of: connection, at: deadline)
         }
         for (_, channel) in all { try? await channel.closeFuture.get() }
+    }
+
+    /// Closes the socket beneath TLS at the deadline, or once everything is sent. TLS itself waits
+    /// five seconds for the peer's close_notify, which an idle client never sends.
+    private static func cut(
+        _ channel: any Channel, of connection: Connection, at deadline: NIODeadline
+    ) {
+        channel.eventLoop.scheduleTask(deadline: min(deadline, .now() + .milliseconds(200))) {
+            guard channel.isActive else { return }
+            let unsent = try? channel.syncOptions?.getOption(.bufferedWritableBytes)
+            guard deadline <= .now() || connection.isClosed && unsent == 0 else {
+                return cut(channel, of: connection, at: deadline)
+            }
+            channel.close(promise: nil)
+            let pipeline = channel.pipeline.syncOperations
+            try? pipeline.context(handlerType: NIOSSLServerHandler.self).close(promise: nil)
+        }
     }
 }
