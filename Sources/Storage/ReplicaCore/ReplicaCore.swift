@@ -374,8 +374,11 @@ public final class ReplicaCore {
             member.peerPort = known.peerPort
             member.clientURLs = known.clientURLs
         }
-        if member.clientURLs.isEmpty {
-            member.clientURLs = announced[member.id]?.clientURLs ?? []
+        // A member that has moved knows best where its clients find it.
+        if let own = announced[member.id], !own.clientURLs.isEmpty,
+            member.clientURLs.isEmpty || own.peerAddress == member.peerAddress
+        {
+            member.clientURLs = own.clientURLs
         }
     }
 
