@@ -2,6 +2,7 @@ import Basics
 import EtcdAPI
 import HTTP
 import Keyspace
+import NIOCore
 import TestSupport
 import Testing
 
@@ -25,6 +26,48 @@ struct ReuseTests {
             }
             let isEqual = used.bytes(batches[index]) == EventEncoding().bytes(batches[index])
             #expect(isEqual, "step \(step)")
+        }
+    }
+
+    /// Watchers that take events at hand, many alike and at different places, against `next` alone.
+    @Test func `Watch events at hand`() async throws {
+        var random = SeededRandom(seed: 3)
+        let store = try KeyspaceStore()
+        defer { store.close() }
+        let requests = (0..<24).map { number in
+            var request = WatchRequest(number % 2 == 0 ? .all : .key([1]), startRevision: 2)
+            request.wantsPrevious = number % 3 == 0
+            request.excludesDeletes = number % 8 == 0
+            return request
+        }
+        let watches = requests.map(store.watch)
+        var seen = [[Event]](repeating: [], count: watches.count)
+        for step in 0..<300 {
+            let key: Bytes = [UInt8(1 + random.below(3))]
+            let put = PutRequest(key: key, value: Bytes(repeating: 7, count: step))
+            _ = try await store.transaction(
+                TransactionRequest(success: [
+                    random.chance(1, in: 5)
+                        ? .deleteRange(DeleteRangeRequest(.key(key))) : .put(put)
+                ]))
+            for _ in 0..<random.below(12) {
+                let index = random.below(watches.count)
+                let bytesMax = [1, 900, 1 << 20][random.below(3)]
+                seen[index] += watches[index].eventsAtHand(bytesMax: bytesMax)?.events ?? []
+            }
+        }
+        func rest(_ watch: any WatchStream) async throws -> [Event] {
+            watch.requestProgress()
+            var events: [Event] = []
+            while case let more = try await watch.next().events, !more.isEmpty { events += more }
+            watch.cancel()
+            return events
+        }
+        for (index, watch) in watches.enumerated() {
+            #expect(!seen[index].isEmpty)
+            let all = try await seen[index] + rest(watch)
+            #expect(try await all == rest(store.watch(requests[index])), "watcher \(index)")
+            #expect(watch.eventsAtHand(bytesMax: 1) == nil)
         }
     }
 

@@ -50,7 +50,12 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     func log(_ work: LogWork) { works.append(work) }
 
-    func send(_ messages: [Message]) { self.messages += messages }
+    private(set) var sentWhileAlone = 0
+
+    func send(_ messages: [Message]) {
+        self.messages += messages
+        if isAlone { sentWhileAlone += messages.count }
+    }
 
     func send(_ requests: [PeerRequest], to peer: UInt64) -> Bool {
         self.requests += requests
@@ -66,6 +71,9 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     /// What readers would get.
     private(set) var keyspace: Keyspace?
     func publish(_ keyspace: Keyspace?) { self.keyspace = keyspace }
+
+    private(set) var isAlone = false
+    func publish(isAlone: Bool) { self.isAlone = isAlone }
 
     // MARK: What is done at once
 

@@ -32,6 +32,10 @@ import Testing
         #expect(refused > 0)
     }
 
+    @Test func readsWithoutBarrierAreReached() throws {
+        #expect(try sum(.readAlone) { $0.replicas == 1 } > 0)
+    }
+
     /// Over the first three seeds that are as wanted.
     private func sum(
         _ reach: Coverage.Reach, where isWanted: (Scenario) -> Bool

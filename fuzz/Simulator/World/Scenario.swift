@@ -6,7 +6,7 @@ public import ReplicaCore
 /// with some faults left out altogether, because a fault that is always on hides others.
 public struct Scenario: Sendable {
     /// At the beginning.
-    var replicas = 3
+    public var replicas = 3
     /// That there can be, 7 at most.
     var places = 3
     var clients = 4

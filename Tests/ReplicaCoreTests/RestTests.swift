@@ -1,0 +1,58 @@
+import Basics
+import Keyspace
+import Raft
+import ReplicaCore
+import Testing
+
+/// Idle replicas wake up for every second tick.
+@Suite struct RestTests {
+    private func sleep(_ fixture: CoreFixture) throws -> UInt64 {
+        let slept = fixture.core.nextRound.milliseconds(since: fixture.now)
+        fixture.now = fixture.core.nextRound
+        try fixture.step()
+        return slept
+    }
+
+    private func idleLeader(_ adjust: (inout ReplicaSettings) -> Void) throws -> CoreFixture {
+        let fixture = try CoreFixture { settings in
+            (settings.campaignsAtOnce, settings.restsWhenIdle) = (true, true)
+            adjust(&settings)
+        }
+        try fixture.elect()
+        try fixture.acknowledge()
+        try fixture.step([fixture.message(from: 3, .appended(index: 1))])
+        return fixture
+    }
+
+    @Test func `An idle leader sends every second heartbeat, a busy one each`() throws {
+        let fixture = try idleLeader { _ in }
+        let before = fixture.environment.messages.count
+        #expect(try [sleep(fixture), sleep(fixture)] == [100, 100])
+        #expect(fixture.environment.messages.count - before == 4)
+        try fixture.step([fixture.write(.compact(1))])
+        #expect(try sleep(fixture) == 50)
+    }
+
+    @Test func `Not with read leases or a short election timeout`() throws {
+        #expect(try sleep(idleLeader { $0.hasReadLeases = true }) == 50)
+        #expect(try sleep(idleLeader { $0.electionMilliseconds = 250 }) == 50)
+    }
+
+    /// From the last heartbeat to the first request for a vote.
+    private func patience(seed: UInt64, rests: Bool) throws -> UInt64 {
+        let fixture = try CoreFixture { ($0.seed, $0.restsWhenIdle) = (seed, rests) }
+        for _ in 0..<3 {
+            fixture.now = fixture.now.advanced(milliseconds: rests ? 100 : 50)
+            try fixture.step([fixture.message(.heartbeat(commit: 0, read: 0))])
+        }
+        #expect(fixture.core.nextRound.milliseconds(since: fixture.now) == (rests ? 125 : 75))
+        var passed: UInt64 = 0
+        while fixture.environment.status.role == .follower { passed += try sleep(fixture) }
+        return passed
+    }
+
+    @Test(arguments: [UInt64(1), 2, 3, 4])
+    func `A follower misses its leader at the same time`(seed: UInt64) throws {
+        #expect(try patience(seed: seed, rests: true) == patience(seed: seed, rests: false))
+    }
+}
