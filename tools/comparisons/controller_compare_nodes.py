@@ -11,6 +11,9 @@ from controller_compare_planes import Json, Plane, path_of
 LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
 MERGE, STRATEGIC = "merge-patch+json", "strategic-merge-patch+json"
 HEARTBEAT_SECONDS = 15
+# Upstream's DaemonSet controller reads the pods once to create the missing ones, and again to prune
+# its history unless that failed. If pods vanish between the two reads, it prunes by chance.
+DAEMON_STOP_SECONDS = 0.5
 
 
 def timestamp(seconds_ago: float = 0, form: str = "%Y-%m-%dT%H:%M:%SZ") -> str:
@@ -45,7 +48,9 @@ class Nodes:
         self.stuck: set[str] = set()
         self.numbers = itertools.count(1)
         self.pods: queue.Queue[Json] = queue.Queue()
-        plane.on_pod = self.pods.put
+        self.stopping: queue.Queue[tuple[float, Json]] = queue.Queue()
+        plane.on_pod = self.notice
+        plane.spawn(self.delay_stops)
         plane.spawn(self.tend_pods)
         plane.spawn(self.beat)
 
@@ -103,6 +108,19 @@ class Nodes:
 
     def is_healthy(self, pod: Json) -> bool:
         return not image_of(pod).startswith("broken") and pod["metadata"]["uid"] not in self.unready
+
+    def notice(self, pod: Json) -> None:
+        metadata = pod["metadata"]
+        if "deletionTimestamp" in metadata and "pod-template-generation" in metadata["labels"]:
+            self.stopping.put((time.monotonic() + DAEMON_STOP_SECONDS, pod))
+        else:
+            self.pods.put(pod)
+
+    def delay_stops(self) -> None:
+        while True:
+            due, pod = self.stopping.get()
+            time.sleep(max(0, due - time.monotonic()))
+            self.pods.put(pod)
 
     def tend_pods(self) -> None:
         while True:
