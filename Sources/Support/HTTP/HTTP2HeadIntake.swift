@@ -1,3 +1,5 @@
+import Glibc
+
 /// Makes heads of the header blocks of one connection, which come one after the other.
 ///
 /// Clients send nearly the same block with every request, and strings are dear: what stood in the
@@ -12,6 +14,19 @@ struct HTTP2HeadIntake {
         var bytes: [UInt8] = []
         var extents: [Extent] = []
         var fields: [HTTPHeaders.Field] = []
+
+        /// Whether `other` has the same bytes from `start` on. Slices compare byte by byte.
+        func has(_ range: Range<Int>, like other: Block, from start: Int) -> Bool {
+            guard start + range.count <= other.bytes.count else { return false }
+            return unsafe bytes[range].withUnsafeBytes { mine in
+                unsafe other.bytes[start...].withUnsafeBytes { theirs in
+                    guard let left = mine.baseAddress, let right = theirs.baseAddress else {
+                        return mine.count == 0
+                    }
+                    return unsafe memcmp(left, right, mine.count) == 0
+                }
+            }
+        }
 
         mutating func clear() {
             bytes.removeAll(keepingCapacity: true)
@@ -52,7 +67,7 @@ struct HTTP2HeadIntake {
     /// The head that the block makes, and whether it is that of the block before.
     mutating func finish() -> (head: HTTP2IncomingHead, isSame: Bool) {
         if !isCutOff, !last.bytes.isEmpty, current.extents == last.extents,
-            current.bytes == last.bytes
+            current.has(current.bytes.indices, like: last, from: 0)
         {
             return (head, true)
         }
@@ -83,7 +98,7 @@ struct HTTP2HeadIntake {
                 let old = last.extents[position]
                 let oldRange = lastStart..<lastStart + old.name + old.value
                 lastStart = oldRange.upperBound
-                if old == extent, current.bytes[range] == last.bytes[oldRange] {
+                if old == extent, current.has(range, like: last, from: oldRange.lowerBound) {
                     current.fields.append(last.fields[position])
                     continue
                 }

@@ -3,6 +3,17 @@
 /// nghttp2 could check requests too, but its checks come in one piece and refuse an `:authority`
 /// that is a whole URL, which is what etcdctl 3.4 sends and Go's servers take.
 struct HTTP2IncomingHead {
+    private struct Pseudo: OptionSet {
+        let rawValue: UInt8
+
+        static let method = Pseudo(rawValue: 1)
+        static let path = Pseudo(rawValue: 2)
+        static let authority = Pseudo(rawValue: 4)
+        static let status = Pseudo(rawValue: 8)
+        static let scheme = Pseudo(rawValue: 16)
+        static let unknown = Pseudo(rawValue: 32)
+    }
+
     var method = ""
     var target = ""
     var authority = ""
@@ -12,20 +23,20 @@ struct HTTP2IncomingHead {
     var bytes = 0
     /// What `content-length` announces.
     var contentLength: Int?
-    private var pseudo: Set<String> = []
+    private var pseudo: Pseudo = []
     /// The first field that may not stand where it stands, in any block of a request.
     private var fieldFault: String?
 
     /// Why this begins no request; nil if it may.
     var requestFault: String? {
         if let fieldFault { return fieldFault }
-        if pseudo.contains(":status") { return "a request with a status" }
+        if pseudo.contains(.status) { return "a request with a status" }
         if !HTTPFieldRules.isToken(method) { return "a request without a method" }
         if method == "CONNECT" {
-            let isPlain = !pseudo.contains(":scheme") && !pseudo.contains(":path")
+            let isPlain = !pseudo.contains(.scheme) && !pseudo.contains(.path)
             return isPlain && !authority.isEmpty ? nil : "a CONNECT with a scheme or path"
         }
-        if !pseudo.contains(":scheme") { return "a request without a scheme" }
+        if !pseudo.contains(.scheme) { return "a request without a scheme" }
         guard target.utf8.first == UInt8(ascii: "/") || method == "OPTIONS" && target == "*" else {
             return "a request without a path"
         }
@@ -41,15 +52,18 @@ struct HTTP2IncomingHead {
         if !HTTPFieldRules.isValue(field.value) { note("a header value with control characters") }
         guard field.name.utf8.first == UInt8(ascii: ":") else { return takeHeader(field) }
         if !headers.fields.isEmpty { note("a pseudo header field behind others") }
-        if !pseudo.insert(field.name).inserted { note("a pseudo header field twice") }
+        let kind: Pseudo
         switch field.name {
-        case ":method": method = field.value
-        case ":path": target = field.value
-        case ":authority": authority = field.value
-        case ":status": status = Int(field.value) ?? 0
-        case ":scheme": break
-        default: note("an unknown pseudo header field")
+        case ":method": (kind, method) = (.method, field.value)
+        case ":path": (kind, target) = (.path, field.value)
+        case ":authority": (kind, authority) = (.authority, field.value)
+        case ":status": (kind, status) = (.status, Int(field.value) ?? 0)
+        case ":scheme": kind = .scheme
+        default:
+            kind = .unknown
+            note("an unknown pseudo header field")
         }
+        if !pseudo.insert(kind).inserted { note("a pseudo header field twice") }
     }
 
     private mutating func takeHeader(_ field: HTTPHeaders.Field) {
@@ -83,7 +97,16 @@ enum HTTPFieldRules {
     }
 
     static func isValue(_ text: String) -> Bool {
-        text.utf8.allSatisfy { $0 >= 0x20 && $0 != 0x7f || $0 == 0x09 }
+        var text = text
+        // Without an early exit the loop is vectorized: a token has a thousand bytes.
+        return text.withUTF8 { bytes in
+            var faults: UInt8 = 0
+            for index in 0..<bytes.count {
+                let byte = unsafe bytes[index]
+                faults |= (byte < 0x20 ? 1 : 0) & (byte != 0x09 ? 1 : 0) | (byte == 0x7f ? 1 : 0)
+            }
+            return faults == 0
+        }
     }
 
     static func isTarget(_ text: String) -> Bool { !text.utf8.contains { $0 <= 0x20 } }
@@ -94,7 +117,7 @@ enum HTTPFieldRules {
 
     private static func isTokenByte(_ byte: UInt8) -> Bool {
         switch byte {
-        case 0x30...0x39, 0x41...0x5a, 0x61...0x7a: true
+        case 0x2d, 0x30...0x39, 0x41...0x5a, 0x61...0x7a: true
         default: "!#$%&'*+-.^_`|~".utf8.contains(byte)
         }
     }
