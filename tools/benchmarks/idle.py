@@ -24,11 +24,11 @@ def idle_cluster(replicas: int, settle_seconds: int) -> Iterator[Cluster]:
         yield cluster
 
 
-def usage(directory: str) -> tuple[collections.Counter[str], collections.Counter[str]]:
+def usage(directory: str) -> tuple[dict[str, float], dict[str, float]]:
     """CPU seconds, with those of ended children, and wake-ups of the cluster's processes, summed
     by subcommand."""
-    seconds: collections.Counter[str] = collections.Counter()
-    wakeups: collections.Counter[str] = collections.Counter()
+    seconds: dict[str, float] = collections.defaultdict(float)
+    wakeups: dict[str, float] = collections.defaultdict(float)
     for process in pathlib.Path("/proc").glob("[0-9]*"):
         try:
             words = (process / "cmdline").read_text(errors="replace").split("\0")
@@ -51,10 +51,10 @@ def measure_cpu(options: argparse.Namespace) -> None:
         (seconds, wakeups), start = usage(cluster.directory), time.monotonic()
         time.sleep(options.cpu_seconds)
         (used, woken), passed = usage(cluster.directory), time.monotonic() - start
-    used.subtract(seconds)
-    woken.subtract(wakeups)
-    rows = [(name, used[name], woken[name]) for name in sorted(used)]
-    for name, cpu, count in [*rows, ("all processes", used.total(), woken.total())]:
+    rows = [(name, used[name] - seconds[name], woken[name] - wakeups[name])
+            for name in sorted({*used, *seconds})]
+    total = ("all processes", sum(row[1] for row in rows), sum(row[2] for row in rows))
+    for name, cpu, count in [*rows, total]:
         print(f"three replicas, {name}: {100 * cpu / passed:.2f} % of a core,"
               f" {count / passed:.0f} wake-ups a second")
 
@@ -85,7 +85,7 @@ def measure_disk(options: argparse.Namespace) -> None:
 
 def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="tools/bench idle", description=__doc__)
-    parser.add_argument("--settle-seconds", type=int, default=10)
+    parser.add_argument("--settle-seconds", type=int, default=12)
     parser.add_argument("--cpu-seconds", type=int, default=20, help="0 leaves the CPU out")
     parser.add_argument("--disk-seconds", type=int, default=600, help="0 leaves the disk out")
     options = parser.parse_args(arguments)
