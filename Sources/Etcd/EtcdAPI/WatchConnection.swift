@@ -298,14 +298,19 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
 
     /// Lets the watchers that have waited longest send as much as all of them might have asked for.
     private func takeBlocked() {
-        let bytesMax = min(Self.turnBytesMax, watchers.count * Self.batchBytesMin)
+        var shares = blocked.count * Self.batchBytesMin
         let before = stream.bufferedBytes
         var left = stream.isDrained ? blocked.count : 0
         while left > 0, let watcher = blocked.popFirst() {
             left -= 1
             watcher.isBlocked = false
             guard watchers[watcher.id] === watcher else { continue }
-            if advance(watcher), stream.bufferedBytes - before >= bytesMax { break }
+            // One that waits for events keeps its share for them.
+            if !advance(watcher) {
+                shares -= Self.batchBytesMin
+            } else if stream.bufferedBytes - before >= min(shares, Self.turnBytesMax) {
+                break
+            }
         }
         isTurnAsked = false
         askForTurn()
