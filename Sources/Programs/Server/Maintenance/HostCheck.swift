@@ -39,7 +39,8 @@ package struct HostCheck {
         do { try ProxyMode.ipvs.checkHost() } catch { ipvs = error.description }
         checks.append(HostCheck(name: "--proxy-mode ipvs", problem: ipvs, isRequired: false))
         let drops: Bool = shell("iptables -S FORWARD | grep -qx -e '-P FORWARD DROP'") == nil
-        let advice: String = "the policy of iptables' FORWARD chain is DROP; allow the pod range"
+        let advice: String =
+            "the policy of iptables' FORWARD chain is DROP; Martlet adds rules for its pods"
         checks.append(
             HostCheck(name: "forwarding", problem: drops ? advice : nil, isRequired: false))
         return checks

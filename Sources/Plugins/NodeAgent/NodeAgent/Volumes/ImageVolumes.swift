@@ -11,6 +11,10 @@ extension NodeAgent {
         guard let images = runtime.images else { return }
         let directory: PodDirectory = runtime.host.pod(pod.uid)
         for volume in CoreV1.Pod(pod).spec.volumes where volume.image.exists {
+            guard !runtime.version.hasPrefix("docker:") else {
+                throw RuntimeError(
+                    "FailedMount", "volume \"\(volume.name)\": Docker has no image volumes")
+            }
             let target: String = directory.volumes + "/" + volume.name
             let record: String = directory.imageRecords + "/" + volume.name
             // After a reboot the record is there, but the directory is empty.
