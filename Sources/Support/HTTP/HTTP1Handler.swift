@@ -3,8 +3,7 @@ import Logging
 import NIOCore
 import NIOHTTP1
 
-/// Serves HTTP/1.1 behind NIO's decoder and encoder; one request at a time, which the pipelining
-/// handler before it sees to.
+/// Serves HTTP/1.1 behind `HTTP1QuickDecoder` or NIO's codec. Both hand in one request at a time.
 final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchecked Sendable {
     // Sendable because everything belongs to the event loop.
     typealias InboundIn = HTTPServerRequestPart
@@ -17,6 +16,9 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     private let log: Logger
     private var context: ChannelHandlerContext?
     private var current: HTTP1Stream?
+    /// Nil once NIO's codec has taken over. Until then answers go through `framer`.
+    var quickDecoder: HTTP1QuickDecoder?
+    private var framer = HTTP1Framer()
     private var isReadHeld = false
     private var isFlushScheduled = false
     private var isDraining = false
@@ -51,20 +53,28 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         // TLS still hands in what was on its way when the connection was closed.
         guard !isClosed else { return }
-        lastActivity = .now()
         switch unwrapInboundIn(data) {
         case .head(let head): begin(head, context)
-        case .body(let bytes):
-            guard let stream = current else { return }
-            stream.loopUnconsumed += bytes.readableBytes
-            guard !stream.loopIsEnded else { return dropAnswered(stream) }
-            stream.loopReceiver?.receive(bytes)
-        case .end:
-            guard let stream = current else { return }
-            stream.loopRequestEnded = true
-            guard !stream.loopIsEnded else { return finish(stream) }
-            stream.loopReceiver?.receiveEnd()
+        case .body(let bytes): receive(bytes)
+        case .end: receiveEnd()
         }
+    }
+
+    var isIdle: Bool { current == nil }
+
+    func receive(_ bytes: ByteBuffer) {
+        lastActivity = .now()
+        guard let stream = current else { return }
+        stream.loopUnconsumed += bytes.readableBytes
+        guard !stream.loopIsEnded else { return dropAnswered(stream) }
+        stream.loopReceiver?.receive(bytes)
+    }
+
+    func receiveEnd() {
+        guard let stream = current else { return }
+        stream.loopRequestEnded = true
+        guard !stream.loopIsEnded else { return finish(stream) }
+        stream.loopReceiver?.receiveEnd()
     }
 
     /// What comes of a request after its answer is read, so that the connection can go on; a peer
@@ -74,8 +84,6 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     }
 
     private func begin(_ head: NIOHTTP1.HTTPRequestHead, _ context: ChannelHandlerContext) {
-        let stream = HTTP1Stream(self, on: context.eventLoop, head, budget: limits.budget)
-        current = stream
         if head.headers.first(name: "expect")?.lowercased() == "100-continue" {
             let interim = HTTPResponseHead(version: .http1_1, status: .continue)
             context.writeAndFlush(wrapOutboundOut(.head(interim)), promise: nil)
@@ -84,39 +92,72 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         headers.reserveCapacity(head.headers.count)
         for (name, value) in head.headers { headers.add(name, value) }
         let (path, query) = HTTPRequestHead.split(target: head.uri)
-        var request = HTTPRequestHead(
+        let request = HTTPRequestHead(
             method: head.method.rawValue, path: path, query: query, headers: headers,
-            authority: headers.first("host") ?? "", isHTTP2: false, peer: service.peer)
+            authority: headers.first("host") ?? "", isHTTP2: false)
+        // The decoder reads nothing after a request for an upgrade, even if that is refused.
+        begin(request, isKeptAlive: head.isKeepAlive && !head.headers.contains(name: "upgrade"))
+    }
+
+    func begin(_ head: HTTPRequestHead, isKeptAlive: Bool) {
+        lastActivity = .now()
+        let stream = HTTP1Stream(
+            self, isKeptAlive: isKeptAlive, dropsBody: head.method == "HEAD", budget: limits.budget)
+        current = stream
+        var request: HTTPRequestHead = head
+        request.peer = service.peer
         request.remoteAddress = service.remoteAddress
         let receiver = service.handler.handle(request, stream)
         // It may have been answered by now, or broken off.
         if current === stream, !stream.loopIsEnded { stream.loopReceiver = receiver }
     }
 
+    private var holdsReads: Bool {
+        current?.loopUnconsumed ?? 0 > Int(limits.streamWindowBytes)
+            || quickDecoder?.hasBacklog == true
+    }
+
     func read(context: ChannelHandlerContext) {
-        if let current, current.loopUnconsumed > Int(limits.streamWindowBytes) {
-            isReadHeld = true
-        } else {
-            context.read()
-        }
+        if holdsReads { isReadHeld = true } else { context.read() }
     }
 
     func consumed(_ stream: HTTP1Stream, _ count: Int) {
         stream.loopUnconsumed = max(0, stream.loopUnconsumed - count)
-        if stream.loopUnconsumed <= Int(limits.streamWindowBytes) { resumeReading() }
+        resumeReading()
     }
 
     // MARK: Answering
 
+    func respond(
+        _ stream: HTTP1Stream, _ status: Int, _ headers: HTTPHeaders, _ body: ByteBuffer?
+    ) {
+        writeHead(stream, status, headers, bodyBytes: body?.readableBytes ?? 0)
+        if let body { writeBody(stream, body) }
+        end(stream)
+    }
+
     func sendHead(_ stream: HTTP1Stream, _ status: Int, _ headers: HTTPHeaders) {
+        writeHead(stream, status, headers, bodyBytes: 0)
+        scheduleFlush()
+    }
+
+    private func writeHead(
+        _ stream: HTTP1Stream, _ status: Int, _ headers: HTTPHeaders, bodyBytes: Int
+    ) {
         guard !isClosed, current === stream, !stream.loopHasHead else { return }
         stream.loopHasHead = true
+        if quickDecoder != nil {
+            let room: Int = bodyBytes <= HTTP1Framer.gatheredBytesMax ? bodyBytes : 0
+            if !framer.head(status: status, headers, closes: closesAfter(stream), reserving: room) {
+                close()
+            }
+            return
+        }
         var head = HTTPResponseHead(version: .http1_1, status: .init(statusCode: status))
         head.headers.reserveCapacity(headers.fields.count + 1)
         for field in headers { head.headers.add(name: field.name, value: field.value) }
         if closesAfter(stream) { head.headers.add(name: "connection", value: "close") }
         context?.write(wrapOutboundOut(.head(head)), promise: nil)
-        scheduleFlush()
     }
 
     private func closesAfter(_ stream: HTTP1Stream) -> Bool {
@@ -124,10 +165,33 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     }
 
     func send(_ stream: HTTP1Stream, _ bytes: ByteBuffer) {
+        writeBody(stream, bytes)
+        scheduleFlush()
+    }
+
+    private func writeBody(_ stream: HTTP1Stream, _ bytes: ByteBuffer) {
         let count = bytes.readableBytes
-        guard let context, !isClosed, current === stream, stream.loopHasHead,
-            !stream.loopIsEnded, !stream.loopDropsBody
+        guard !isClosed, current === stream, stream.loopHasHead, !stream.loopIsEnded,
+            !stream.loopDropsBody, count > 0
         else { return stream.addBuffered(-count) }
+        guard quickDecoder != nil else {
+            return write(wrapOutboundOut(.body(.byteBuffer(bytes))), bodyBytes: count, of: stream)
+        }
+        guard count > HTTP1Framer.gatheredBytesMax else { return framer.body(bytes) }
+        framer.beginPart(count: count)
+        writeFramed(of: stream)
+        write(NIOAny(bytes), bodyBytes: count, of: stream)
+        framer.endPart()
+    }
+
+    private func writeFramed(of stream: HTTP1Stream?) {
+        guard let stream, let (bytes, bodyBytes) = framer.take() else { return }
+        write(NIOAny(bytes), bodyBytes: bodyBytes, of: stream)
+    }
+
+    private func write(_ data: NIOAny, bodyBytes count: Int, of stream: HTTP1Stream) {
+        guard let context else { return stream.addBuffered(-count) }
+        guard count > 0 else { return context.write(data, promise: nil) }
         if unwrittenBytes == 0 { lastActivity = .now() }
         unwrittenBytes += count
         let written = context.eventLoop.makePromise(of: Void.self)
@@ -137,8 +201,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
             stream.addBuffered(-count)
             self.tellWritable(stream)
         }
-        context.write(wrapOutboundOut(.body(.byteBuffer(bytes))), promise: written)
-        scheduleFlush()
+        context.write(data, promise: written)
     }
 
     func end(_ stream: HTTP1Stream) {
@@ -155,14 +218,24 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         if stream.loopRequestEnded { finish(stream) }
         let written = closes ? context?.eventLoop.makePromise(of: Void.self) : nil
         written?.futureResult.whenComplete { _ in self.close() }
-        context?.write(wrapOutboundOut(.end(nil)), promise: written)
-        scheduleFlush()
+        guard let quickDecoder else {
+            context?.write(wrapOutboundOut(.end(nil)), promise: written)
+            return scheduleFlush()
+        }
+        framer.end()
+        writeFramed(of: stream)
+        if closes { context?.write(NIOAny(ByteBuffer()), promise: written) }
+        context?.flush()
+        if quickDecoder.hasBacklog { quickDecoder.decode() }
     }
 
     /// Takes HTTP out of the pipeline without answering the request.
     func detach(_ stream: HTTP1Stream) throws -> EventLoopFuture<any Channel> {
         guard let context, !isClosed, current === stream, !stream.loopHasHead else {
             throw HTTPError.connectionClosed
+        }
+        guard quickDecoder == nil else {
+            throw HTTPError(.protocolViolation, "the request has no Upgrade header")
         }
         stream.loopIsEnded = true
         let channel: any Channel = context.channel
@@ -196,8 +269,8 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         current = nil
     }
 
-    private func resumeReading() {
-        guard isReadHeld else { return }
+    func resumeReading() {
+        guard isReadHeld, !holdsReads else { return }
         isReadHeld = false
         context?.read()
     }
@@ -207,6 +280,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         isFlushScheduled = true
         context.eventLoop.assumeIsolated().execute {
             self.isFlushScheduled = false
+            self.writeFramed(of: self.current)
             self.context?.flush()
         }
     }
@@ -237,6 +311,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
     func close() {
         guard !isClosed else { return }
         let context = context
+        writeFramed(of: current)
         tearDown()
         // What has been answered goes out first.
         context?.flush()
@@ -249,6 +324,7 @@ final class HTTP1Handler: ChannelDuplexHandler, RemovableChannelHandler, @unchec
         timer?.cancel()
         guard let stream = current else { return }
         current = nil
+        if let unsent = framer.take() { stream.addBuffered(-unsent.bodyBytes) }
         stream.loopCallbacks = []
         let receiver = stream.loopReceiver
         stream.loopReceiver = nil

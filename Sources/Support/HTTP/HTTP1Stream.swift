@@ -1,6 +1,5 @@
 import Basics
 import NIOCore
-import NIOHTTP1
 import Synchronization
 
 /// One request over HTTP/1.1; the handler does the work on the event loop.
@@ -20,16 +19,12 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
     var loopUnconsumed = 0
     var loopCallbacks: [@Sendable () -> Void] = []
 
-    init(
-        _ handler: HTTP1Handler, on eventLoop: any EventLoop, _ head: NIOHTTP1.HTTPRequestHead,
-        budget: MemoryBudget?
-    ) {
+    init(_ handler: HTTP1Handler, isKeptAlive: Bool, dropsBody: Bool, budget: MemoryBudget?) {
         self.handler = handler
         self.budget = budget
-        self.eventLoop = eventLoop
-        // The decoder reads nothing after a request for an upgrade, even if that is refused.
-        loopIsKeptAlive = head.isKeepAlive && !head.headers.contains(name: "upgrade")
-        loopDropsBody = head.method == .HEAD
+        eventLoop = handler.mailbox.eventLoop
+        loopIsKeptAlive = isKeptAlive
+        loopDropsBody = dropsBody
     }
 
     var workQueue: (any WorkQueue)? { handler.mailbox }
@@ -67,9 +62,7 @@ final class HTTP1Stream: HTTPServerStream, @unchecked Sendable {
             if headers.first("content-length") == nil, status != 204, status != 304 {
                 headers.add("content-length", "\(body?.readableBytes ?? 0)")
             }
-            self.handler.sendHead(self, status, headers)
-            if let body { self.handler.send(self, body) }
-            self.handler.end(self)
+            self.handler.respond(self, status, headers, body)
         }
     }
 

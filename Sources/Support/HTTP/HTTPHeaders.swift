@@ -25,7 +25,10 @@ public struct HTTPHeaders: Sendable, Hashable {
 
     /// The first value of `name`, which must be lower case.
     public func first(_ name: String) -> String? {
-        for field in fields where field.name == name { return field.value }
+        let all: Span<Field> = fields.span
+        for index in all.indices where all[index].name.utf8.count == name.utf8.count {
+            if all[index].name == name { return all[index].value }
+        }
         return nil
     }
 

@@ -66,6 +66,8 @@ public struct HTTPLimits: Sendable {
     /// HTTP/2 frames are written once this much has gathered. TLS keeps a buffer of the largest
     /// write for as long as the connection lasts. With one more frame it is a power of two.
     var writeBytesMax: Int = 128 * 1024 - HTTP2Session.frameBytes
+    /// Whether common HTTP/1.1 requests bypass NIO's codec. Tests compare the two ways.
+    package var usesQuickDecoder: Bool = true
     /// A client's first stream id. Tests start near the last one.
     package var firstStreamID: Int32 = 1
 

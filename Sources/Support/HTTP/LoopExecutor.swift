@@ -24,6 +24,17 @@ public final class LoopExecutor: TaskExecutor {
         return unsafe Unmanaged<LoopExecutor>.fromOpaque(raw).takeUnretainedValue().queue
     }
 
+    /// Runs `body` as a task on the stream's event loop would. The caller is on that loop.
+    public static func run(on stream: any HTTPServerStream, _ body: () -> Void) {
+        guard let executor: LoopExecutor = stream.workQueue.map(LoopExecutor.init) else {
+            return body()
+        }
+        let outer: UnsafeMutableRawPointer? = unsafe pthread_getspecific(key)
+        unsafe pthread_setspecific(key, Unmanaged.passUnretained(executor).toOpaque())
+        withExtendedLifetime(executor, body)
+        unsafe pthread_setspecific(key, outer)
+    }
+
     public func enqueue(_ job: consuming ExecutorJob) {
         let unowned = UnownedJob(job)
         queue.run { [self] in

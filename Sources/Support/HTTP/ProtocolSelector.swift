@@ -108,10 +108,14 @@ final class ProtocolSelector: ChannelInboundHandler, RemovableChannelHandler {
                 try pipeline.addHandler(connection)
                 server.add(.http2(connection), context.channel)
             case .http1:
-                try pipeline.configureHTTPServerPipeline(withErrorHandling: false)
                 let handler = HTTP1Handler(
                     mailbox: server.mailbox(of: context.eventLoop), limits: server.limits,
                     service: service, log: log)
+                if server.limits.usesQuickDecoder {
+                    try pipeline.addHandler(HTTP1QuickDecoder(handler))
+                } else {
+                    try pipeline.configureHTTPServerPipeline(withErrorHandling: false)
+                }
                 try pipeline.addHandler(handler)
                 server.add(.http1(handler), context.channel)
             case .tunnel:
