@@ -40,6 +40,8 @@ let standalone: [LinkerSetting] = [
         "-static-stdlib", "-use-ld=lld", "-lCoreFoundation", "-l_FoundationICU",
         "-l_FoundationCShims", "-l_FoundationCollections", "-lswiftDispatch", "-ldispatch",
         "-lBlocksRuntime", "-lm", "-lstdc++",
+        // So that huge pages can map the code: docs/decisions/0012-compiler-flags.md.
+        "-Xlinker", "-zmax-page-size=0x200000",
     ])
 ]
 

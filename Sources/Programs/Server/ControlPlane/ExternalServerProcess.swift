@@ -45,6 +45,7 @@ package struct ExternalServerProcess {
             ).withEncryption()
             port = try await plane.serve(APIServer.eventLoops, until: stop)
             link?.send(.ready)
+            HugeCodePages.request()
             let compaction = CompactionService(
                 store: store, intervalSeconds: compactionSeconds, log: log)
             async let compacting: Void = stop.run(compaction.run)

@@ -56,6 +56,7 @@ package struct ServerProcess {
             apiPort = try await plane?.serve(APIServer.eventLoops, until: stop)
             try noteBootstrap()
             link?.send(.ready)
+            HugeCodePages.request()
             await runPlugins(plane, store, running, backups, group, until: stop)
         }
         log.info("\(replica.name) stops")
