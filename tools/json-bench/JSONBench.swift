@@ -29,7 +29,7 @@ struct JSONBench {
         } with: {
             try JSON.parse(text).path("spec", "nodeName")
         }
-        try compare("encode as protobuf (JSONOutline)") {
+        try compare("encode as protobuf (ProtobufTranscoder)") {
             ProtobufEncoder(text: text, kind: .pod)?.bytes.count
         } with: {
             ProtobufEncoder(try JSON.parse(text))?.bytes.count

@@ -1,10 +1,13 @@
+import Glibc
+
 /// Keys, values and messages below the API are bytes; text exists only at the edges.
 public typealias Bytes = [UInt8]
 
 extension Array where Element == UInt8 {
     /// Whether the bytes begin with `prefix`.
     public func hasPrefix(_ prefix: Bytes) -> Bool {
-        count >= prefix.count && self[..<prefix.count].elementsEqual(prefix)
+        guard count >= prefix.count else { return false }
+        return unsafe prefix.isEmpty || memcmp(self, prefix, prefix.count) == 0
     }
 
     /// Bytes as text for people: UTF-8 where it is valid and printable, else hexadecimal.

@@ -82,22 +82,47 @@ public struct WallTime: Sendable, Hashable, Comparable {
         let days = total >= 0 ? total / 86_400 : (total - 86_399) / 86_400
         let second = total - days * 86_400
         let (year, month, day) = civil(fromDays: days)
-        var text =
-            padded(year, 4) + "-" + padded(month, 2) + "-" + padded(day, 2) + "T"
-            + padded(second / 3600, 2) + ":" + padded(second / 60 % 60, 2) + ":"
-            + padded(second % 60, 2)
-        if fraction { text += "." + padded(microseconds &- total &* 1_000_000, 6) }
-        return text + "Z"
+        // Only a time that was never clamped has a year of another length.
+        let start: String = (0...9999).contains(year) ? "" : padded(year, 4)
+        let text = unsafe String(unsafeUninitializedCapacity: 27) { out in
+            var count: Int = 0
+            func put(_ value: Int64, _ width: Int, then mark: Unicode.Scalar) {
+                var rest: Int64 = value
+                for place in (count..<count + width).reversed() {
+                    unsafe out[place] = 0x30 + UInt8(rest % 10)
+                    rest /= 10
+                }
+                unsafe out[count + width] = UInt8(ascii: mark)
+                count += width + 1
+            }
+            put(year, start.isEmpty ? 4 : 0, then: "-")
+            put(month, 2, then: "-")
+            put(day, 2, then: "T")
+            put(second / 3600, 2, then: ":")
+            put(second / 60 % 60, 2, then: ":")
+            put(second % 60, 2, then: fraction ? "." : "Z")
+            if fraction { put(microseconds &- total &* 1_000_000, 6, then: "Z") }
+            return count
+        }
+        return start.isEmpty ? text : start + text
     }
 
     /// Reads `metav1.Time` and `metav1.MicroTime`, with `Z` or a numeric offset.
     public init?(rfc3339 text: String) {
-        let bytes = Array(text.utf8)
+        var text: String = text
+        guard let time: WallTime = text.withUTF8({ WallTime(rfc3339: unsafe $0.span) }) else {
+            return nil
+        }
+        self = time
+    }
+
+    /// The same for text that is not a string.
+    public init?(rfc3339 bytes: Span<UInt8>) {
         guard bytes.count >= 20, bytes[4] == 0x2d, bytes[7] == 0x2d, bytes[13] == 0x3a,
             bytes[16] == 0x3a, bytes[10] == 0x54 || bytes[10] == 0x74,
-            let year = number(bytes[0..<4]), let month = number(bytes[5..<7]),
-            let day = number(bytes[8..<10]), let hour = number(bytes[11..<13]),
-            let minute = number(bytes[14..<16]), let second = number(bytes[17..<19]),
+            let year = number(bytes, 0..<4), let month = number(bytes, 5..<7),
+            let day = number(bytes, 8..<10), let hour = number(bytes, 11..<13),
+            let minute = number(bytes, 14..<16), let second = number(bytes, 17..<19),
             (1...12).contains(month), (1...31).contains(day), hour < 24, minute < 60, second < 61
         else { return nil }
         var position = 19
@@ -105,13 +130,13 @@ public struct WallTime: Sendable, Hashable, Comparable {
         if bytes[position] == 0x2e {
             position += 1
             var scale: Int64 = 100_000
-            while position < bytes.count, let digit = number(bytes[position...position]) {
+            while position < bytes.count, let digit = number(bytes, position..<position + 1) {
                 micro += digit * scale
                 scale /= 10
                 position += 1
             }
         }
-        guard let offset = zoneOffset(bytes[position...]) else { return nil }
+        guard let offset = zoneOffset(bytes.extracting(position...)) else { return nil }
         let days = daysFromCivil(year, month, day)
         guard civil(fromDays: days).2 == day else { return nil }
         let total = days * 86_400 + hour * 3600 + minute * 60 + second - offset
@@ -124,20 +149,20 @@ private func padded(_ value: Int64, _ width: Int) -> String {
     return String(repeating: "0", count: max(0, width - text.count)) + text
 }
 
-private func number(_ digits: ArraySlice<UInt8>) -> Int64? {
+private func number(_ text: Span<UInt8>, _ range: Range<Int>) -> Int64? {
     var value: Int64 = 0
-    for digit in digits {
+    for index in range {
+        let digit: UInt8 = text[index]
         guard digit >= 0x30, digit <= 0x39 else { return nil }
         value = value * 10 + Int64(digit - 0x30)
     }
     return value
 }
 
-private func zoneOffset(_ zone: ArraySlice<UInt8>) -> Int64? {
-    let zone = Array(zone)
+private func zoneOffset(_ zone: Span<UInt8>) -> Int64? {
     if zone.count == 1, zone[0] == 0x5a || zone[0] == 0x7a { return 0 }
     guard zone.count == 6, zone[3] == 0x3a, zone[0] == 0x2b || zone[0] == 0x2d,
-        let hours = number(zone[1..<3]), let minutes = number(zone[4..<6])
+        let hours = number(zone, 1..<3), let minutes = number(zone, 4..<6)
     else { return nil }
     return (hours * 3600 + minutes * 60) * (zone[0] == 0x2b ? 1 : -1)
 }

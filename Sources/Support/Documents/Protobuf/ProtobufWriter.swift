@@ -8,6 +8,11 @@ public struct ProtobufWriter: Sendable {
         writer = ByteWriter(reserving: capacity)
     }
 
+    /// Goes on behind `bytes`, without copying them.
+    public init(continuing bytes: consuming Bytes) {
+        writer = ByteWriter(appendingTo: bytes)
+    }
+
     public var bytes: Bytes { writer.bytes }
     public var count: Int { writer.count }
 

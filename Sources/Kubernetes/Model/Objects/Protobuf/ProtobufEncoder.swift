@@ -6,6 +6,8 @@ public struct ProtobufEncoder {
     private let apiVersion: String
     private let kind: String
     private let message: SchemaMessage
+    /// The field of a list's items.
+    private var items: (number: Int, message: Int)?
     private var content: ProtobufWriter = ProtobufWriter()
 
     /// Encodes an object by its `apiVersion` and `kind`. nil if that kind has no protobuf form.
@@ -14,26 +16,38 @@ public struct ProtobufEncoder {
         kind = json["kind"]?.stringValue ?? ""
         guard let found = Schema.message(apiVersion: apiVersion, kind: kind) else { return nil }
         message = found
+        if let field = found.property("items"), case .message(let index) = field.type {
+            items = (field.number, index)
+        }
         content.fields(json, found)
     }
 
     /// The same for the compact text of an object, but much faster. Nil if the text must be parsed.
     public init?(text: Bytes, kind: ResourceKind) {
+        var bytes: Bytes = []
         guard let index: Int = Schema.indexByName[kind.message],
-            let bytes: Bytes = ProtobufTranscoder.encode(text, message: index)
+            ProtobufTranscoder.append(text, message: index, to: &bytes)
         else { return nil }
         apiVersion = kind.apiVersion
         self.kind = kind.kind
         message = Schema.messages[index]
-        content = ProtobufWriter(bytes: bytes)
+        content = ProtobufWriter(continuing: bytes)
     }
 
     /// Like `encode(item:)`. Nil if the text must be parsed.
     public func encode(itemText: Bytes) -> Bytes? {
-        guard let field = message.property("items"), case .message(let index) = field.type else {
-            return nil
-        }
-        return ProtobufTranscoder.encode(itemText, message: index, number: field.number)
+        var out: Bytes = []
+        guard let (number, index) = items,
+            ProtobufTranscoder.append(itemText, message: index, number: number, to: &out)
+        else { return nil }
+        return out
+    }
+
+    /// The same, behind what `out` holds. Returns false, and adds nothing, in place of nil.
+    public func append(itemText: Bytes, to out: inout Bytes, memo: inout TranscodingMemo) -> Bool {
+        guard let items else { return false }
+        return ProtobufTranscoder.append(
+            itemText, message: items.message, number: items.number, to: &out, memo: memo.table)
     }
 
     /// One item of this list, to send inside `frame`.

@@ -28,7 +28,7 @@ public struct StoredValue: Sendable {
         guard flags & ~Self.sealedFlag == 0, value[6] == 0, value[7] == 0 else {
             throw .damaged("unknown flags")
         }
-        let splice = Int(Self.littleEndian(value, at: 8))
+        let splice = Self.splicePoint(inHeader: value)
         let checksum = Self.littleEndian(value, at: 12)
         guard checksum == Self.checksum(of: value) else { throw .damaged("checksum mismatch") }
         isSealed = flags & Self.sealedFlag != 0
@@ -69,12 +69,27 @@ public struct StoredValue: Sendable {
 
     /// The same, behind what `out` holds already.
     public func appendWire(to out: inout Bytes, revision: Int64) {
-        out.append(contentsOf: value[Self.headerBytes..<splicePoint])
-        out.append(contentsOf: "\"resourceVersion\":\"".utf8)
-        out.append(contentsOf: String(revision).utf8)
+        unsafe value.withUnsafeBytes { text in
+            unsafe out += UnsafeRawBufferPointer(rebasing: text[Self.headerBytes..<splicePoint])
+            Self.appendVersion(revision, isLast: value[splicePoint] == UInt8(ascii: "}"), to: &out)
+            unsafe out += UnsafeRawBufferPointer(rebasing: text[splicePoint...])
+        }
+    }
+
+    /// The member that `appendWire` puts at the splice point.
+    public static func appendVersion(_ revision: Int64, isLast: Bool, to out: inout Bytes) {
+        out += versionKey
+        var digits = String(revision)
+        digits.withUTF8 { unsafe out += $0 }
         out.append(UInt8(ascii: "\""))
-        if value[splicePoint] != UInt8(ascii: "}") { out.append(UInt8(ascii: ",")) }
-        out.append(contentsOf: value[splicePoint...])
+        if !isLast { out.append(UInt8(ascii: ",")) }
+    }
+
+    private static let versionKey: Bytes = Bytes(#""resourceVersion":""#.utf8)
+
+    /// The splice point of a valid value that begins with this header.
+    public static func splicePoint(inHeader header: Bytes) -> Int {
+        Int(littleEndian(header, at: 8))
     }
 
     /// `StoredValue(value).wireBytes(revision:)`.

@@ -1,0 +1,115 @@
+/// A position in compact JSON text, which moves over values without parsing them. It never reads
+/// outside of the text, and stays at its end after `fail`.
+@safe struct CompactJSONCursor {
+    private let text: UnsafeBufferPointer<UInt8>
+    var position: Int = 0
+    private(set) var hasFailed: Bool = false
+
+    init(_ text: UnsafeBufferPointer<UInt8>) {
+        unsafe self.text = text
+    }
+
+    var isAtEnd: Bool { unsafe position >= text.count }
+
+    /// 0 at the end, which is valid nowhere in JSON.
+    @inline(__always) var next: UInt8 { unsafe position < text.count ? text[position] : 0 }
+
+    /// What was passed since `start`.
+    @inline(__always) func text(from start: Int) -> UnsafeBufferPointer<UInt8> {
+        unsafe UnsafeBufferPointer(rebasing: text[start..<position])
+    }
+
+    @inline(__always) var rest: UnsafeBufferPointer<UInt8> {
+        unsafe UnsafeBufferPointer(rebasing: text[position...])
+    }
+
+    mutating func fail() {
+        hasFailed = true
+        position = unsafe text.count
+    }
+
+    @inline(__always) mutating func skip(_ character: Unicode.Scalar) -> Bool {
+        guard next == UInt8(truncatingIfNeeded: character.value) else { return false }
+        position &+= 1
+        return true
+    }
+
+    @inline(__always) mutating func expect(_ character: Unicode.Scalar) {
+        if !skip(character) { fail() }
+    }
+
+    /// Passes a string without escapes and returns its content. Stays before any other value.
+    @inline(__always) mutating func plainString() -> UnsafeBufferPointer<UInt8>? {
+        guard next == 0x22 else { return nil }
+        let (start, end): (Int, Int) = (position &+ 1, endOfPlainText(position &+ 1))
+        guard unsafe end < text.count, unsafe text[end] == 0x22 else { return nil }
+        position = end &+ 1
+        return unsafe UnsafeBufferPointer(rebasing: text[start..<end])
+    }
+
+    /// The same for up to 18 digits.
+    @inline(__always) mutating func naturalNumber() -> Int64? {
+        let start: Int = position
+        var value: Int64 = 0
+        while case let digit = next &- 0x30, digit < 10, position &- start < 18 {
+            value = value &* 10 &+ Int64(digit)
+            position &+= 1
+        }
+        if position > start, !Self.isLiteral(next) { return value }
+        position = start
+        return nil
+    }
+
+    mutating func skipValue() {
+        let first: UInt8 = next
+        if Self.isLiteral(first) {
+            while Self.isLiteral(next) { position &+= 1 }
+            return
+        }
+        // Brackets and braces differ only in bit 0x20.
+        guard first == 0x22 || first | 0x20 == 0x7b else { return fail() }
+        let count: Int = unsafe text.count
+        var (index, depth): (Int, Int) = (position, 0)
+        repeat {
+            guard index < count else { return fail() }
+            let byte: UInt8 = unsafe text[index]
+            if byte == 0x22 {
+                index = endOfPlainText(index &+ 1)
+                while index < count, unsafe text[index] != 0x22 {
+                    index = endOfPlainText(index &+ 2)
+                }
+                guard index < count else { return fail() }
+            } else if byte | 0x20 == 0x7b {
+                depth &+= 1
+            } else if byte | 0x20 == 0x7d {
+                depth &-= 1
+            }
+            index &+= 1
+        } while depth > 0
+        position = index
+    }
+
+    /// The next quote or backslash.
+    @inline(__always) private func endOfPlainText(_ start: Int) -> Int {
+        let raw = unsafe UnsafeRawBufferPointer(text)
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        var index: Int = start
+        while index &+ 8 <= raw.count {
+            // Each subtraction sets the high bit of the first byte that it looks for.
+            let word = unsafe raw.loadUnaligned(fromByteOffset: index, as: UInt64.self).littleEndian
+            let quotes: UInt64 = (word ^ 0x2222_2222_2222_2222) &- ones
+            let backslashes: UInt64 = (word ^ 0x5c5c_5c5c_5c5c_5c5c) &- ones
+            let found: UInt64 = (quotes | backslashes) & ~word & 0x8080_8080_8080_8080
+            if found != 0 { return index &+ found.trailingZeroBitCount &>> 3 }
+            index &+= 8
+        }
+        while index < raw.count, unsafe raw[index] != 0x22, unsafe raw[index] != 0x5c {
+            index &+= 1
+        }
+        return index
+    }
+
+    @inline(__always) private static func isLiteral(_ byte: UInt8) -> Bool {
+        byte &- 0x61 < 26 || byte &- 0x2d < 13 || byte == UInt8(ascii: "+")
+    }
+}

@@ -1,0 +1,100 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+import Testing
+
+/// Makes documents that mostly follow a schema, with their members in any order.
+private struct DocumentMaker {
+    var random: SeededRandom
+    private static let odd: [JSON] = [
+        .null, true, -7, 1.5, .integer(.max), "", "a\"\\\n<é", [], [:], [.null, [1]], ["}": "]"],
+    ]
+
+    mutating func object(_ message: SchemaMessage, depth: Int) -> JSON {
+        var json: JSON = [:]
+        for field in message.properties.shuffled(using: &random)
+        where random.chance(1, in: 1 + depth) && depth < 7 {
+            switch random.chance(1, in: 30) ? .single : field.cardinality {
+            case .single: json[field.name] = value(field, depth: depth + 1)
+            case .repeated:
+                json[field.name] = .array(
+                    (0..<random.below(3)).map { _ in value(field, depth: depth + 1) })
+            case .map:
+                json[field.name] = [random.chance(1, in: 5) ? "\t" : "k": value(field, depth: depth + 1)]
+            }
+        }
+        if random.chance(1, in: 10) { json["unknown"] = Self.odd[random.below(Self.odd.count)] }
+        return json
+    }
+
+    private mutating func value(_ field: SchemaField, depth: Int) -> JSON {
+        if random.chance(1, in: 15) { return Self.odd[random.below(Self.odd.count)] }
+        switch field.type {
+        case .message(let index): return object(Schema.messages[index], depth: depth)
+        case .int32, .int64, .intOrString:
+            return .integer(Int64(random.next() >> UInt64(1 + random.below(63))))
+        case .bool: return .bool(random.chance(1, in: 2))
+        case .time, .microTime:
+            let time = WallTime(microseconds: Int64(random.next() >> 12) - (1 << 50))
+            return .string(random.chance(1, in: 2) ? time.rfc3339 : time.rfc3339Micro)
+        case .raw: return ["f:a": ["k:{\"name\":\"\\\\\"}": [:]]]
+        default:
+            let length = random.chance(1, in: 200) ? 20_000 : random.below(40)
+            return .string(String(repeating: "Q", count: length))
+        }
+    }
+}
+
+@Suite struct TranscoderTests {
+    @Test func textAndDocumentEncodeAlikeForEveryKind() throws {
+        var maker = DocumentMaker(random: SeededRandom(seed: 48))
+        var (direct, all) = (0, 0)
+        for kind in Kinds.served where kind.custom == nil {
+            guard let message = Schema.message(kind.message) else { continue }
+            for _ in 0..<10 {
+                var json = maker.object(message, depth: 0)
+                json["kind"] = .string(kind.kind)
+                json["apiVersion"] = .string(kind.apiVersion)
+                all += 1
+                guard let encoder = ProtobufEncoder(text: json.bytes(), kind: kind) else { continue }
+                direct += 1
+                try #require(encoder.bytes == ProtobufEncoder(json)?.bytes, "\(json)")
+            }
+        }
+        #expect(direct > all * 9 / 10)
+    }
+
+    @Test func aMemoDoesNotChangeTheItemsOfAList() throws {
+        var maker = DocumentMaker(random: SeededRandom(seed: 48))
+        let list = try #require(ProtobufEncoder(["apiVersion": "v1", "kind": "PodList"]))
+        var memo = TranscodingMemo()
+        var pod = try JSON.parse(Golden.read("core.v1.Pod.json"))
+        for _ in 0..<100 {
+            let other = maker.object(Schema.message(of: .pod), depth: 0)
+            for part in ["metadata", "spec", "status"] {
+                for member in other[part]?.objectValue?.members.prefix(2) ?? [] {
+                    pod.set(member.value, at: part, member.key)
+                }
+            }
+            var out: Bytes = []
+            let isDirect = list.append(itemText: pod.bytes(), to: &out, memo: &memo)
+            try #require(isDirect && out == list.encode(item: pod))
+        }
+    }
+
+    @Test func damagedTextIsRefusedOrEncodedAsItIsParsed() throws {
+        var random = SeededRandom(seed: 48)
+        let text = try JSON.parse(Golden.read("core.v1.Pod.json")).bytes()
+        let marks = Bytes(#"{}[]",:\n1"#.utf8)
+        for _ in 0..<200 {
+            var damaged = text
+            damaged[40 + random.below(text.count - 40)] = marks[random.below(marks.count)]
+            guard let encoder = ProtobufEncoder(text: damaged, kind: .pod),
+                let json = try? JSON.parse(damaged), json.bytes() == damaged,
+                let parsed = ProtobufEncoder(json)
+            else { continue }
+            try #require(encoder.bytes == parsed.bytes)
+        }
+    }
+}
