@@ -8,7 +8,8 @@ struct HTTP1QuickTests {
     /// Shows all that it got, whole or in parts as the query asks.
     private let mirror = handler { request, writer in
         let head = request.head
-        let seen = "\(head.method) \(head.path) \(head.query) \(head.authority) \(head.headers.fields)"
+        let seen =
+            "\(head.method) \(head.path) \(head.query) \(head.authority) \(head.headers.fields)"
         let body = Bytes(seen.utf8) + request.body
         switch head.query {
         case "parts":

@@ -21,7 +21,9 @@ private struct DocumentMaker {
                 json[field.name] = .array(
                     (0..<random.below(3)).map { _ in value(field, depth: depth + 1) })
             case .map:
-                json[field.name] = [random.chance(1, in: 5) ? "\t" : "k": value(field, depth: depth + 1)]
+                json[field.name] = [
+                    random.chance(1, in: 5) ? "\t" : "k": value(field, depth: depth + 1)
+                ]
             }
         }
         if random.chance(1, in: 10) { json["unknown"] = Self.odd[random.below(Self.odd.count)] }
@@ -57,7 +59,9 @@ private struct DocumentMaker {
                 json["kind"] = .string(kind.kind)
                 json["apiVersion"] = .string(kind.apiVersion)
                 all += 1
-                guard let encoder = ProtobufEncoder(text: json.bytes(), kind: kind) else { continue }
+                guard let encoder = ProtobufEncoder(text: json.bytes(), kind: kind) else {
+                    continue
+                }
                 direct += 1
                 try #require(encoder.bytes == ProtobufEncoder(json)?.bytes, "\(json)")
             }

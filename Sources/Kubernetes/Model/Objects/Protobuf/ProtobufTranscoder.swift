@@ -36,7 +36,10 @@ import Documents
         }
     }
 
-    private init(cursor: CompactJSONCursor, out: UnsafeMutablePointer<UInt8>, capacity: Int, memo: TranscodingMemo.Table?) {
+    private init(
+        cursor: CompactJSONCursor, out: UnsafeMutablePointer<UInt8>, capacity: Int,
+        memo: TranscodingMemo.Table?
+    ) {
         self.memo = memo
         self.cursor = cursor
         unsafe self.out = out
@@ -128,7 +131,8 @@ import Documents
         case .message where !cursor.hasFailed, .raw where !cursor.hasFailed:
             var content: Int = first &+ UInt64(number &<< 3).varintBytes
             while unsafe out[content] >= 0x80 { content &+= 1 }
-            let written = unsafe UnsafeBufferPointer(start: out + content + 1, count: count - content - 1)
+            let written = unsafe UnsafeBufferPointer(
+                start: out + content + 1, count: count - content - 1)
             unsafe memo.keep(place, type, cursor.text(from: start), protobuf: written)
         default: break
         }
@@ -150,7 +154,8 @@ import Documents
             cursor.skipValue()
             return unsafe wrap(number, cursor.text(from: start))
         case .time:
-            if let text = unsafe cursor.plainString(), let time = unsafe WallTime(rfc3339: text.span)
+            if let text = unsafe cursor.plainString(),
+                let time = unsafe WallTime(rfc3339: text.span)
             {
                 let content: Int = begin(number)
                 put(1, time.seconds)
@@ -242,7 +247,8 @@ import Documents
         count &+= length
     }
 
-    private mutating func reorder(from first: Int, _ extents: borrowing Extents, _ present: UInt64) {
+    private mutating func reorder(from first: Int, _ extents: borrowing Extents, _ present: UInt64)
+    {
         guard !cursor.hasFailed, hasRoom(count - first) else { return }
         var (rest, place): (UInt64, Int) = (present, count)
         while rest != 0 {

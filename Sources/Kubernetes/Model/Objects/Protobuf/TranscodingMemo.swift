@@ -23,7 +23,8 @@ import Glibc
         {
             let entry: Entry = unsafe entries[place % Self.slots]
             let start = unsafe memory + place % Self.slots * Self.slotBytes
-            guard entry.textBytes > 0, entry.type == type, entry.textBytes <= text.count, let base = text.baseAddress,
+            guard entry.textBytes > 0, entry.type == type, entry.textBytes <= text.count,
+                let base = text.baseAddress,
                 unsafe memcmp(base, start, entry.textBytes) == 0
             else { return nil }
             return unsafe (

@@ -84,7 +84,8 @@ import Glibc
         let wanted: UInt64 = unsafe Self.signature(key)
         for index in message.fields where unsafe signatures[index] == wanted {
             let name: UnsafePointer<UInt8> = unsafe names + Int(fields[index].name)
-            if unsafe key.count <= 4 || key.baseAddress.map({ unsafe memcmp($0, name, key.count) }) == 0
+            if unsafe key.count <= 4
+                || key.baseAddress.map({ unsafe memcmp($0, name, key.count) }) == 0
             {
                 return index &- message.fields.lowerBound
             }
