@@ -83,6 +83,25 @@ class NodeOfUp(PodTools, unittest.TestCase):
         self.assertEqual(json.loads(self.get("/pods", admin=True)[1])["kind"], "PodList")
         self.assertEqual(self.get("/streams/node/22", method="POST", admin=True)[0], 405)
 
+    def test_the_log_folder_is_served_and_nothing_outside_it(self):
+        token, folder = self.account("logs", "log"), self.node / "log" / "own"
+        folder.mkdir()
+        text = "line\n" * 50_000
+        (folder / "a b.log").write_text(text)
+        (folder / "inside").symlink_to("a b.log")
+        (folder / "outside").symlink_to("/etc")
+        os.mkfifo(folder / "pipe")
+        self.assertIn("own/", self.get("/logs/", token)[1].split())
+        self.assertEqual(self.get("/logs/own", token), (200, "a%20b.log\ninside\noutside/\npipe\n"))
+        self.assertEqual(self.get("/logs/own/a%20b.log", token), (200, text))
+        self.assertEqual(self.cluster.kubectl(
+            "get", "--raw", "/api/v1/nodes/node-1/proxy/logs/own/inside").out, text)
+        for path in ("own/outside", "own/outside/passwd", "own/pipe", "..", "%2e%2e%2fagent.log",
+                     "own/inside%00", "absent"):
+            self.assertEqual(self.get("/logs/" + path, token)[0], 404, path)
+        self.assertEqual(self.get("/logs/?query=kubelet", token)[0], 400)
+        self.assertEqual(self.get("/logs/", self.account("meter", "metrics"))[0], 403)
+
     def test_prometheus_scrapes_the_node(self):
         probe = {"exec": {"command": ["true"]}, "periodSeconds": 1, "timeoutSeconds": 30}
         self.create(pod("watched", container(IDLE, readinessProbe=probe)))

@@ -15,6 +15,7 @@ extension NodeAgent {
 
     /// Serves the read-only paths to a caller that has been authorized.
     func serve(_ head: HTTPRequestHead, _ writer: HTTPResponseWriter) async {
+        if await serveLogFolder(head, writer) { return }
         if await !serveMonitoring(head, writer) { await serveLog(head, writer) }
     }
 
@@ -32,7 +33,7 @@ extension NodeAgent {
         }
     }
 
-    private func refuse(_ writer: HTTPResponseWriter, _ status: Int, _ message: String) {
+    func refuse(_ writer: HTTPResponseWriter, _ status: Int, _ message: String) {
         writer.respond(
             status: status, headers: HTTPHeaders([("content-type", "text/plain")]),
             body: Bytes(message.utf8))

@@ -67,6 +67,7 @@ final class PortAccess: Sendable {
     static func subresources(of path: String) -> [String] {
         switch path.split(separator: "/").first {
         case "metrics"?: ["metrics"]
+        case "logs"?: ["log"]
         case "stats"?: ["stats"]
         case "pods"?, "runningpods"?: ["pods", "proxy"]
         case "healthz"?: ["healthz", "proxy"]
