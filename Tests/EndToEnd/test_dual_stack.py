@@ -64,6 +64,11 @@ class Overlay(TwoHostCases, unittest.TestCase):
         HOST.run("ip", "address", "add", "192.0.2.9/24", "dev", "switch")
         self.assertEqual(self.agent.ask("192.0.2.9", 6443), ["refused"])
 
+    def test_a_joined_host_has_kube_proxys_metrics_port_on_loopback(self):
+        self.assertEqual(fetch(self.agent, "http://127.0.0.1:10249/proxyMode"), "nftables200")
+        self.assertIn("kubeproxy_sync", fetch(self.agent, "http://127.0.0.1:10249/metrics"))
+        self.assertEqual(self.agent.ask(self.agent.address, 10249), ["refused"])
+
     def test_the_health_port_reports_a_node_that_is_leaving(self):
         url = f"http://{self.agent.address}:10256"
         answer = fetch(HOST, url + "/healthz")

@@ -8,10 +8,17 @@ import Supervisor
 /// Serves components' `/metrics` on loopback.
 enum MetricsPort {
     /// Runs until the task is cancelled. It waits for a busy port, which a predecessor may hold.
-    static func serve(_ components: [(any MetricSource)?], on port: Int?) async {
-        guard let port, components.contains(where: { $0 != nil }) else { return }
+    /// `pages` are further paths, each with its text.
+    static func serve(
+        _ components: [(any MetricSource)?], on port: Int?, pages: [String: String] = [:]
+    ) async {
+        guard let port, port > 0, components.contains(where: { $0 != nil }) else { return }
         let sources: [any MetricSource] = components.compactMap { $0 } + [ProcessMetrics()]
         let handler = AsyncHTTPHandler(bodyBytesMax: 0) { request, writer in
+            if let page = pages[request.head.path] {
+                return writer.respond(
+                    status: 200, headers: ["content-type": "text/plain"], body: Bytes(page.utf8))
+            }
             guard request.head.path == "/metrics" else { return writer.respond(status: 404) }
             writer.respond(
                 status: 200, headers: ["content-type": "text/plain; version=0.0.4"],

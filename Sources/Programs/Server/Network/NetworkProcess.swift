@@ -72,12 +72,7 @@ package struct NetworkProcess: Sendable {
                 tasks.addTask { await servers.follow(channel) }
                 tasks.addTask { await followNodes(cache, overlay, stop) }
                 tasks.addTask { await ingress?.run() }
-                tasks.addTask {
-                    await MetricsPort.serve(
-                        [network.proxies.isEmpty ? nil : proxyMetrics, ingress?.recorder],
-                        on: kubernetes.proxyMetricsPort
-                    )
-                }
+                tasks.addTask { await serveMetrics(settings, network, ingress?.recorder) }
                 tasks.addTask { await follow(cache, network) }
             }
         }
@@ -88,6 +83,17 @@ package struct NetworkProcess: Sendable {
     func warn(_ text: String) {
         log.warning(text)
         link?.send(.notice("warning: " + text))
+    }
+
+    /// A joined host has kube-proxy's port by default, unless it leaves Services to another proxy.
+    private func serveMetrics(
+        _ settings: NetworkSettings, _ network: HostNetwork, _ ingress: RequestRecorder?
+    ) async {
+        let isProxy: Bool = !network.proxies.isEmpty && kubernetes.isEnabled(.proxy)
+        await MetricsPort.serve(
+            [network.proxies.isEmpty ? nil : proxyMetrics, ingress],
+            on: kubernetes.proxyMetricsPort ?? (isProxy && joined != nil ? 10_249 : nil),
+            pages: isProxy ? ["/proxyMode": settings.proxyMode.rawValue] : [:])
     }
 
     static func lockPath(in directory: DataDirectory) -> String { directory.path + "/network.lock" }
@@ -114,7 +120,7 @@ package struct NetworkProcess: Sendable {
             port: ports.plain, tlsPort: ports.tls,
             statusAddresses: [host], hostName: hostName())
         let recorder: RequestRecorder? =
-            kubernetes.logsIngressRequests || kubernetes.proxyMetricsPort != nil
+            kubernetes.logsIngressRequests || (kubernetes.proxyMetricsPort ?? 0) > 0
             ? RequestRecorder(accessLog: kubernetes.logsIngressRequests ? log : nil) : nil
         var options: IngressOptions = joinedIngressOptions(settings) ?? local
         options.joinedAddress = joined == nil ? nil : host

@@ -86,11 +86,14 @@ extension NodeAgent {
 
     private func send(_ entry: LogFolderEntry, _ writer: HTTPResponseWriter) async throws {
         if entry.isFolder {
-            return try await writer.write(try await runtime.host.blocking { Bytes(entry.listing.utf8) })
+            return try await writer.write(
+                try await runtime.host.blocking { Bytes(entry.listing.utf8) })
         }
         var offset: Int = 0
         while !writer.isCancelled {
-            let bytes: Bytes = try await runtime.host.blocking { [offset] in try entry.part(at: offset) }
+            let bytes: Bytes = try await runtime.host.blocking { [offset] in
+                try entry.part(at: offset)
+            }
             if bytes.isEmpty { return }
             try await writer.write(bytes)
             offset += bytes.count
