@@ -76,6 +76,21 @@ import Testing
         #expect(deltas > 50)
     }
 
+    @Test func valuesThatBeginAlikeShareTheirBeginning() {
+        var random = SeededRandom(seed: 1)
+        var packer = ObjectPacker(threshold: 0)
+        let sizes = [0, 1, 252, 253, 254, 255, 256, 257, 400]
+        for number in 0..<300 {
+            let (same, other) = (sizes[random.below(sizes.count)], sizes[random.below(sizes.count)])
+            let text = String(repeating: "a", count: number == 0 ? 300 : same)
+            let plain = pod(
+                number, status: ["t": .string(text + String(repeating: "b", count: other))])
+            let cached = pack(plain.key, plain.encodeStored(), &packer)
+            #expect(cached.object == plain)
+            if number > 0, same <= 254 { #expect(cached.heldBytes < other + 100) }
+        }
+    }
+
     /// An etcd client can store any text behind a valid header.
     @Test func irregularTextDecodesAsWithoutATemplate() throws {
         var random = SeededRandom(seed: 1)

@@ -6,7 +6,8 @@ import Objects
 ///
 /// A delta replaces whole JSON values of the template, so it applies to the text and to the
 /// decoded document alike. It is the stored header followed by edits in text order: a node's
-/// number and a length in two bytes each, and that much JSON.
+/// number in two bytes, how many of the node's first bytes stay, a length, and that much further
+/// text. Names, times and addresses mostly begin alike. A length of 255 or more takes three bytes.
 final class Template: Sendable {
     static let sizes: ClosedRange<Int> = 128...32_768
 
@@ -22,6 +23,8 @@ final class Template: Sendable {
     private struct Edit {
         var node: Int
         var text: Range<Int>
+        /// The bytes of the node that come before `text`.
+        var kept: Int = 0
     }
 
     let base: ObjectBody
@@ -74,8 +77,16 @@ final class Template: Sendable {
 
     /// Nil if the value differs too much. Its size must be within `sizes`.
     func delta(to value: Bytes) -> Bytes? {
-        guard let edits: [Edit] = edits(to: value) else { return nil }
-        let size: Int = edits.reduce(StoredValue.headerBytes) { $0 + 4 + $1.text.count }
+        guard var edits: [Edit] = edits(to: value) else { return nil }
+        var size: Int = StoredValue.headerBytes
+        for index in edits.indices {
+            let (node, new): (Node, Range<Int>) = (nodes[edits[index].node], edits[index].text)
+            let same: Int = text.matchLength(at: Int(node.start), value, at: new.lowerBound)
+            let kept: Int = min(same, Int(node.end - node.start), new.count, 255)
+            edits[index].kept = kept
+            edits[index].text = new.dropFirst(kept)
+            size += (new.count - kept < 255 ? 4 : 6) + new.count - kept
+        }
         guard size <= value.count / 3 * 2 else { return nil }
         var delta: Bytes = []
         delta.reserveCapacity(size)
@@ -83,8 +94,12 @@ final class Template: Sendable {
         for edit in edits {
             delta.append(UInt8(edit.node >> 8))
             delta.append(UInt8(edit.node & 0xff))
-            delta.append(UInt8(edit.text.count >> 8))
-            delta.append(UInt8(edit.text.count & 0xff))
+            delta.append(UInt8(edit.kept))
+            delta.append(UInt8(min(edit.text.count, 255)))
+            if edit.text.count >= 255 {
+                delta.append(UInt8(edit.text.count >> 8))
+                delta.append(UInt8(edit.text.count & 0xff))
+            }
             delta.append(value, edit.text)
         }
         return delta
@@ -135,7 +150,7 @@ final class Template: Sendable {
         var copied: Int = StoredValue.headerBytes
         var cursor: Int = StoredValue.headerBytes
         while let edit: Edit = Self.edit(delta, at: cursor) {
-            value.append(text, copied..<Int(nodes[edit.node].start))
+            value.append(text, copied..<Int(nodes[edit.node].start) + edit.kept)
             value.append(delta, edit.text)
             copied = Int(nodes[edit.node].end)
             cursor = edit.text.upperBound
@@ -148,15 +163,22 @@ final class Template: Sendable {
     func json(_ delta: Bytes) -> JSON? {
         guard var json: JSON = base.json else { return nil }
         var cursor: Int = StoredValue.headerBytes
-        return patch(&json, 0, delta, &cursor) ? json : nil
+        var scratch: Bytes = []
+        scratch.reserveCapacity(96)
+        return patch(&json, 0, delta, &cursor, &scratch) ? json : nil
     }
 
-    private func patch(_ json: inout JSON, _ node: Int, _ delta: Bytes, _ cursor: inout Int) -> Bool
-    {
+    private func patch(
+        _ json: inout JSON, _ node: Int, _ delta: Bytes, _ cursor: inout Int, _ scratch: inout Bytes
+    ) -> Bool {
         let limit = Int(nodes[node].next)
         guard let edit: Edit = Self.edit(delta, at: cursor), edit.node < limit else { return true }
         if edit.node == node {
-            guard let parsed: JSON = JSONScanner(bytes: delta).value(edit.text) else {
+            let start = Int(nodes[node].start)
+            scratch.removeAll(keepingCapacity: true)
+            scratch.append(text, start..<start + edit.kept)
+            scratch.append(delta, edit.text)
+            guard let parsed: JSON = JSONScanner(bytes: scratch).value(0..<scratch.count) else {
                 return false
             }
             json = parsed
@@ -168,7 +190,7 @@ final class Template: Sendable {
         case .object(let object):
             var members: [JSONObject.Member] = object.members
             for index in members.indices {
-                guard child < limit, patch(&members[index].value, child, delta, &cursor) else {
+                guard child < limit, patch(&members[index].value, child, delta, &cursor, &scratch) else {
                     return false
                 }
                 child = Int(nodes[child].next)
@@ -176,7 +198,7 @@ final class Template: Sendable {
             json = .object(JSONObject(uniqueMembers: members))
         case .array(var elements):
             for index in elements.indices {
-                guard child < limit, patch(&elements[index], child, delta, &cursor) else {
+                guard child < limit, patch(&elements[index], child, delta, &cursor, &scratch) else {
                     return false
                 }
                 child = Int(nodes[child].next)
@@ -191,7 +213,11 @@ final class Template: Sendable {
     private static func edit(_ delta: Bytes, at cursor: Int) -> Edit? {
         guard cursor < delta.count else { return nil }
         let node = Int(delta[cursor]) << 8 | Int(delta[cursor + 1])
-        let length = Int(delta[cursor + 2]) << 8 | Int(delta[cursor + 3])
-        return Edit(node: node, text: cursor + 4..<cursor + 4 + length)
+        var (start, length): (Int, Int) = (cursor + 4, Int(delta[cursor + 3]))
+        if length == 255 {
+            length = Int(delta[start]) << 8 | Int(delta[start + 1])
+            start += 2
+        }
+        return Edit(node: node, text: start..<start + length, kept: Int(delta[cursor + 2]))
     }
 }
