@@ -122,7 +122,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Audit": ["Host", "Identity"],
         "Encryption": ["Kinds", crypto],
         "Fairness": ["Identity", "ObjectCache"],
-        "NodeGate": ["GatewayKinds", "Pipeline"],
+        "GateCalls": ["ObjectCache", "RemoteStore"],
+        "NodeGate": ["GateCalls", "GatewayKinds", "Pipeline"],
     ],
     "Kubernetes/PluginKit": [
         "ObjectCache": ["ClusterMutants", "Kinds"],
@@ -131,7 +132,9 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "ViewRules": ["Reconciling"],
     ],
     "Plugins": [
-        "APIServer": ["Audit", "CustomResources", "DynamicAdmission", "Fairness", "History"],
+        "APIServer": [
+            "Audit", "CustomResources", "DynamicAdmission", "Fairness", "GateCalls", "History",
+        ],
         "Controllers": ["ViewRules"],
         "Scheduler": ["UserFiles", "ViewRules"],
         "ServiceProxy": ["ViewRules"],
@@ -143,7 +146,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Resources": ["Host", "Kinds"],
         "AgentCore": ["ClusterMutants", "HostState", "Resources"],
         "CRIClient": ["HTTP", protobuf],
-        "PodRuntime": ["AgentCore", "CNode", "CRIClient", "Streams"],
+        "PodRuntime": ["AgentCore", "CNode", "CRIClient", "GateCalls", "Streams"],
         "Volumes": ["PodRuntime", "Reconciling"],
         "DriverClient": ["PodRuntime"],
         "CSI": ["DriverClient", "Volumes"],
@@ -248,7 +251,7 @@ let tools: [Target] = [
     ),
     program(
         "node-load", "tools/node-load",
-        ["CJemalloc", "Host", "Objects", "PKI", "RemoteStore", arguments], isStandalone: true),
+        ["CJemalloc", "GateCalls", "Host", "PKI", arguments], isStandalone: true),
     program("store-bench", "tools/store-bench", ["EtcdMessages", "HTTP", arguments]),
     library("StoreJudgement", "tools/store-judgement", ["Simulator"]),
     program("store-load", "tools/store-load", ["RemoteStore", "StoreJudgement", arguments]),

@@ -197,6 +197,45 @@ class Containerd(StreamTests, unittest.TestCase):
 
 
 @unittest.skipUnless(os.getuid() == 0, "pods have their own network only as root")
+class ParkedTunnels(PodTools, unittest.TestCase):
+    def test_each_server_gets_a_parked_tunnel_back(self):
+        cluster = self.cluster = Cluster(replicas=3, flags=["--idle-tunnels=0"])
+        self.addCleanup(cluster.close)
+        cluster.up()
+        self.create(pod("web", container("echo up; " + IDLE)))
+        self.ready("web")
+
+        def connections():
+            """The server of each of the agent's connections."""
+            lines = run(["ss", "-Htnp", "state", "established"]).out.splitlines()
+            return sorted(int(line.split()[3].split(":")[-1]) - cluster.api_port + 1
+                          for line in lines if f"pid={cluster.pid('node-1')}," in line)
+
+        def through(server, *arguments):
+            return cluster.kubectl(
+                f"--server=https://127.0.0.1:{cluster.api_port + server - 1}", *arguments).out
+
+        wait_for("only the connection to the gate", lambda: len(connections()) == 1)
+        [gate] = connections()
+        second, third = sorted({1, 2, 3} - {gate})
+        self.assertEqual(through(second, "logs", "web"), "up\n")
+        self.assertEqual(connections(), sorted([gate, second]))
+
+        def restart(server):
+            old = cluster.pid(f"replica-{server}")
+            os.kill(old, signal.SIGKILL)
+            wait_for("a new server", lambda: cluster.pid(f"replica-{server}") != old
+                     and through(server, "get", "--raw=/readyz") == "ok")
+
+        # A new server knows nothing of what its predecessor parked.
+        restart(third)
+        self.assertRegex(wait_for("usage", lambda: through(third, "top", "node")), r"node-1 +\d+m")
+        restart(gate)
+        for server in 1, 2, 3:
+            self.assertEqual(wait_for("the tunnel", lambda server=server: through(
+                server, "exec", "web", "--", "hostname")), "web\n")
+
+
 class Processes(StreamTests, unittest.TestCase):
     @classmethod
     def setUpClass(cls):

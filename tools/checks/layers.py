@@ -14,7 +14,8 @@ FOLDERS = {
                         "ClusterMutants",
     "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
                          "CustomResources History",
-    "Kubernetes/Access": "Identity Tokens SignIn RBAC Audit Encryption Fairness NodeGate",
+    "Kubernetes/Access": "Identity Tokens SignIn RBAC Audit Encryption Fairness GateCalls "
+                         "NodeGate",
     "Kubernetes/PluginKit": "ObjectCache HostState Reconciling ViewRules",
     "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Dashboard",
     "Plugins/NodeAgent": "Resources AgentCore CRIClient PodRuntime Volumes CRI ProcessRuntime "
@@ -36,7 +37,7 @@ LAYERS = [
     "CustomSchemas",
     "Kinds",
     "ObjectCache HostState Audit Encryption Migration",
-    "Pipeline",
+    "Pipeline GateCalls",
     "Admission CustomResources Tokens SignIn Fairness",
     "RBAC",
     "DynamicAdmission",

@@ -1,6 +1,7 @@
 import Basics
 import CRI
 import Documents
+import GateCalls
 import HTTP
 import Host
 package import Hosts
@@ -45,7 +46,7 @@ package struct AgentProcess {
         }
         await membership?.repair(until: stop)
         let tls = try clientTLS()
-        let channel: GRPCChannel = try servers.channel(tls, group)
+        let channel: GRPCChannel = try servers.channel(tls, group, isAgent: true)
         let store = RemoteStore(channel: channel)
         let network: NetworkSettings = try NetworkSettings.read(directory)
         let runtime: any ContainerRuntime = try await makeRuntime(
@@ -69,15 +70,15 @@ package struct AgentProcess {
         if let seconds = kubernetes.volumeTrashSeconds {
             configuration.volumeTrashSeconds = seconds
         }
+        configuration.gate = GateCaller(store)
         configuration.log = log
         let agent = NodeAgent(configuration, store: store, runtime: runtime)
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await agent.run() }
             tasks.addTask { await membership?.run { await channel.currentConnection() != nil } }
             tasks.addTask {
-                await servers.runForEach(following: channel) { endpoint in
-                    await keepTunnel(to: endpoint, tls, agent, group)
-                }
+                let tunnels = TunnelKeeper(node: node, store: store, tls: tls, group: group)
+                await servers.runForEach(following: channel) { await serve($0, tunnels, tls, agent) }
             }
             tasks.addTask { await reportWhenReady(store, runtime) }
             if runtime is CRIRuntime { tasks.addTask { await rotateContainerdLog(runtime.host) } }
@@ -174,37 +175,22 @@ package struct AgentProcess {
         let base = "\(directory.pkiPath)/\(directory.isJoinedHost ? "node" : node)"
         let certificate = try CertificateFiles.shown(
             certificate: base + ".crt", key: base + ".key")
-        return TLSClientOptions(
+        var tls = TLSClientOptions(
             authorityPEM: try CertificateFiles.authority(directory.pkiPath + "/api-ca.crt"),
             certificate: certificate)
+        tls.isFromNode = true
+        return tls
     }
 
-    /// Dials again whenever the tunnel closes; ends with the task.
-    private func keepTunnel(
-        to endpoint: GRPCChannel.Endpoint, _ tls: TLSClientOptions, _ agent: NodeAgent,
-        _ group: any EventLoopGroup
+    /// Serves one server's requests until the task is cancelled.
+    private func serve(
+        _ server: GRPCChannel.Endpoint, _ tunnels: TunnelKeeper, _ tls: TLSClientOptions,
+        _ agent: NodeAgent
     ) async {
-        var delay = 50
-        while !Task.isCancelled {
-            if let tunnel = try? await HTTPTunnel.serve(
-                host: endpoint.host, port: endpoint.port, tls: tls, group: group,
-                handler: VolumeTransfer.Sender(directory, node: node, next: agent.tunnelHandler))
-            {
-                delay = 50
-                let fetching = Task {
-                    guard directory.isJoinedHost else { return }
-                    await RestoredVolumes.fetch(
-                        into: directory, node: node, from: endpoint, tls: tls)
-                }
-                defer { fetching.cancel() }
-                await withTaskCancellationHandler {
-                    await tunnel.waitUntilClosed()
-                } onCancel: {
-                    tunnel.close()
-                }
-            }
-            try? await Task.sleep(for: .milliseconds(delay))
-            delay = min(delay * 2, 1_000)
+        let handler = VolumeTransfer.Sender(directory, node: node, next: agent.tunnelHandler)
+        await tunnels.serve(server, handler: handler) { [directory, node] in
+            guard directory.isJoinedHost else { return }
+            await RestoredVolumes.fetch(into: directory, node: node, from: server, tls: tls)
         }
     }
 

@@ -1,5 +1,5 @@
-import Basics
-import Documents
+package import Basics
+package import Documents
 import EtcdMessages
 public import HTTP
 import NIOCore
@@ -57,6 +57,24 @@ public final class RemoteStore: Store {
                         return .failure(StoreError(.corrupt, "answer to \(path): \(error)"))
                     }
                 })
+        }
+    }
+
+    /// Makes a call that not every server has. Nil if this one does not.
+    package func callIfServed<Response: ProtobufDecodable & Sendable>(
+        _ path: String, _ request: Bytes
+    ) async throws(StoreError) -> Response? {
+        let result: Result<Bytes, GRPCStatus> = await withCheckedContinuation { continuation in
+            channel.unary(path, request, timeoutMilliseconds: timeoutMilliseconds) {
+                continuation.resume(returning: $0)
+            }
+        }
+        if case .failure(let status) = result, status.code == .unimplemented { return nil }
+        let bytes: Bytes = try result.mapError(StoreError.init(_:)).get()
+        do {
+            return try Response(protobuf: bytes)
+        } catch {
+            throw StoreError(.corrupt, "answer to \(path): \(error)")
         }
     }
 

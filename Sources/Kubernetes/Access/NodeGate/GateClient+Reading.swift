@@ -1,4 +1,5 @@
 import Basics
+import GateCalls
 import Kinds
 import ObjectCache
 import Objects
@@ -11,7 +12,8 @@ extension GateClient {
     enum Visibility {
         case everything
         case boundPods
-        case podSummaries
+        /// Of pods or of Nodes.
+        case summaries(ResourceKind)
         case ownEvent
         /// The objects whose `spec.nodeName` is the agent's node.
         case ofNode(ResourceKind)
@@ -28,10 +30,15 @@ extension GateClient {
 
     func visibility(of range: KeyRange) -> Visibility {
         if range == .prefix(Bytes("/martlet/servers/".utf8)) { return .everything }
-        if case .network = self, range == .key(Self.gatewayDefinitionKey) { return .everything }
+        switch self {
+        case .agent: if range == .key(TunnelParking.key(of: host)) { return .everything }
+        case .network: if range == .key(Self.gatewayDefinitionKey) { return .everything }
+        }
         if readableKinds.contains(where: { Self.lies(range, in: $0) }) { return .everything }
         if case .agent = self, Self.lies(range, in: .pod) { return .boundPods }
-        if Self.lies(range, in: .pod) { return .podSummaries }
+        for kind: ResourceKind in [.pod, .node] {
+            if case .network = self, Self.lies(range, in: kind) { return .summaries(kind) }
+        }
         for kind: ResourceKind in [.volumeAttachment, .resourceSlice] {
             if case .agent = self, Self.lies(range, in: kind) { return .ofNode(kind) }
         }
@@ -55,7 +62,7 @@ extension GateClient {
     func isOwnNodeOrLease(_ key: Bytes) -> Bool {
         guard case .agent(let node) = self else { return false }
         return key == ResourceKind.node.key(namespace: "", name: node)
-            || key == ResourceKind.lease.key(namespace: "kube-node-lease", name: node)
+            || key == NodeLease.key(of: node)
             || key == ResourceKind.csiNode.key(namespace: "", name: node)
     }
 

@@ -42,8 +42,8 @@ public enum GateClient: Sendable, Hashable {
         case .agent: [.service, .runtimeClass, .persistentVolume, .csiDriver]
         case .network:
             [
-                .service, .endpointSlice, .node, .ingress, .ingressClass, .networkPolicy,
-                .namespace, .serviceCIDR,
+                .service, .endpointSlice, .ingress, .ingressClass, .networkPolicy, .namespace,
+                .serviceCIDR,
             ] + GatewayAPI.kinds
         }
     }

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import GateCalls
 import Kinds
 import ObjectCache
 import Objects
@@ -7,13 +8,25 @@ import Pipeline
 import Store
 
 /// One commit on its way through the gate: authorized, admitted, and guarded by what was read.
-struct GatedCommit {
+struct GatedCommit: Sendable {
+    /// What the values of the puts are.
+    enum Form {
+        case object
+        /// A pod's status, as JSON.
+        case status
+        /// The UID of the Node whose Lease is renewed.
+        case renewal
+    }
+
     private static let attemptsMax = 5
+    private static let uidBytesMax: Int = 256
 
     let client: GateClient
     let pipeline: WritePipeline
     let request: CommitRequest
+    var form: Form = .object
 
+    var keys: [Bytes] { request.mutations.map(Self.key) }
     private var store: any Store { pipeline.cache.store }
 
     func run() async throws(StoreError) -> CommitResponse {
@@ -38,8 +51,18 @@ struct GatedCommit {
         throw .tooManyRequests
     }
 
+    /// Admits one mutation over what was read. Nil if it is refused or its guard fails.
+    func admitIfPlain(
+        _ index: Int, _ kind: ResourceKind, _ stored: KeyValue?, _ session: AdmissionSession
+    ) async -> AdmittedWrite? {
+        let mutation: CommitRequest.Mutation = request.mutations[index]
+        guard failedGuard(on: Self.key(of: mutation), revision: stored?.modRevision ?? 0) == nil
+        else { return nil }
+        return try? await admit(mutation, kind, stored, session)
+    }
+
     /// Returns the kind of each mutation.
-    private func checkShape() throws(StoreError) -> [ResourceKind] {
+    func checkShape() throws(StoreError) -> [ResourceKind] {
         guard request.mutations.count <= Limits.transactionOperationsMax else {
             throw .tooManyOperations
         }
@@ -48,7 +71,7 @@ struct GatedCommit {
         for mutation in request.mutations {
             let key: Bytes = Self.key(of: mutation)
             guard keys.insert(key).inserted, let kind = ResourceKind.parse(key: key)?.kind,
-                client.mayAttempt(mutation, on: kind)
+                client.mayAttempt(mutation, on: kind), form != .status || kind == .pod
             else { throw .permissionDenied }
             kinds.append(kind)
         }
@@ -120,6 +143,10 @@ struct GatedCommit {
             return try await pipeline.admit(write, client.writeOptions, session, now: now)
         }
         guard value.count <= Limits.requestBytesMax else { throw .tooLarge("object is too large") }
+        if form != .object {
+            guard let write = try expanded(value, over: old, now: now) else { return nil }
+            return try await pipeline.admit(write, client.writeOptions, session, now: now)
+        }
         guard let json = try? StoredValue(value).decode() else { return nil }
         let new = Object(kind: kind, json: json)
         guard new.key == key else { return nil }
@@ -132,6 +159,22 @@ struct GatedCommit {
             try conformed(write), client.writeOptions, session, now: now)
         admitted.lease = lease
         return admitted
+    }
+
+    /// The write that a status or a renewal stands for; nil if the client may not make it.
+    private func expanded(
+        _ value: Bytes, over old: Object?, now: WallTime
+    ) throws(APIError) -> ObjectWrite? {
+        if form == .renewal {
+            guard value.count <= Self.uidBytesMax else { throw .badRequest("the UID is too long") }
+            let lease: Object = NodeLease.renewed(
+                old, of: client.host, nodeUID: String(decoding: value, as: UTF8.self), now: now)
+            return old.map { .replace($0, with: lease.json) } ?? .create(lease)
+        }
+        guard let old, old.spec["nodeName"]?.stringValue == client.host else { return nil }
+        guard let status = try? JSON.parse(value) else { throw .badRequest("the status is not JSON") }
+        return try conformed(
+            .replace(old, with: ["kind": "Pod", "apiVersion": "v1", "status": status]))
     }
 
     /// Checks the types of the client's document, as the API server does with a request body.

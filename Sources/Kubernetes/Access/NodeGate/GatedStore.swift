@@ -12,21 +12,26 @@ public import Store
 public final class GatedStore: Store {
     private static let leaseTTLSecondsMax: Int64 = 86_400
 
-    private let pipeline: WritePipeline
-    private let client: GateClient
-    private var cache: ObjectCache { pipeline.cache }
+    private let gate: Gate
+    private let client: GateClient?
+    private var cache: ObjectCache { gate.pipeline.cache }
     private var store: any Store { cache.store }
-    private var boundPods: ObjectSelector { ObjectSelector(.pod, node: client.host) }
 
-    public init(_ pipeline: WritePipeline, for client: GateClient) {
-        self.pipeline = pipeline
+    /// Without a client, it answers nothing but the store's status.
+    public init(_ gate: Gate, for client: GateClient?) {
+        self.gate = gate
         self.client = client
+    }
+
+    /// For a client that has a gate to itself.
+    public convenience init(_ pipeline: WritePipeline, for client: GateClient) {
+        self.init(Gate(pipeline), for: client)
     }
 
     // MARK: Reading
 
     public func range(_ request: RangeRequest, _ done: @escaping Completion<RangeResponse>) {
-        Task {
+        Task(priority: .utility) {
             do throws(StoreError) {
                 done(.success(try await read(request)))
             } catch {
@@ -40,13 +45,15 @@ public final class GatedStore: Store {
         _ request: RangeRequest, as encoding: any RangeEncoding, on queue: (any WorkQueue)?,
         _ done: @escaping Completion<RangeAnswer>
     ) {
-        if case .everything = client.visibility(of: request.range) {
+        if case .everything? = client?.visibility(of: request.range) {
             return store.range(request, as: encoding, on: queue, done)
         }
         wholeRange(request, as: encoding, done)
     }
 
     private func read(_ request: RangeRequest) async throws(StoreError) -> RangeResponse {
+        guard let client else { throw .permissionDenied }
+        let boundPods = ObjectSelector(.pod, node: client.host)
         var whole: RangeRequest = request
         whole.limit = 0
         whole.keysOnly = false
@@ -62,9 +69,9 @@ public final class GatedStore: Store {
                 guard let present, present <= request.revision else { throw .permissionDenied }
             }
             return try await store.range(request)
-        case .podSummaries:
+        case .summaries(let kind):
             var response: RangeResponse = try await store.range(request)
-            response.keyValues = response.keyValues.map(PodSummaries.summary)
+            response.keyValues = response.keyValues.map(gate.summaries(of: kind).remembered)
             return response
         case .ownEvent:
             let response: RangeResponse = try await store.range(whole)
@@ -102,11 +109,12 @@ public final class GatedStore: Store {
     }
 
     public func watch(_ request: WatchRequest) -> any WatchStream {
-        switch client.visibility(of: request.range) {
-        case .everything: store.watch(request)
-        case .boundPods: cache.storeWatch(request, boundPods)
+        guard let client else { return RefusedWatch() }
+        return switch client.visibility(of: request.range) {
+        case .everything: gate.watch(request, nil)
+        case .boundPods: cache.storeWatch(request, ObjectSelector(.pod, node: client.host))
         case .ifReferenced(let reference): ReferencedWatch(request, client, reference, cache)
-        case .podSummaries: PodSummaries(request, store)
+        case .summaries(let kind): gate.watch(request, gate.summaries(of: kind))
         case .ownEvent, .ofNode, .nothing: RefusedWatch()
         }
     }
@@ -125,15 +133,8 @@ public final class GatedStore: Store {
     public var commitsWhole: Bool { store.commitsWhole }
 
     public func commit(_ request: CommitRequest, _ done: @escaping Completion<CommitResponse>) {
-        let commit = GatedCommit(client: client, pipeline: pipeline, request: request)
-        // Each priority has its own queue, so users' requests do not wait for a burst of statuses.
-        Task(priority: .utility) {
-            do throws(StoreError) {
-                done(.success(try await commit.run()))
-            } catch {
-                done(.failure(error))
-            }
-        }
+        guard let client else { return done(.failure(.permissionDenied)) }
+        gate.submit(GatedCommit(client: client, pipeline: gate.pipeline, request: request), done)
     }
 
     public func compact(to revision: Int64, _ done: @escaping Completion<Int64>) {
@@ -144,7 +145,7 @@ public final class GatedStore: Store {
     public func leaseGrant(
         id: Int64, ttlSeconds: Int64, _ done: @escaping Completion<LeaseStatus>
     ) {
-        guard id == 0, ttlSeconds <= Self.leaseTTLSecondsMax else {
+        guard client != nil, id == 0, ttlSeconds <= Self.leaseTTLSecondsMax else {
             return done(.failure(.permissionDenied))
         }
         store.leaseGrant(id: 0, ttlSeconds: ttlSeconds, done)

@@ -34,7 +34,7 @@ final class ReferencedWatch: WatchStream {
     }
 
     func next(bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void) {
-        Task {
+        Task(priority: .utility) {
             do throws(StoreError) {
                 try await client.require(reference, cache)
                 var batch: WatchBatch = try await watch.next(bytesMax: bytesMax)

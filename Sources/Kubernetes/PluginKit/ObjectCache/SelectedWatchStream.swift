@@ -25,7 +25,8 @@ private final class SelectedWatchStream: WatchStream {
 
     /// The cache's own limit bounds a batch.
     func next(bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void) {
-        Task { [watch, request] in
+        // Thousands of nodes must not wait in the same queue as the cache and users.
+        Task(priority: .utility) { [watch, request] in
             do throws(StoreError) {
                 let batch: CacheBatch = try await watch.next()
                 let events: [Event] = batch.events.compactMap { $0.event(for: request) }

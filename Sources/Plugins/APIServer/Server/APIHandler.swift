@@ -1,4 +1,3 @@
-import Basics
 import HTTP
 import Identity
 import NIOCore
@@ -6,13 +5,11 @@ import NIOCore
 /// Parts the two protocols of the API port: gRPC is the store, for node agents; the rest is REST.
 struct APIHandler: HTTPHandler {
     private let api: AsyncHTTPHandler
-    private let agentHandler: APIServer.AgentHandler?
-    /// One for each node that ever asked, so that what a gate remembers outlives a request.
-    private let known = Locked<[String: any HTTPHandler]>([:])
+    private let gate: (any HTTPHandler)?
 
-    init(api: AsyncHTTPHandler, agentHandler: APIServer.AgentHandler?) {
+    init(api: AsyncHTTPHandler, gate: (any HTTPHandler)?) {
         self.api = api
-        self.agentHandler = agentHandler
+        self.gate = gate
     }
 
     func handle(
@@ -22,14 +19,8 @@ struct APIHandler: HTTPHandler {
             return api.handle(head, stream)
         }
         let user: UserInfo = Identity(head.peer).info
-        if let peer = head.peer, let node = user.nodeName ?? user.networkHost, let agentHandler {
-            let handler = known.withLock { known in
-                if let handler = known[user.name] { return handler }
-                let handler = agentHandler(peer, node)
-                known[user.name] = handler
-                return handler
-            }
-            return handler.handle(head, stream)
+        if let gate, user.nodeName != nil || user.networkHost != nil {
+            return gate.handle(head, stream)
         }
         let status = GRPCStatus(.permissionDenied, "etcdserver: permission denied")
         stream.respond(

@@ -21,17 +21,15 @@ public import Tokens
 
 /// The Kubernetes API over one store.
 public final class APIServer: Sendable {
-    /// Makes the handler for one node, given its identity and name; asked once for each node.
-    public typealias AgentHandler = @Sendable (PeerIdentity, String) -> any HTTPHandler
-
     public struct Options: Sendable {
         /// Where Services get their addresses from: `V4` or `V4,V6`.
         public var serviceRange = "10.96.0.0/16"
         public var network: SystemNetwork?
         /// The port that clients reach this server on, for the Service `default/kubernetes`.
         public var port = 6443
-        /// Answers the store's gRPC calls of a node's agent, behind that node's gate.
-        public var agentHandler: AgentHandler?
+        /// Makes the node gate, which answers the gRPC calls of agents and network processes.
+        public var makeGate: (@Sendable (WritePipeline) -> any HTTPHandler)?
+        public var tunnels: AgentTunnels.Options = AgentTunnels.Options()
         /// Signs ServiceAccount tokens. All servers of a cluster need the same one.
         public var tokenKey: TokenKey = TokenKey()
         public var authenticators: [AccessControl.Authenticator] = []
@@ -61,6 +59,10 @@ public final class APIServer: Sendable {
     public static let eventLoops: any EventLoopGroup = MultiThreadedEventLoopGroup(
         numberOfThreads: min(16, max(2, System.coreCount)))
 
+    /// For the connections of nodes to that port.
+    public static let nodeEventLoops: any EventLoopGroup = MultiThreadedEventLoopGroup(
+        numberOfThreads: min(8, max(1, System.coreCount / 2)))
+
     /// Tunnels of node agents: `HTTPServer.start(onTunnel: server.tunnels.accept)`.
     public let tunnels: AgentTunnels
     /// Serves watches and selective lists. Other parts of the process share it.
@@ -86,7 +88,8 @@ public final class APIServer: Sendable {
         let cache: ObjectCache = cache ?? ObjectCache(store: store, log: options.log)
         self.cache = cache
         self.options = options
-        tunnels = AgentTunnels(kubeletCredentials: options.kubeletCredentials)
+        tunnels = AgentTunnels(
+            options.tunnels, cache: cache, kubeletCredentials: options.kubeletCredentials)
         let resolver = BackendResolver(cache: cache, tunnels: tunnels)
         backends = BackendClient(group: BackendResolver.group) { try await resolver.dial($0) }
         usage = UsageService(cache: cache, tunnels: tunnels)
@@ -129,7 +132,7 @@ public final class APIServer: Sendable {
         APIHandler(
             api: AsyncHTTPHandler(bodyBytesMax: Limits.apiBodyBytesMax) { request, writer in
                 await self.respond(request, writer)
-            }.onEventLoop(), agentHandler: options.agentHandler)
+            }.onEventLoop(), gate: options.makeGate?(pipeline))
     }
 
     /// Serves one request. A given `user` takes the place of the request's credentials.

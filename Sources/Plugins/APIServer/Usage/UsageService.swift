@@ -89,25 +89,28 @@ final class UsageService: Sendable {
 
     /// Nodes that do not respond are left out.
     private func collect(_ nodes: Set<String>) async -> [String: NodeSample] {
-        await withTaskGroup(of: (String, NodeSample?).self) { tasks in
+        let parked: Set<String> = await tunnels.possiblyParked(among: nodes)
+        return await withTaskGroup(of: (String, NodeSample?).self) { tasks in
             var found: [String: NodeSample] = [:]
             for (index, node) in nodes.enumerated() {
                 if index >= Self.parallelRequestsMax, let (name, sample) = await tasks.next() {
                     found[name] = sample
                 }
-                tasks.addTask { (node, await self.sample(of: node)) }
+                tasks.addTask { (node, await self.sample(of: node, isParked: parked.contains(node))) }
             }
             for await (name, sample) in tasks { found[name] = sample }
             return found
         }
     }
 
-    private func sample(of node: String) async -> NodeSample? {
+    private func sample(of node: String, isParked: Bool) async -> NodeSample? {
         let route: NodeRoute
         if let tunnel = tunnels.connection(to: node) {
             route = .tunnel(tunnel)
         } else if let kubelet = await tunnels.kubelet(of: node, cache) {
             route = .kubelet(kubelet)
+        } else if isParked, let tunnel = await tunnels.open(to: node) {
+            route = .tunnel(tunnel)
         } else {
             return nil
         }

@@ -1,5 +1,6 @@
 package import AgentCore
 package import Basics
+package import GateCalls
 import Kinds
 package import Logging
 package import Objects
@@ -16,10 +17,12 @@ package struct ObjectAccess: Sendable {
     }
 
     package let store: any Store
+    package let gate: GateCaller?
     package var log: Logger = .silent
     private var memory: (known: LastKnown, uid: String)?
 
-    package init(store: any Store, log: Logger = .silent) {
+    package init(store: any Store, gate: GateCaller? = nil, log: Logger = .silent) {
+        self.gate = gate
         self.store = store
         self.log = log
     }
@@ -95,16 +98,31 @@ package struct ObjectAccess: Sendable {
             guards: [.modRevision(key: key, equals: object.revision)],
             mutations: [.put(key: key, value: object.encodeStored(), lease: lease)])
         do {
-            switch try await store.commit(request) {
-            case .committed(let first, _):
-                var written = object
-                written.revision = first
-                return .written(written)
-            case .guardFailed: return .conflict(try await get(key))
-            }
+            return try await outcome(store.commit(request), object)
         } catch {
             return failed(object, error)
         }
+    }
+
+    /// As `put`, for a pod of which only the status has changed.
+    package func putStatus(_ pod: Object) async -> WriteResult {
+        do {
+            guard let response = try await gate?.setStatus(of: pod) else { return await put(pod) }
+            return try await outcome(response, pod)
+        } catch {
+            return failed(pod, error)
+        }
+    }
+
+    private func outcome(
+        _ response: CommitResponse, _ object: Object
+    ) async throws(StoreError) -> WriteResult {
+        guard case .committed(let first, _) = response else {
+            return .conflict(try await get(object.key))
+        }
+        var written: Object = object
+        written.revision = first
+        return .written(written)
     }
 
     /// Changes an object as it now stands, and starts over if somebody else writes first.

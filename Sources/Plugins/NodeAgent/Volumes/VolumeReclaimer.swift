@@ -3,6 +3,7 @@ import Basics
 import Host
 import Kinds
 package import Logging
+import ObjectCache
 package import Objects
 import PodRuntime
 import Reconciling
@@ -53,8 +54,12 @@ package final class VolumeReclaimer: Sendable {
     }
 
     private func follow() async {
-        let follower = ViewFollower(
-            store: storage.access.store, kinds: [.persistentVolume], log: log)
+        var limits = ObjectCache.Limits()
+        // Each sweep is a request to a server, and every node makes them.
+        limits.sweepMilliseconds = 300_000
+        let cache = ObjectCache(
+            store: storage.access.store, scope: .perKind, limits: limits, log: log)
+        let follower = ViewFollower(cache: cache, kinds: [.persistentVolume])
         await follower.run { [storage] _, changes in
             known.update { known in
                 for change in changes {

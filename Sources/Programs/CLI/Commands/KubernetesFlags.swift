@@ -8,6 +8,12 @@ struct KubernetesFlags: ParsableArguments {
             "Components to turn off, comma-separated: \(componentNames).", valueName: "names"))
     var disable: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Agents' tunnels that a server keeps open while they are idle; it asks for the others"
+                + " when it needs them. (default: 128)", valueName: "count"))
+    var idleTunnels: UInt32?
+
     @OptionGroup var access: AccessFlags
     @OptionGroup var scheduler: SchedulerFlags
     @OptionGroup var process: ProcessFlags
@@ -33,6 +39,7 @@ struct KubernetesFlags: ParsableArguments {
     var options: KubernetesOptions {
         var options = KubernetesOptions()
         options.disabled = Set(disabledNames.compactMap(KubernetesOptions.Component.init))
+        options.idleTunnels = idleTunnels.map(Int.init)
         options.access = access.options
         options.schedulerFile = scheduler.path
         options.pluginPaths = process.plugin
@@ -51,6 +58,7 @@ struct KubernetesFlags: ParsableArguments {
     var arguments: [String] {
         var arguments: [String] = []
         arguments += disabledNames.map { "--disable=\($0)" }
+        if let idleTunnels { arguments.append("--idle-tunnels=\(idleTunnels)") }
         arguments += access.arguments
         arguments += scheduler.arguments
         arguments += process.arguments

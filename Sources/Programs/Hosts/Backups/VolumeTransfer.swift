@@ -50,7 +50,7 @@ package enum VolumeTransfer {
                 head.peer?.organizations.contains(UserInfo.mastersGroup) == true
             else { return next.handle(head, stream) }
             return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
-                guard let tunnel = tunnels.connection(to: String(head.path.dropFirst(prefix.count)))
+                guard let tunnel = await tunnels.open(to: String(head.path.dropFirst(prefix.count)))
                 else { return VolumeStream.fail(writer, 503, "its agent is not connected") }
                 do {
                     let response = try await tunnel.streaming(HTTPClientRequest(target: head.path))

@@ -1,4 +1,5 @@
 import Basics
+import GateCalls
 package import HTTP
 import Host
 import Logging
@@ -32,12 +33,11 @@ package final class KnownServers: Sendable {
     package var all: [ServerAddress] { servers.withLock { $0 } }
     package var endpoints: [GRPCChannel.Endpoint] { all.map(\.endpoint) }
 
-    package func channel(_ tls: TLSClientOptions, _ group: any EventLoopGroup) throws -> GRPCChannel
-    {
+    package func channel(
+        _ tls: TLSClientOptions, _ group: any EventLoopGroup, isAgent: Bool = false
+    ) throws -> GRPCChannel {
         guard !all.isEmpty else { throw CommandError("no server is known; pass --server") }
-        var limits = HTTPLimits()
-        // A silent server must be left well before the node's Lease runs out.
-        if host != nil { limits.pingSeconds = 5 }
+        let limits: HTTPLimits = host == nil ? HTTPLimits() : GateCaller.limits(isAgent: isAgent)
         return GRPCChannel(endpoints: endpoints, tls: tls, group: group, limits: limits)
     }
 

@@ -16,6 +16,8 @@ package struct KubernetesOptions: Sendable {
     package var historyRetentionSeconds: UInt64?
     /// Nil for the default; 0 removes a deleted volume's data at once.
     package var volumeTrashSeconds: UInt64?
+    /// Nil for the default.
+    package var idleTunnels: Int?
     package var schedulerFile: String?
     package var schedulerMetricsPort: Int?
     package var proxyMetricsPort: Int?

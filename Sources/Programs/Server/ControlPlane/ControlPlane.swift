@@ -1,13 +1,10 @@
 import APIServer
 import Basics
-import EtcdAPI
 import HTTP
 import Hosts
-import Identity
 import LocalStore
 import Logging
 import NIOCore
-import NodeGate
 import ObjectCache
 import Objects
 import Pipeline
@@ -56,14 +53,10 @@ struct ControlPlane {
         let cache = ObjectCache(store: store, log: options.log)
         options.frontProxy = try AccessKeys(directory: directory).frontProxy()
         options.kubeletCredentials = AccessKeys(directory: directory).kubeletCredentials()
-        options.agentHandler = { [api] peer, _ in
-            var router = GRPCRouter()
-            let user = UserInfo(name: peer.commonName, groups: peer.organizations)
-            if let client = GateClient(user), let pipeline = api.withLock({ $0 })?.pipeline {
-                EtcdAPI.register(on: &router, store: GatedStore(pipeline, for: client))
-            }
-            return router
-        }
+        options.makeGate = GateService.handler
+        options.tunnels.serverName =
+            try HostSettings.read(directory)?.ownServer?.name ?? replica.name
+        if let count = kubernetes.idleTunnels { options.tunnels.idleMax = count }
         acceptDashboardSessions(&options)
         let server = APIServer(store: store, cache: cache, options: options)
         api.withLock { $0 = server }
@@ -78,7 +71,8 @@ struct ControlPlane {
             tls: try CertificateFiles.server(
                 directory.pkiPath, replica.name, "api", authority: "api-ca",
                 log: log),
-            group: group, limits: limits, handler: join?.handler(before: handler) ?? handler,
+            group: group, nodeGroup: APIServer.nodeEventLoops, limits: limits,
+            handler: join?.handler(before: handler) ?? handler,
             onTunnel: { join?.isRevoked($0) == true ? $1.close() : server.tunnels.accept($0, $1) },
             log: log)
         log.info("\(replica.name) serves the Kubernetes API on port \(port.port)")

@@ -5,10 +5,11 @@ import Objects
 import Store
 
 /// The writes that a cluster takes although its store is out of space: those that keep nodes and
-/// controllers alive, and those that delete objects. See docs/store/durability.md.
+/// controllers alive and reachable, and those that delete objects.
+/// See docs/store/durability.md.
 enum EssentialWrites {
     private static let heartbeats: [Bytes] = [
-        "/registry/leases/", "/registry/minions/", "/martlet/leaders/",
+        "/registry/leases/", "/registry/minions/", "/martlet/leaders/", "/martlet/tunnels/",
     ].map { Bytes($0.utf8) }
     private static let journal: Bytes = Bytes("/martlet/journal".utf8)
 

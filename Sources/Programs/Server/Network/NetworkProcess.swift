@@ -162,8 +162,10 @@ package struct NetworkProcess: Sendable {
 
     private func clientTLS() throws(CommandError) -> TLSClientOptions {
         let base: String = "\(directory.pkiPath)/\(Self.name)"
-        return TLSClientOptions(
+        var tls = TLSClientOptions(
             authorityPEM: try CertificateFiles.authority(directory.pkiPath + "/api-ca.crt"),
             certificate: try CertificateFiles.shown(certificate: base + ".crt", key: base + ".key"))
+        tls.isFromNode = true
+        return tls
     }
 }

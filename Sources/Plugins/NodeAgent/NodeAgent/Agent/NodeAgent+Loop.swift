@@ -371,7 +371,7 @@ extension NodeAgent {
         }
         state.pods[uid]?.isWriting = true
         group.addTask { [access, mailbox] in
-            let result = isChanged ? await access.put(object) : await access.delete(object)
+            let result = isChanged ? await access.putStatus(object) : await access.delete(object)
             switch result {
             case .written(let written):
                 mailbox.post(isChanged ? .written(uid: uid, written) : .removed(uid: uid))

@@ -1,6 +1,7 @@
 import AgentCore
 public import Basics
 import DriverClient
+public import GateCalls
 import Host
 public import HostState
 public import Logging
@@ -40,6 +41,8 @@ public final class NodeAgent: Sendable {
         public var awaitsPolicies: @Sendable () -> Bool = { false }
         /// For ServiceAccount tokens.
         public var api: APIClient?
+        /// Nil writes statuses and the Lease as whole objects.
+        public var gate: GateCaller?
         public var settings: NodeSettings = NodeSettings()
         /// How long the directory of a deleted volume stays in the trash.
         public var volumeTrashSeconds: UInt64 = 86_400
@@ -84,7 +87,7 @@ public final class NodeAgent: Sendable {
         self.configuration = configuration
         self.store = store
         self.runtime = runtime
-        access = ObjectAccess(store: store, log: configuration.log)
+        access = ObjectAccess(store: store, gate: configuration.gate, log: configuration.log)
         events = AgentEvents(store: store, nodeName: configuration.nodeName)
         probes = ProbeRunner(runtime: runtime, group: runtime.host.group)
         try? Files.makeDirectories(configuration.directory)

@@ -2,6 +2,7 @@ import AgentCore
 import Basics
 import Devices
 import Documents
+import GateCalls
 import Kinds
 import Objects
 import PodRuntime
@@ -23,8 +24,6 @@ struct NodeReporter: Sendable {
         var kubeletPort: Int?
     }
 
-    static let leaseSeconds: Int64 = 40
-    static let renewMilliseconds: UInt64 = 10_000
     /// An unchanged status is written this often, as upstream.
     static let statusMilliseconds: UInt64 = 300_000
     static let kubeletVersion = "v1.36.1+martlet"
@@ -42,6 +41,7 @@ struct NodeReporter: Sendable {
 
     func run() async {
         var lastStatus: MonotonicTime?
+        var hasFailed: Bool = false
         await state.wait(milliseconds: 2_000) { $0.kubeletPort != nil }
         while !Task.isCancelled {
             let now = MonotonicTime.now()
@@ -51,10 +51,18 @@ struct NodeReporter: Sendable {
             }
             let seen: State = state.value
             let hasProblem: Bool = runtime.problem != nil
-            let isReported = await report(isStale: isStale)
+            // One call renews the Lease and tells whether the Node must be read again.
+            var revision: Int64?
+            if let node: Object = seen.object, !hasFailed {
+                revision = try? await access.gate?.heartbeat(of: node)
+            }
+            let isKnown: Bool = !isStale && revision != nil && revision == seen.object?.revision
+            let isReported = await report(isStale: isStale, known: isKnown ? seen.object : nil)
             if isReported, isStale { lastStatus = now }
-            let isRenewed = await renew()
-            let calm: UInt64 = hasProblem ? 2_000 : Self.renewMilliseconds
+            var isRenewed: Bool = revision != nil && seen.object?.uid == state.value.object?.uid
+            if !isRenewed { isRenewed = await renew() }
+            hasFailed = !isRenewed
+            let calm: UInt64 = hasProblem ? 2_000 : NodeLease.renewMilliseconds
             let pause: UInt64 = isReported && isRenewed ? calm : 500
             await state.wait(milliseconds: pause) {
                 $0.pressures != seen.pressures || $0.kubeletPort != seen.kubeletPort
@@ -64,11 +72,11 @@ struct NodeReporter: Sendable {
     }
 
     /// Writes the node if it is missing, outdated or stale; false if the store did not take it.
-    private func report(isStale: Bool) async -> Bool {
+    private func report(isStale: Bool, known: Object?) async -> Bool {
         let key = ResourceKind.node.key(namespace: "", name: nodeName)
-        var found: Object?
+        var found: Object? = known
         do {
-            found = try await access.get(key)
+            if found == nil { found = try await access.get(key) }
         } catch {
             // That is how a removed host learns of its removal.
             if error.code == .permissionDenied { await register?() }
@@ -261,23 +269,17 @@ struct NodeReporter: Sendable {
         return result
     }
 
+    /// Writes the whole Lease, which every server takes.
     private func renew() async -> Bool {
-        let key = ResourceKind.lease.key(namespace: "kube-node-lease", name: nodeName)
         for _ in 0..<3 {
-            var lease: Object
+            let lease: Object
             do {
-                lease = try await access.get(key) ?? freshLease()
+                lease = NodeLease.renewed(
+                    try await access.get(NodeLease.key(of: nodeName)), of: nodeName,
+                    nodeUID: state.value.object?.uid ?? "", now: .now())
             } catch {
                 return false
             }
-            if let node: Object = state.value.object {
-                var owner = OwnerReference(controller: node)
-                (owner.isController, owner.blocksOwnerDeletion) = (false, false)
-                lease.ownerReferences = [owner]
-            }
-            lease.json.set(.string(nodeName), at: "spec", "holderIdentity")
-            lease.json.set(.integer(Self.leaseSeconds), at: "spec", "leaseDurationSeconds")
-            lease.json.set(.string(WallTime.now().rfc3339Micro), at: "spec", "renewTime")
             switch await access.put(lease) {
             case .written: return true
             case .conflict: continue
@@ -285,20 +287,5 @@ struct NodeReporter: Sendable {
             }
         }
         return false
-    }
-
-    private func freshLease() -> Object {
-        var random = SystemRandomNumberGenerator()
-        return Object(
-            kind: .lease,
-            json: [
-                "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
-                "metadata": [
-                    "name": .string(nodeName), "namespace": "kube-node-lease",
-                    "uid": .string(Names.uid(using: &random)),
-                    "creationTimestamp": .string(WallTime.now().rfc3339),
-                ],
-                "spec": [:],
-            ])
     }
 }
