@@ -75,7 +75,9 @@ struct GateSharingTests {
                             Task {
                                 await outcome {
                                     isGrouped
-                                        ? try await answer { gate.setStatus(update, by: client, $0) }
+                                        ? try await answer {
+                                            gate.setStatus(update, by: client, $0)
+                                        }
                                         : try await client.commit(request, through: f.pipeline)
                                 }
                             })
@@ -99,7 +101,9 @@ struct GateSharingTests {
             try await prepare(f)
             let gate = Gate(f.pipeline)
             let (node, pod) = (try await f.get(.node, "n0"), try await f.get(.pod, "p0-0"))
-            for (object, client) in [(node, GateClient.agent(node: "n0")), (pod, .network(host: "n0"))] {
+            for (object, client) in [
+                (node, GateClient.agent(node: "n0")), (pod, .network(host: "n0")),
+            ] {
                 let update = StatusUpdate(key: object.key, revision: object.revision, status: [:])
                 await #expect(throws: StoreError.permissionDenied) {
                     try await answer { gate.setStatus(update, by: client, $0) }
@@ -122,11 +126,14 @@ struct GateSharingTests {
                 let calls = nodes.map { node in
                     Task {
                         try await answer {
-                            gate.renew(Heartbeat(nodeUID: node.uid), by: .agent(node: node.name), $0)
+                            gate.renew(
+                                Heartbeat(nodeUID: node.uid), by: .agent(node: node.name), $0)
                         }.nodeRevision
                     }
                 }
-                for (call, node) in zip(calls, nodes) { #expect(try await call.value == node.revision) }
+                for (call, node) in zip(calls, nodes) {
+                    #expect(try await call.value == node.revision)
+                }
                 let leases = try await f.all(.lease)
                 #expect(leases.map(\.name) == nodes.map(\.name))
                 for (lease, node) in zip(leases, nodes) {
@@ -143,7 +150,9 @@ struct GateSharingTests {
                 }
             }
             await #expect(throws: StoreError.permissionDenied) {
-                try await answer { gate.renew(Heartbeat(nodeUID: ""), by: .network(host: "n0"), $0) }
+                try await answer {
+                    gate.renew(Heartbeat(nodeUID: ""), by: .network(host: "n0"), $0)
+                }
             }
         }
     }
@@ -194,9 +203,12 @@ struct GateSharingTests {
                     "status": ["phase": .string("\(step)")],
                 ]
                 let node = Object(kind: .node, json: json)
-                let put = CommitRequest.Mutation.put(key: node.key, value: node.encodeStored(), lease: 0)
+                let put = CommitRequest.Mutation.put(
+                    key: node.key, value: node.encodeStored(), lease: 0)
                 _ = try await f.store.commit(
-                    CommitRequest(mutations: [random.chance(1, in: 6) ? .delete(key: node.key) : put]))
+                    CommitRequest(mutations: [
+                        random.chance(1, in: 6) ? .delete(key: node.key) : put
+                    ]))
                 // The first one stays behind until the end.
                 let index = 1 + random.below(followers.count - 1)
                 if random.chance(1, in: 6) { followers[index] = try await Follower(store, .node) }
@@ -218,7 +230,9 @@ struct GateSharingTests {
             let gate = Gate(f.pipeline)
             var follower = try await Follower(GatedStore(gate, for: .network(host: "h")), .node)
             var counts: [Int] = []
-            for status in ["phase: Pending", "phase: Running", "addresses: [{type: Hostname, address: a}]"] {
+            for status in [
+                "phase: Pending", "phase: Running", "addresses: [{type: Hostname, address: a}]",
+            ] {
                 var node = try await f.get(.node, "n0")
                 node.status = MergePatch.apply(try yaml(status), to: node.status)
                 _ = try await GatedStore(gate, for: .agent(node: "n0")).commit(whole(node))

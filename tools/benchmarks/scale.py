@@ -1,6 +1,7 @@
 """Pods created and bound per second, beside kube-apiserver, etcd, kube-scheduler and
 kube-controller-manager; and Martlet's time, memory and API latency with simulated nodes and
-running pods. Every measurement gets a new cluster with one server."""
+running pods, also with Services and the hosts' network processes.
+Every measurement gets a new cluster with one server."""
 
 import argparse
 import resource
@@ -12,7 +13,7 @@ from scale_rate import measure_rate
 from scale_systems import REPLICAS, missing_peer, start_martlet, start_upstream
 
 RATE_ROWS = ["small", "plain", "spread", "anti-affinity"]
-CAPACITY_ROWS = {"tenth": 10, "full": 1}
+CAPACITY_ROWS = {"tenth": 10, "full": 1, "services": 10}
 ROWS = [*RATE_ROWS, *CAPACITY_ROWS]
 
 
@@ -44,15 +45,19 @@ def compare_rates(options: argparse.Namespace) -> bool:
 
 def compare_sizes(options: argparse.Namespace) -> bool:
     """Returns whether every run completed without a restart or a lost leadership."""
-    sizes = [options.nodes // part for row, part in CAPACITY_ROWS.items() if row in options.rows]
-    runs = [measure_capacity(Load(
-        nodes, nodes * options.pods_per_node, options.in_flight, options.pod_traffic,
-        options.capacity_seconds, options.rest)) for nodes in sizes]
-    is_complete = all(run.is_complete for run in runs)
-    if len(runs) == 2 and is_complete:
-        print(f"growth at ten times the size: time {runs[1].seconds / runs[0].seconds:.1f}x, "
-              f"peak memory {runs[1].peak_mib / runs[0].peak_mib:.1f}x (target at most 10x)")
-    return is_complete
+    runs = {}
+    for row, part in CAPACITY_ROWS.items():
+        if row in options.rows:
+            nodes, has_network = options.nodes // part, row == "services"
+            runs[row] = measure_capacity(Load(
+                nodes, nodes * options.pods_per_node, options.in_flight,
+                options.pod_traffic or has_network, has_network, options.capacity_seconds,
+                options.rest))
+    tenth, full = runs.get("tenth"), runs.get("full")
+    if tenth and full and tenth.is_complete and full.is_complete:
+        print(f"growth at ten times the size: time {full.seconds / tenth.seconds:.1f}x "
+              f"(target 12x), peak memory {full.peak_mib / tenth.peak_mib:.1f}x")
+    return all(run.is_complete for run in runs.values())
 
 
 def main(arguments: list[str]) -> int:
@@ -65,12 +70,13 @@ def main(arguments: list[str]) -> int:
                         help="pods in a rate row (default: %(default)s)")
     parser.add_argument("--seconds", type=float, default=240,
                         help="time limit of a rate row (default: %(default)s)")
-    capacity = parser.add_argument_group("the rows tenth and full")
+    capacity = parser.add_argument_group("the rows tenth, full and services")
     capacity.add_argument("--pods-per-node", type=int, default=30, help="default: %(default)s")
     capacity.add_argument("--in-flight", type=int, default=500,
                           help="pods asked for and not yet running (default: %(default)s)")
     capacity.add_argument("--pod-traffic", action="store_true",
-                          help="also each pod's Pending status, token, reads and Events")
+                          help="also each pod's Pending status, token, reads and Events, "
+                               "as the row services always has")
     capacity.add_argument("--capacity-seconds", type=float, default=600,
                           help="time limit of a row (default: %(default)s)")
     capacity.add_argument("--rest", type=float, default=20,

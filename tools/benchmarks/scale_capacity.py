@@ -30,6 +30,7 @@ from scale_systems import (
 
 NODE_LOAD = Path(MARTLET).with_name("node-load")
 PODS_PER_NAMESPACE = 3000
+POLICIES = "/apis/networking.k8s.io/v1/namespaces/load-{}/networkpolicies"
 PROBES = {
     "get a node": ("GET", "/api/v1/nodes/node-0"),
     "list a Deployment's pods": ("GET", "/api/v1/namespaces/load-0/pods?labelSelector=app%3Dapp-0"),
@@ -43,6 +44,8 @@ class Load:
     pods: int
     in_flight: int
     has_pod_traffic: bool
+    # Services, a NetworkPolicy in each namespace, and the hosts' network processes.
+    has_network: bool
     limit: float
     rest: float
 
@@ -60,7 +63,8 @@ class Nodes:
     def __init__(self, plane: ControlPlane, load: Load, stack: ExitStack) -> None:
         self.process = stack.enter_context(subprocess.Popen(
             [NODE_LOAD, f"--pki={plane.pki}", f"--port={plane.port}", f"--nodes={load.nodes}",
-             *(["--pod-traffic"] if load.has_pod_traffic else [])], stdout=subprocess.PIPE))
+             *(["--pod-traffic"] if load.has_pod_traffic else []),
+             *(["--network"] if load.has_network else [])], stdout=subprocess.PIPE))
         self.counts: Counter[str] = Counter()
         reader = Thread(target=self.read)
         reader.start()
@@ -180,8 +184,12 @@ def fill(server: Server, nodes: Nodes, load: Load, deadline: float) -> int:
     for first in range(0, load.pods, REPLICAS):
         if not nodes.reach("pods", first + REPLICAS - load.in_flight, deadline):
             break
-        create(server, *deployment(f"load-{first // PODS_PER_NAMESPACE}", f"app-{first}",
-                                   min(REPLICAS, load.pods - first)))
+        namespace, name = f"load-{first // PODS_PER_NAMESPACE}", f"app-{first}"
+        if load.has_network:
+            create(server, f"/api/v1/namespaces/{namespace}/services", {
+                "metadata": {"name": name},
+                "spec": {"selector": {"app": name}, "ports": [{"port": 80, "targetPort": 8080}]}})
+        create(server, *deployment(namespace, name, min(REPLICAS, load.pods - first)))
     nodes.reach("pods", load.pods, deadline)
     while True:
         listed = server.send("GET", "/apis/apps/v1/deployments").body["items"]
@@ -192,24 +200,29 @@ def fill(server: Server, nodes: Nodes, load: Load, deadline: float) -> int:
 
 
 def report(plane: ControlPlane, observer: Observer, load: Load) -> None:
-    say(f"private memory at its peak: {summed(observer.peak, 'MiB')}; target 1,430 MiB (1.5 GB)")
+    say(f"private memory at its peak: {summed(observer.peak, 'MiB')}; target 800 MiB")
     say(f"private memory {load.rest:g} s after the last pod: {summed(observer.memory, 'MiB')}")
     size = int(ask_store(plane, "/v3/maintenance/status", {})["dbSize"]) >> 20
     say(f"store file: {size:,} MiB, of which {mapped_mib(plane):,.0f} MiB are mapped and resident")
     for name, latencies in observer.latencies.items():
         if ordered := sorted(latencies):
             median, p99 = (ordered[math.ceil(share * len(ordered)) - 1] for share in (0.5, 0.99))
-            say(f"{name}: p50 {median:.0f} ms, p99 {p99:.0f} ms (target 200), "
+            say(f"{name}: p50 {median:.0f} ms, p99 {p99:.0f} ms (target 100), "
                 f"longest {ordered[-1]:.0f} ms of {len(ordered):,}")
 
 
 def measure_capacity(load: Load) -> Capacity:
-    print(f"capacity: {load.nodes:,} nodes, {load.pods:,} pods", flush=True)
+    print(f"capacity: {load.nodes:,} nodes, {load.pods:,} pods"
+          + (", Services and network processes" if load.has_network else ""), flush=True)
     with ExitStack() as stack:
         plane = start_martlet(stack)
         server = plane.connect(stack)
         for number in range(math.ceil(load.pods / PODS_PER_NAMESPACE)):
             create_namespace(server, f"load-{number}")
+            if load.has_network:
+                create(server, POLICIES.format(number), {
+                    "metadata": {"name": "own-namespace"},
+                    "spec": {"podSelector": {}, "ingress": [{"from": [{"podSelector": {}}]}]}})
         create(server, "/api/v1/namespaces/load-0/configmaps", {"metadata": {"name": "probe"}})
         plane.settle()
         elected, pids = terms(plane), set(plane.pids())
@@ -218,11 +231,11 @@ def measure_capacity(load: Load) -> Capacity:
         began = time.monotonic()
         deadline = began + load.limit
         nodes = Nodes(plane, load, stack)
-        for name in ("nodes", "tunnels"):
+        for name in ("nodes", "tunnels", *(["networks"] if load.has_network else [])):
             nodes.reach(name, load.nodes, deadline)
         joined = time.monotonic()
         say(f"{nodes.counts['nodes']:,} nodes joined in {joined - began:.1f} s; "
-            f"private memory {summed(observer.memory, 'MiB')}")
+            f"private memory {summed(observer.memory, 'MiB')}; target 200 MiB")
         for name, connection in connections.items():
             observer.probe(name, connection)
         available = fill(server, nodes, load, deadline)

@@ -42,19 +42,9 @@ struct NodeDocuments: Sendable {
         return node
     }
 
-    func lease(over stored: JSON?) -> JSON {
-        var lease: JSON =
-            stored ?? Self.object("coordination.k8s.io/v1", "Lease", name, in: "kube-node-lease")
-        lease["spec"] = [
-            "holderIdentity": .string(name), "leaseDurationSeconds": 40,
-            "renewTime": .string(WallTime.now().rfc3339Micro),
-        ]
-        return lease
-    }
-
-    /// The pod as Running at the slot's address, or without a slot as Pending.
-    func pod(_ stored: JSON?, slot: Int?) -> JSON? {
-        guard var pod: JSON = stored, var status: JSON = pod["status"] else { return nil }
+    /// The pod's status as Running at the slot's address, or without a slot as Pending.
+    func status(of pod: JSON, slot: Int?) -> JSON {
+        var status: JSON = pod["status"] ?? [:]
         let now: JSON = .string(WallTime.now().rfc3339)
         var conditions: [JSON] = (status["conditions"]?.elements ?? []).filter {
             $0["type"]?.stringValue == "PodScheduled"
@@ -79,8 +69,7 @@ struct NodeDocuments: Sendable {
         let containers: [JSON] = pod.path("spec", "containers")?.elements ?? []
         status["containerStatuses"] = .array(
             containers.map { Self.status(of: $0, startedAt: slot.map { _ in now }) })
-        pod["status"] = status
-        return pod
+        return status
     }
 
     private static let imageID: JSON = .string("sha256:" + hexadecimal(words: 4))

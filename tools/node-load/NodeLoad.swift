@@ -11,7 +11,7 @@ import PKI
 struct NodeLoad: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "node-load",
-        abstract: "Simulate the agents of a local server, for tools/bench scale.",
+        abstract: "Simulate the hosts of a local server, for tools/bench scale.",
         discussion: "Prints a line of JSON whenever its counts change, and runs until killed.")
 
     @Option(help: "The cluster's pki folder.") var pki: String
@@ -19,6 +19,8 @@ struct NodeLoad: AsyncParsableCommand {
     @Option(help: "Number of nodes.") var nodes: UInt16
     @Flag(help: "Also send each pod's Pending status, token request, reads and Events.")
     var podTraffic: Bool = false
+    @Flag(help: "Also simulate each host's network process.")
+    var network: Bool = false
 
     private static let concurrentJoins: Int = 16
 
@@ -30,6 +32,11 @@ struct NodeLoad: AsyncParsableCommand {
         let loop: any EventLoop = MultiThreadedEventLoopGroup.singleton.next()
         let executor = LoopExecutor(loop)
         let tally = Tally()
+        func connect(_ node: Int, isAgent: Bool) throws -> GateConnection {
+            GateConnection(
+                port: Int(port), tls: try identity(node, isAgent: isAgent, authority),
+                isAgent: isAgent, loop: loop, tally: tally)
+        }
         try await withThrowingDiscardingTaskGroup { tasks in
             var started: Int = 0
             var printed: JSON = .null
@@ -37,8 +44,9 @@ struct NodeLoad: AsyncParsableCommand {
                 let joined = Int(tally.json["nodes"]?.intValue ?? 0)
                 while started < min(Int(nodes), joined + Self.concurrentJoins) {
                     let node = SimulatedNode(
-                        number: started, port: Int(port), tls: try identity(started, authority),
-                        loop: loop, tally: tally, hasPodTraffic: podTraffic)
+                        number: started, gate: try connect(started, isAgent: true),
+                        network: network ? .init(try connect(started, isAgent: false)) : nil,
+                        hasPodTraffic: podTraffic)
                     tasks.addTask(executorPreference: executor) { await node.run() }
                     started += 1
                 }
@@ -57,13 +65,18 @@ struct NodeLoad: AsyncParsableCommand {
         String(decoding: try Files.read("\(pki)/\(name)"), as: UTF8.self)
     }
 
-    private func identity(_ node: Int, _ issuer: CertificateAuthority) throws -> TLSClientOptions {
+    private func identity(
+        _ node: Int, isAgent: Bool, _ issuer: CertificateAuthority
+    ) throws -> TLSClientOptions {
         let request = CertificateRequest(
-            commonName: "system:node:node-\(node)", organizations: ["system:nodes"], isClient: true)
+            commonName: "system:\(isAgent ? "node" : "network"):node-\(node)",
+            organizations: [isAgent ? "system:nodes" : "system:network"], isClient: true)
         let pair: CertificatePair = try issuer.issue(request, now: .now())
-        return TLSClientOptions(
+        var tls = TLSClientOptions(
             authorityPEM: issuer.pair.certificatePEM,
             certificate: TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM))
+        tls.isFromNode = true
+        return tls
     }
 }
 

@@ -78,7 +78,9 @@ package struct AgentProcess {
             tasks.addTask { await membership?.run { await channel.currentConnection() != nil } }
             tasks.addTask {
                 let tunnels = TunnelKeeper(node: node, store: store, tls: tls, group: group)
-                await servers.runForEach(following: channel) { await serve($0, tunnels, tls, agent) }
+                await servers.runForEach(following: channel) {
+                    await serve($0, tunnels, tls, agent)
+                }
             }
             tasks.addTask { await reportWhenReady(store, runtime) }
             if runtime is CRIRuntime { tasks.addTask { await rotateContainerdLog(runtime.host) } }

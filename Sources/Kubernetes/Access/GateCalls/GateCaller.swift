@@ -29,7 +29,8 @@ public final class GateCaller: Sendable {
     /// Writes the pod's status and nothing else of it, if the pod still has its revision.
     public func setStatus(of pod: Object) async throws(StoreError) -> CommitResponse? {
         try await call(
-            StatusUpdate.path, StatusUpdate(key: pod.key, revision: pod.revision, status: pod.status))
+            StatusUpdate.path,
+            StatusUpdate(key: pod.key, revision: pod.revision, status: pod.status))
     }
 
     /// Renews the Lease of this Node, and answers the revision that the Node has now.

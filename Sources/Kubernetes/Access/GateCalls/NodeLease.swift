@@ -21,7 +21,8 @@ public enum NodeLease {
         var lease: Object = stored ?? fresh(node, now)
         if !nodeUID.isEmpty {
             let metadata: JSON = ["name": .string(node), "uid": .string(nodeUID)]
-            var owner = OwnerReference(controller: Object(kind: .node, json: ["metadata": metadata]))
+            var owner = OwnerReference(
+                controller: Object(kind: .node, json: ["metadata": metadata]))
             (owner.isController, owner.blocksOwnerDeletion) = (false, false)
             lease.ownerReferences = [owner]
         }

@@ -40,7 +40,8 @@ public final class Gate: Sendable {
         let request = CommitRequest(
             guards: [.modRevision(key: update.key, equals: update.revision)],
             mutations: [.put(key: update.key, value: update.status, lease: 0)])
-        submit(GatedCommit(client: client, pipeline: pipeline, request: request, form: .status), done)
+        submit(
+            GatedCommit(client: client, pipeline: pipeline, request: request, form: .status), done)
     }
 
     /// Renews an agent's Lease, and answers the revision of its Node.

@@ -172,7 +172,9 @@ struct GatedCommit: Sendable {
             return old.map { .replace($0, with: lease.json) } ?? .create(lease)
         }
         guard let old, old.spec["nodeName"]?.stringValue == client.host else { return nil }
-        guard let status = try? JSON.parse(value) else { throw .badRequest("the status is not JSON") }
+        guard let status = try? JSON.parse(value) else {
+            throw .badRequest("the status is not JSON")
+        }
         return try conformed(
             .replace(old, with: ["kind": "Pod", "apiVersion": "v1", "status": status]))
     }

@@ -101,7 +101,8 @@ struct GroupCommit {
         var previous: Int64 = last - Int64(count)
         return own.map { mutations in
             defer { previous += Int64(mutations.count) }
-            return .success(.committed(first: previous + 1, last: previous + Int64(mutations.count)))
+            return .success(
+                .committed(first: previous + 1, last: previous + Int64(mutations.count)))
         }
     }
 }

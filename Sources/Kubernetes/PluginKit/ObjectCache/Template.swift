@@ -190,7 +190,8 @@ final class Template: Sendable {
         case .object(let object):
             var members: [JSONObject.Member] = object.members
             for index in members.indices {
-                guard child < limit, patch(&members[index].value, child, delta, &cursor, &scratch) else {
+                guard child < limit, patch(&members[index].value, child, delta, &cursor, &scratch)
+                else {
                     return false
                 }
                 child = Int(nodes[child].next)

@@ -127,7 +127,8 @@ public final class AgentTunnels: Sendable {
         let end: MonotonicTime? = lastParked?.advanced(milliseconds: TunnelParking.millisecondsMax)
         guard all.count > options.idleMax || end.map({ .now() < $0 }) == true else { return [] }
         return Set(
-            all.filter { absent.contains($0.name) && Self.hasAgent($0.transientObject) }.map(\.name))
+            all.filter { absent.contains($0.name) && Self.hasAgent($0.transientObject) }.map(\.name)
+        )
     }
 
     private static func hasAgent(_ node: Object?) -> Bool {
@@ -144,7 +145,9 @@ public final class AgentTunnels: Sendable {
         let now: MonotonicTime = .now()
         let isDue: Bool = state.withLock { state in
             let last: MonotonicTime? = state.requests[node]
-            if let last, now < last.advanced(milliseconds: Self.requestMilliseconds) { return false }
+            if let last, now < last.advanced(milliseconds: Self.requestMilliseconds) {
+                return false
+            }
             state.requests[node] = now
             return true
         }

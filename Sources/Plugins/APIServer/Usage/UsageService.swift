@@ -96,7 +96,9 @@ final class UsageService: Sendable {
                 if index >= Self.parallelRequestsMax, let (name, sample) = await tasks.next() {
                     found[name] = sample
                 }
-                tasks.addTask { (node, await self.sample(of: node, isParked: parked.contains(node))) }
+                tasks.addTask {
+                    (node, await self.sample(of: node, isParked: parked.contains(node)))
+                }
             }
             for await (name, sample) in tasks { found[name] = sample }
             return found

@@ -30,7 +30,8 @@ enum GateService {
     private static func serve<Request: ProtobufDecodable, Answer: ProtobufEncodable>(
         _ path: String, on router: inout GRPCRouter,
         _ method:
-            @escaping @Sendable (Request, GateClient, @escaping GatedStore.Completion<Answer>) -> Void
+            @escaping @Sendable (Request, GateClient, @escaping GatedStore.Completion<Answer>) ->
+            Void
     ) where Request: SendableMetatype, Answer: SendableMetatype {
         router.unary(path) { message, context, reply in
             guard let client = client(of: context) else {
