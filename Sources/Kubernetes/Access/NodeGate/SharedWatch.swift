@@ -6,8 +6,10 @@ import Store
 ///
 /// A change is summarized once, and one that leaves its summary as it was costs no host anything.
 /// With many hosts, changes gather for a moment, so that the number of messages a second does not
-/// grow with them, and a value that is overwritten meanwhile is skipped. A host that is too far behind uses a watch of its own until it has caught up.
-/// So does every host if this one fails, which is how hosts learn of the store's errors.
+/// grow with them, and a value that is overwritten meanwhile is skipped.
+///
+/// A host that is too far behind uses a watch of its own until it has caught up. So does every host
+/// if this one fails, which is how hosts learn of the store's errors.
 final class SharedWatch: Sendable {
     typealias Answer = @Sendable (Result<WatchBatch, StoreError>) -> Void
 
