@@ -2,7 +2,8 @@
 a container's death shows in the API.
 
 The kubelet comes from MARTLET_TEST_KUBE_FOLDER. It runs after the agent's turn, with static
-pods and no API server, which favours it. The benchmark needs root.
+pods and no API server, which favours it. The benchmark needs root. To compare with another
+release, run it again with that release's folder in MARTLET_TEST_BINARIES.
 """
 
 import argparse
@@ -20,7 +21,6 @@ from cluster import Cluster, wait_for
 from images import BUSYBOX
 from kubelets import SETTINGS, private_cgroups, sysctl_mounts
 
-from bench_store import cpu_seconds
 from service_load import Client
 
 PODS = "/api/v1/namespaces/default/pods"
@@ -49,6 +49,11 @@ def pod(number: int) -> dict[str, object]:
                      "containers": [{"name": "main", "image": BUSYBOX, "command": COMMAND}]}}
 
 
+def cpu_seconds(pid: int) -> float:
+    """From the process's CPU clock. An idle agent uses too few of the ticks that /proc counts."""
+    return time.clock_gettime(~pid << 3 | 2)
+
+
 def idle_cost(label: str, pid: int, pods: int, seconds: int) -> tuple[float, float]:
     wait_for(f"the pods of the {label}", lambda: len(sleepers()) == pods, 30 + 2 * pods, every=0.5)
     time.sleep(3)
@@ -57,7 +62,7 @@ def idle_cost(label: str, pid: int, pods: int, seconds: int) -> tuple[float, flo
     percent = 100 * (cpu_seconds(pid) - before) / seconds
     words = pathlib.Path(f"/proc/{pid}/status").read_text().split()
     private, resident = (int(words[words.index(key) + 1]) / 1024 for key in ("RssAnon:", "VmRSS:"))
-    print(f"{label:7} with {pods} idle pods: {percent:.2f} % of a core, {private:.1f} MiB private,"
+    print(f"{label:7} with {pods} idle pods: {percent:.3f} % of a core, {private:.1f} MiB private,"
           f" {resident:.1f} MiB resident", flush=True)
     return percent, private
 
@@ -97,7 +102,7 @@ def start_kubelet(program: pathlib.Path, folder: pathlib.Path, socket: str,
 def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="tools/bench node", description=__doc__)
     parser.add_argument("--pods", type=int, default=100, choices=range(1, 111), metavar="1..110")
-    parser.add_argument("--seconds", type=int, default=10, help="length of each idle measurement")
+    parser.add_argument("--seconds", type=int, default=30, help="length of each idle measurement")
     parser.add_argument("--confined", action="store_true", help=argparse.SUPPRESS)
     options = parser.parse_args(arguments)
     if not options.confined:
@@ -108,6 +113,7 @@ def main(arguments: list[str]) -> int:
     with contextlib.closing(Cluster(replicas=1, flags=["--runtime=containerd"])) as cluster:
         cluster.up()
         directory = pathlib.Path(cluster.directory)
+        idle_cost("agent", cluster.pid("node-1"), 0, options.seconds)
         client = Client(directory, cluster.api_port)
         for number in range(options.pods):
             client.send("POST", PODS, pod(number))
