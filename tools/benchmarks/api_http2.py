@@ -39,7 +39,8 @@ def protobuf_pod() -> bytes:
     requests = message(*((2, message((1, name), (2, message((1, amount)))))
                          for name, amount in (("cpu", "100m"), ("memory", "64Mi"))))
     container = message(
-        (1, "web"), (2, "shop:1"), (5, ""), (6, empty(1) + zero(2) + message((3, 8080)) + empty(4, 5)),
+        (1, "web"), (2, "shop:1"), (5, ""),
+        (6, empty(1) + zero(2) + message((3, 8080)) + empty(4, 5)),
         (7, message((1, "MODE"), (2, "production"))), (8, requests),
     ) + empty(13, 14) + zero(16, 17, 18) + empty(20)
     metadata = (message((1, ""), (2, "made-")) + empty(3, 4, 5, 6) + zero(7) + empty(8)
@@ -68,7 +69,7 @@ class Client:
             command = ["h2load", "--npn-list=h2", f"-n{len(urls)}", f"-m{streams}", "-N120",
                        "-i", "urls", *self.headers]
             if body:
-                command += ["-d", "body", "-H", f":method: {method}", "-H", f"content-type: {media}"]
+                command += ["-d", "body", f"-H:method: {method}", f"-Hcontent-type: {media}"]
             report = subprocess.check_output(command, cwd=folder, text=True)
         received = re.search(r"\((\d+)\) data", report)
         assert f"status codes: {len(urls)} 2xx" in report, f"{urls[0]}: {report}"

@@ -15,8 +15,21 @@ public final class FlowControl: Sendable {
         var arrival: PriorityLevel.Arrival = .seated
         var flow: UInt64 = 0
 
-        public var schemaUID: String { schema.uid }
-        public var levelUID: String { schema.levelUID }
+        public var uids: (schema: String, level: String) { (schema.uid, schema.levelUID) }
+        /// Whether it need not wait.
+        public var isSeated: Bool { arrival == .seated }
+    }
+
+    /// How one configuration classifies a user's requests of one kind.
+    public struct Flow: Sendable {
+        fileprivate let generation: Int
+        /// Nil if none matches.
+        fileprivate var schema: FlowSchema?
+        fileprivate var hash: UInt64 = 0
+        /// 0 if they are exempt.
+        fileprivate var seats: Int = 0
+
+        public var uids: (schema: String, level: String)? { schema.map { ($0.uid, $0.levelUID) } }
     }
 
     private struct State: Sendable {
@@ -48,7 +61,7 @@ public final class FlowControl: Sendable {
     private static let waitMilliseconds: UInt64 = 15_000
     private static let shareMilliseconds: UInt64 = 10_000
 
-    private let schemas: Locked<[FlowSchema]> = Locked([])
+    private let schemas: Locked<(all: [FlowSchema], generation: Int)> = Locked(([], 0))
     private let state: Locked<State> = Locked(State())
 
     /// Nothing is limited until `configure`.
@@ -69,19 +82,37 @@ public final class FlowControl: Sendable {
             }
             return state.share(forgetting: true)
         }
-        schemas.withLock { $0 = sorted }
+        schemas.withLock { $0 = (sorted, $0.generation + 1) }
         for waiter in started { waiter.signal() }
     }
 
     /// Asks for a seat; nil if no schema matches.
     public func claim(_ user: UserInfo, _ request: AccessRequest) -> Claim? {
-        let all: [FlowSchema] = schemas.withLock { $0 }
-        guard let schema = all.first(where: { $0.matches(user, request) }) else { return nil }
+        claim(classify(user, request))
+    }
+
+    /// The first half of `claim`. Its result may be used again while `isCurrent`.
+    public func classify(_ user: UserInfo, _ request: AccessRequest) -> Flow {
+        let (all, generation): ([FlowSchema], Int) = schemas.withLock { $0 }
+        var flow = Flow(generation: generation, schema: all.first { $0.matches(user, request) })
         // No configuration can lock out the administrators.
-        if schema.isExempt || user.isMaster { return Claim(schema: schema) }
-        let flow: UInt64 = schema.flow(user, request)
+        guard let schema = flow.schema, !schema.isExempt, !user.isMaster else { return flow }
         let isWide: Bool =
             request.name.isEmpty && (request.verb == "list" || request.verb == "deletecollection")
+        (flow.hash, flow.seats) = (schema.flow(user, request), isWide ? Self.listSeats : 1)
+        return flow
+    }
+
+    /// Whether the configuration is the one that classified the flow.
+    public func isCurrent(_ flow: Flow) -> Bool {
+        schemas.withLock { $0.generation } == flow.generation
+    }
+
+    /// Asks for a seat; nil if no schema matched.
+    public func claim(_ classified: Flow) -> Claim? {
+        guard let schema: FlowSchema = classified.schema else { return nil }
+        guard classified.seats > 0 else { return Claim(schema: schema) }
+        let flow: UInt64 = classified.hash
         let (claim, started): (Claim, [Wakeup]) = state.withLock { state in
             let age: UInt64 = MonotonicTime.now().milliseconds(since: state.shared)
             let periods: UInt64 = age / Self.shareMilliseconds
@@ -89,7 +120,7 @@ public final class FlowControl: Sendable {
             state.lastTicket += 1
             let ticket: UInt64 = state.lastTicket
             let arrival: PriorityLevel.Arrival? = state.levels[schema.level]?
-                .arrive(ticket, flow: flow, width: isWide ? Self.listSeats : 1)
+                .arrive(ticket, flow: flow, width: classified.seats)
             if arrival == .queued { state.waiters[ticket] = Wakeup() }
             return (
                 Claim(schema: schema, ticket: ticket, arrival: arrival ?? .seated, flow: flow),
@@ -149,8 +180,9 @@ public final class FlowControl: Sendable {
     public func release(_ claim: Claim) {
         guard claim.ticket != 0 else { return }
         let started: [Wakeup] = state.withLock { state in
-            state.waiters[claim.ticket] = nil
             state.levels[claim.schema.level]?.leave(claim.ticket)
+            if state.waiters.isEmpty { return [] }
+            state.waiters[claim.ticket] = nil
             return state.dispatch(claim.schema.level)
         }
         for waiter in started { waiter.signal() }

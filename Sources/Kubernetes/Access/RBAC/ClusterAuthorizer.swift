@@ -51,6 +51,28 @@ public final class ClusterAuthorizer: Authorizer {
         return undecided
     }
 
+    /// Changes whenever a role or binding does. Nil unless what roles allow is final, because no
+    /// authorizer before them can deny.
+    public var rolesVersion: UInt64? {
+        for step in steps {
+            switch step {
+            case .node: continue
+            case .rbac: return cache.version(of: RBACPolicy.kinds)
+            case .external: return nil
+            }
+        }
+        return nil
+    }
+
+    /// The `rolesVersion` during which the nameless request is allowed with any name. Nil unless
+    /// memory alone shows that.
+    public func rolesVersion(allowing user: UserInfo, onAnyName request: AccessRequest) -> UInt64? {
+        guard let known: Compiled = compiled.withLock({ $0 }), known.version == rolesVersion,
+            known.policy.allows(user, onAnyName: request)
+        else { return nil }
+        return known.version
+    }
+
     /// Why the Node authorizer allows the request; nil if it does not.
     private func nodeReason(_ user: UserInfo, _ request: AccessRequest) async throws(APIError)
         -> String?

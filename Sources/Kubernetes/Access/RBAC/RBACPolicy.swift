@@ -71,6 +71,13 @@ public struct RBACPolicy: Sendable {
         }?.reason
     }
 
+    /// Whether the request, which has no name, is allowed whatever name it is given.
+    func allows(_ user: UserInfo, onAnyName request: AccessRequest) -> Bool {
+        firstGrant(of: user, in: request.namespace) { grant in
+            grant.rules.contains { $0.covers(request) }
+        } != nil
+    }
+
     /// Everything that a user may do in a namespace.
     public func rules(of user: UserInfo, in namespace: String) -> [PolicyRule] {
         var rules: [PolicyRule] = []

@@ -72,6 +72,41 @@ public final class TokenService: Sendable {
         return (entry.user, matching)
     }
 
+    /// A token that was valid, and what has to stay as it was for it to remain so.
+    public struct Standing: Sendable {
+        public let user: UserInfo
+        fileprivate let seconds: (first: Int64, end: Int64)
+        fileprivate let objects: [ObjectCache.Stamp]
+    }
+
+    /// Nil unless memory alone shows that `authenticate` accepts the token for this server.
+    public func standing(_ token: String, now: WallTime) -> Standing? {
+        guard let entry: Verified = verified.withLock({ $0[Token(text: token)] }),
+            entry.claims.audiences.contains(TokenClaims.issuer)
+        else { return nil }
+        var objects: [ObjectCache.Stamp] = []
+        for reference in entry.claims.dependencies {
+            guard
+                let found: CachedObject = cache.peek(
+                    reference.kind, namespace: entry.claims.namespace, name: reference.name),
+                let object: Object = found.object, object.uid == reference.uid,
+                object.deletionTimestamp == nil
+            else { return nil }
+            objects.append(ObjectCache.Stamp(found))
+        }
+        let standing = Standing(
+            user: entry.user, seconds: (entry.claims.issuedAt, entry.claims.expiry ?? .max),
+            objects: objects)
+        return holds(standing, now: now) ? standing : nil
+    }
+
+    /// Whether `authenticate` would still accept the token.
+    public func holds(_ standing: Standing, now: WallTime) -> Bool {
+        now.seconds < standing.seconds.end
+            && now.seconds + Self.leewaySeconds >= standing.seconds.first
+            && standing.objects.allSatisfy(cache.holds)
+    }
+
     private func verify(_ token: String) -> Verified? {
         guard token.utf8.count <= Self.tokenBytesMax else { return nil }
         if let known = verified.withLock({ $0[Token(text: token)] }) { return known }

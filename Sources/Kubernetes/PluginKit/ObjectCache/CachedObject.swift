@@ -3,6 +3,7 @@ public import Documents
 import Kinds
 public import Objects
 public import Store
+import Synchronization
 
 /// One revision of an object: its stored value and the fields that indexes need.
 ///
@@ -97,6 +98,32 @@ public final class CachedObject: Sendable, Hashable {
     public var valueBytes: Int { body?.size ?? 0 }
     /// What is held of the value, apart from its template.
     package var heldBytes: Int { body?.bytes.count ?? 0 }
+
+    /// Its size as an item of a protobuf list, once such a list has noted it.
+    public var protobufBytes: Int? {
+        let noted: Int32 = body?.protobufBytes.load(ordering: .relaxed) ?? 0
+        return noted > 0 ? Int(noted) : nil
+    }
+
+    public func note(protobufBytes: Int) {
+        body?.protobufBytes.store(Int32(exactly: protobufBytes) ?? 0, ordering: .relaxed)
+    }
+
+    /// Appends the object as clients get it, without the members in `prefix`. Returns false, and
+    /// adds nothing, unless it is valid and begins with those. Its checksum was verified on arrival.
+    public func appendWire(without prefix: Bytes = [], to out: inout Bytes) -> Bool {
+        guard isValid, let value: Bytes = body?.value else { return false }
+        let first: Int = StoredValue.headerBytes + 1
+        let splice: Int = StoredValue.splicePoint(inHeader: value)
+        guard first + prefix.count <= splice, value[first - 1] == UInt8(ascii: "{"),
+            value.matchLength(at: first, prefix, at: 0) == prefix.count
+        else { return false }
+        out.append(UInt8(ascii: "{"))
+        out.append(value, first + prefix.count..<splice)
+        StoredValue.appendVersion(revision, isLast: value[splice] == UInt8(ascii: "}"), to: &out)
+        out.append(value, splice..<value.count)
+        return true
+    }
 
     /// Nil if the value is not an object.
     public var object: Object? {

@@ -36,7 +36,7 @@ final class Feed: Sendable {
             defer { (state.woken, state.needsTask) = ([], false) }
             return (value, state.woken)
         }
-        for one in woken { one.signal() }
+        if !woken.isEmpty { WakeBatch.whole { for one in woken { one.signal() } } }
         return value
     }
 

@@ -116,13 +116,16 @@ struct FeedState: Sendable {
             event.old = cached.table.replace(event.key, with: event.new)
             cached.lastChange = event.revision
             cached.version = version
-            for inbox in cached.inboxes(for: event) where event.revision > inbox.position {
+            let watches: [Inbox] = cached.inboxes(for: event)
+            var watched: CacheEvent = event
+            if watches.count > 1 { watched.encodings = SharedEncodings() }
+            for inbox in watches where event.revision > inbox.position {
                 if inbox.events.isEmpty { woken.append(inbox.wakeup) }
                 let isFirst: Bool = (inbox.events.last?.revision ?? 0) <= revision
                 if isFirst, inbox.byteCount > limits.watchBytes {
                     cached.detach(inbox, at: revision)
                 } else {
-                    inbox.append(event, bytes: event.byteCount)
+                    inbox.append(watched, bytes: event.byteCount)
                 }
             }
             for (inbox, wanted) in subscriptions

@@ -19,6 +19,7 @@ final class ObjectBody: Sendable {
     /// Without it, the document stays decoded.
     private let documents: DecodedDocuments?
     private let decoded: Mutex<Decoded> = Mutex(Decoded())
+    let protobufBytes: Atomic<Int32> = Atomic(0)
 
     init(
         _ bytes: Bytes, size: Int, fields: IndexedFields, template: Template? = nil,

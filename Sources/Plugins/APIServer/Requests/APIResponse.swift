@@ -53,6 +53,13 @@ struct APIResponse: Sendable {
             status: status, contentType: "text/plain; charset=utf-8", body: Bytes(text.utf8))
     }
 
+    /// Tells the client how fairness classified its request.
+    mutating func name(_ uids: (schema: String, level: String)?) {
+        guard let uids else { return }
+        headers.add("x-kubernetes-pf-flowschema-uid", uids.schema)
+        headers.add("x-kubernetes-pf-prioritylevel-uid", uids.level)
+    }
+
     func warning(_ texts: [String]) -> APIResponse {
         var copy = self
         copy.warnings += texts
@@ -64,15 +71,20 @@ struct APIResponse: Sendable {
     func negotiated(_ request: HTTPRequest, _ query: QueryParameters, _ kind: ResourceKind?)
         -> APIResponse
     {
-        guard let kind, contentType == "application/json" else { return self }
+        guard let kind else { return self }
+        let accept: String? = request.head.headers.first("accept")
+        return encoded(
+            as: (try? Representation(accept: accept, query: query, kind: kind)) ?? .json, kind)
+    }
+
+    /// The same, when the client's choice is known.
+    func encoded(as wanted: Representation, _ kind: ResourceKind) -> APIResponse {
+        guard contentType == "application/json" else { return self }
         var copy = self
         if let notice = kind.rules.deprecation ?? Self.deprecations[kind] {
             copy.warnings.insert(notice, at: 0)
         }
-        let accept: String? = request.head.headers.first("accept")
-        guard let wanted = try? Representation(accept: accept, query: query, kind: kind),
-            wanted.media != .json
-        else { return copy }
+        guard wanted.media != .json else { return copy }
         if let document {
             guard let encoded = try? wanted.encode(document) else { return copy }
             copy.body = encoded
@@ -145,7 +157,7 @@ struct APIResponse: Sendable {
         writer.finish()
     }
 
-    private var allHeaders: HTTPHeaders {
+    var allHeaders: HTTPHeaders {
         var headers = self.headers
         headers.set("content-type", contentType)
         if headers.first("cache-control") == nil {

@@ -5,10 +5,12 @@ import NIOCore
 /// Parts the two protocols of the API port: gRPC is the store, for node agents; the rest is REST.
 struct APIHandler: HTTPHandler {
     private let api: AsyncHTTPHandler
+    private let server: APIServer
     private let gate: (any HTTPHandler)?
 
-    init(api: AsyncHTTPHandler, gate: (any HTTPHandler)?) {
+    init(api: AsyncHTTPHandler, server: APIServer, gate: (any HTTPHandler)?) {
         self.api = api
+        self.server = server
         self.gate = gate
     }
 
@@ -16,6 +18,7 @@ struct APIHandler: HTTPHandler {
         _ head: HTTPRequestHead, _ stream: any HTTPServerStream
     ) -> any HTTPRequestReceiver {
         guard head.headers.first("content-type")?.hasPrefix("application/grpc") == true else {
+            if server.answerGet(head, stream) { return Discard(stream: stream) }
             return api.handle(head, stream)
         }
         let user: UserInfo = Identity(head.peer).info
@@ -32,7 +35,7 @@ struct APIHandler: HTTPHandler {
         return Discard(stream: stream)
     }
 
-    /// The rest of a refused request.
+    /// The rest of a request whose head decides its answer.
     private final class Discard: HTTPRequestReceiver {
         private let stream: any HTTPServerStream
         init(stream: any HTTPServerStream) { self.stream = stream }

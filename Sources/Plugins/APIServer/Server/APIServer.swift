@@ -45,6 +45,9 @@ public final class APIServer: Sendable {
         /// One line for the server's log.
         public var log: Logger = .silent
 
+        /// Whether repeated requests take the short way. Tests compare the two.
+        package var clearsRequests: Bool = true
+
         public init() {}
 
         /// Whether this is an IPv4 range from /12 to /28, and optionally an IPv6 range from /64 to
@@ -54,7 +57,7 @@ public final class APIServer: Sendable {
         }
     }
 
-    private static let briefBodyBytesMax: Int = 16 << 10
+    static let briefBodyBytesMax: Int = 16 << 10
     /// For the API port. Requests run on these threads, so the store's ports must not share them.
     public static let eventLoops: any EventLoopGroup = MultiThreadedEventLoopGroup(
         numberOfThreads: min(16, max(2, System.coreCount)))
@@ -75,7 +78,8 @@ public final class APIServer: Sendable {
     let service: ResourceService
     let customKinds: CustomKindCatalog
     let health: HealthChecks
-    private let metrics = Metrics()
+    let metrics = Metrics()
+    let clearances = Clearances()
     let documents: Documents
     let flowControl: FlowControl = FlowControl()
     let historyTurns: TenantTurns = TenantTurns()
@@ -131,8 +135,9 @@ public final class APIServer: Sendable {
     public var handler: any HTTPHandler {
         APIHandler(
             api: AsyncHTTPHandler(bodyBytesMax: Limits.apiBodyBytesMax) { request, writer in
+                if await self.answerWrite(request, writer) { return }
                 await self.respond(request, writer)
-            }.onEventLoop(), gate: options.makeGate?(pipeline))
+            }.onEventLoop(), server: self, gate: options.makeGate?(pipeline))
     }
 
     /// Serves one request. A given `user` takes the place of the request's credentials.
@@ -218,8 +223,7 @@ public final class APIServer: Sendable {
         if deadline?.claim() == false { (response, failure) = (nil, RequestDeadline.error) }
         if let claim {
             flowControl.release(claim)
-            response?.headers.add("x-kubernetes-pf-flowschema-uid", claim.schemaUID)
-            response?.headers.add("x-kubernetes-pf-prioritylevel-uid", claim.levelUID)
+            response?.name(claim.uids)
         }
         audit?.end(&response, failure)
         // The request itself may have loaded a custom kind.

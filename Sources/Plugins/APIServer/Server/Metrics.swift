@@ -44,8 +44,17 @@ final class Metrics: MetricSource {
     func watchStarted() { watches.add(1) }
     func watchEnded() { watches.add(-1) }
 
-    /// Labels come from fixed sets, so clients cannot add series or break the syntax.
     func requestEnded(_ info: RequestInfo, isKnown: Bool, code: Int, started: MonotonicTime) {
+        requestEnded(durations(info, isKnown: isKnown, code: code), started: started)
+    }
+
+    func requestEnded(_ durations: Histogram, started: MonotonicTime) {
+        durations.observe(from: started, to: MonotonicTime.now())
+        inflight.add(-1)
+    }
+
+    /// Labels come from fixed sets, so clients cannot add series or break the syntax.
+    func durations(_ info: RequestInfo, isKnown: Bool, code: Int) -> Histogram {
         let isKnown: Bool = isKnown && Subresource(rawValue: info.subresource) != nil
         var verb: String = Self.verbs[info.verb] ?? "OTHER"
         if info.subresource == "log" || info.connection != nil { verb = "CONNECT" }
@@ -56,14 +65,12 @@ final class Metrics: MetricSource {
             resource: isKnown ? info.resource : "", subresource: isKnown ? info.subresource : "",
             scope: isKnown ? scope : "", code: code,
             isStream: verb == "WATCH" || verb == "CONNECT")
-        let histogram: Histogram = durations.withLock { all in
+        return durations.withLock { all in
             if let known: Histogram = all[key] { return known }
             let new = Histogram(Metrics.bounds)
             all[key] = new
             return new
         }
-        histogram.observe(from: started, to: MonotonicTime.now())
-        inflight.add(-1)
     }
 
     func write(to text: inout MetricsText) {

@@ -1,0 +1,37 @@
+public import Objects
+
+/// Reads of what the cache holds now, for callers that cannot wait.
+extension ObjectCache {
+    /// Names one revision of an object without keeping it in memory.
+    public struct Stamp: Sendable {
+        fileprivate let kind: ResourceKind
+        fileprivate let key: [UInt8]
+        fileprivate let revision: Int64
+        fileprivate let uid: String
+
+        public init(_ object: CachedObject) {
+            (kind, key, revision, uid) = (object.kind, object.key, object.revision, object.uid)
+        }
+    }
+
+    /// Whether the kind is loaded and follows the store. Asking does not load it.
+    public func isFollowing(_ kind: ResourceKind) -> Bool {
+        feed(kind).withState { $0.isLive && $0.kinds[kind]?.isLoaded == true }
+    }
+
+    /// Nil also if the kind is not loaded yet.
+    public func peek(_ kind: ResourceKind, namespace: String, name: String) -> CachedObject? {
+        let key: [UInt8] = kind.key(namespace: namespace, name: name)
+        return feed(kind).withState { $0.use(kind).table[key] }
+    }
+
+    /// Whether the object is still as it was when it was stamped.
+    public func holds(_ stamp: Stamp) -> Bool {
+        feed(stamp.kind).withState { state in
+            guard let object: CachedObject = state.use(stamp.kind).table[stamp.key] else {
+                return false
+            }
+            return object.revision == stamp.revision && object.uid == stamp.uid
+        }
+    }
+}
