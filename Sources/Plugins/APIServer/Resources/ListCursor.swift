@@ -15,6 +15,9 @@ struct ListCursor: Sendable {
 
     var isAtEnd: Bool { read.isEmpty && cached.isEmpty && storePosition == nil }
 
+    /// What `next` would take from the cache; empty if it would use another source.
+    var nextCached: ArraySlice<CachedObject> { read.isEmpty ? cached.prefix(Self.batchItems) : [] }
+
     /// May be empty before the end.
     mutating func next() async throws(APIError) -> [StoredItem] {
         var items: [StoredItem] = []

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import ObjectCache
 import Objects
 
 /// The unsent part of a long list, which is encoded as the client reads it.
@@ -51,7 +52,7 @@ struct ListRemainder: Sendable {
     /// The next bytes of the response, or nil at its end.
     mutating func next() async throws(APIError) -> Bytes? {
         guard let last: Bytes = end else { return nil }
-        var out: Bytes = held.isEmpty ? try encode(await cursor.next()) : held.removeFirst()
+        var out: Bytes = held.isEmpty ? try await encodeBatch() : held.removeFirst()
         if held.isEmpty, cursor.isAtEnd {
             out += last
             end = nil
@@ -61,14 +62,20 @@ struct ListRemainder: Sendable {
 
     /// Returns what precedes the items of a protobuf list.
     private mutating func measure() async throws(APIError) -> Bytes {
-        var ahead: ListCursor = cursor
+        var ahead: ListRemainder = self
         var size: Int = 0
-        while !ahead.isAtEnd {
-            let part: Bytes = try encode(await ahead.next())
+        var isHolding: Bool = true
+        while !ahead.cursor.isAtEnd {
+            if let known: Int = ahead.skipMeasuredBatch() {
+                size += known
+                isHolding = false
+                continue
+            }
+            let part: Bytes = try await ahead.encodeBatch()
             size += part.count
-            guard size <= Self.heldBytesMax else { continue }
+            guard isHolding, size <= Self.heldBytesMax else { continue }
             held.append(part)
-            cursor = ahead
+            cursor = ahead.cursor
         }
         let frame: (start: Bytes, end: Bytes) = try Representation.protobuf(shell)
             .frame(itemBytes: size)
@@ -76,18 +83,75 @@ struct ListRemainder: Sendable {
         return frame.start
     }
 
+    /// The next objects, if they are cached in the form that the client wants.
+    private var nextCached: ArraySlice<CachedObject> {
+        let kind: ResourceKind = cursor.selection.kind
+        let isAsStored: Bool =
+            representation.form == .full && kind.storageKind == kind && kind.custom == nil
+        return isAsStored ? cursor.nextCached : []
+    }
+
+    /// Returns the size of the next batch in protobuf, if an earlier list has noted all of it.
+    private mutating func skipMeasuredBatch() -> Int? {
+        let objects: ArraySlice<CachedObject> = nextCached
+        var size: Int = 0
+        for object in objects {
+            guard let known: Int = object.protobufBytes else { return nil }
+            size += known
+        }
+        cursor.cached.removeFirst(objects.count)
+        return objects.isEmpty ? nil : size
+    }
+
+    private mutating func encodeBatch() async throws(APIError) -> Bytes {
+        let objects: ArraySlice<CachedObject> = nextCached
+        guard !objects.isEmpty, let direct: Bytes = try copy(objects) else {
+            return try encode(await cursor.next())
+        }
+        cursor.cached.removeFirst(objects.count)
+        hasItems = true
+        return direct
+    }
+
+    /// The same bytes as `encode` gives. Nil if one of the objects is irregular.
+    private func copy(_ objects: ArraySlice<CachedObject>) throws(APIError) -> Bytes? {
+        var out: Bytes = []
+        out.reserveCapacity(objects.reduce(8) { $0 + $1.valueBytes + 24 })
+        guard representation.media == .protobuf else {
+            let kind: ResourceKind = cursor.selection.kind
+            let type = Bytes(#""kind":"\#(kind.kind)","apiVersion":"\#(kind.apiVersion)","#.utf8)
+            for object in objects {
+                if hasItems || !out.isEmpty { out.append(UInt8(ascii: ",")) }
+                guard object.appendWire(without: type, to: &out) else { return nil }
+            }
+            return out
+        }
+        let list: ProtobufEncoder = try Representation.protobuf(shell)
+        var memo = TranscodingMemo()
+        var text: Bytes = []
+        for object in objects {
+            let start: Int = out.count
+            text.removeAll(keepingCapacity: true)
+            guard object.appendWire(to: &text), list.append(itemText: text, to: &out, memo: &memo)
+            else { return nil }
+            object.note(protobufBytes: out.count - start)
+        }
+        return out
+    }
+
     private mutating func encode(_ items: [StoredItem]) throws(APIError) -> Bytes {
         var out: Bytes = []
         out.reserveCapacity(items.reduce(8) { $0 + $1.stored.value.count + 48 })
         if representation.media == .protobuf {
             let list: ProtobufEncoder = try Representation.protobuf(shell)
+            var memo = TranscodingMemo()
             for item in items {
-                let direct: Bytes? = representation.storedText(item).flatMap(list.encode(itemText:))
-                if let direct {
-                    out += direct
-                } else {
-                    out += list.encode(item: try representation.document(item))
+                if let text: Bytes = representation.storedText(item),
+                    list.append(itemText: text, to: &out, memo: &memo)
+                {
+                    continue
                 }
+                out += list.encode(item: try representation.document(item))
             }
             return out
         }

@@ -87,7 +87,8 @@ extension ResourceService {
         if options.version == 0, token == nil { limit = 0 }
         if let token {
             guard !token.isExpired(now: .now()) else { throw token.expiry }
-        } else if selection.isSelective, options.exactVersion(limit: limit) == nil,
+        } else if selection.isSelective || limit == 0 && isCached(selection),
+            options.exactVersion(limit: limit) == nil,
             let list: CachedList = try await cachedList(selection, options)
         {
             var page: Page = Page(revision: list.revision, items: [])
@@ -111,6 +112,12 @@ extension ResourceService {
         } catch {
             throw error.code == 410 ? token?.expiry ?? error : error
         }
+    }
+
+    /// Whether a whole collection is in memory already, where it costs less to read.
+    private func isCached(_ selection: Selection) -> Bool {
+        selection.isEverything && store.newestRevision != nil
+            && cache.isFollowing(selection.selector.kind)
     }
 
     /// The selected objects, or nil if the cache is behind the requested version.

@@ -35,10 +35,34 @@ struct WatchSession {
     /// An object that leaves the selection is shown as it last was, at the event's revision.
     mutating func send(_ event: CacheEvent) async throws {
         if kind.custom != nil { return try await sendCustom(event) }
-        guard var keyValue: KeyValue = (event.new ?? event.old)?.keyValue else { return }
-        keyValue.modRevision = event.revision
-        let type: String = event.new == nil ? "DELETED" : event.old == nil ? "ADDED" : "MODIFIED"
-        try await send(type, keyValue)
+        guard let object: CachedObject = event.new ?? event.old else { return }
+        let change: Int = event.new == nil ? 0 : event.old == nil ? 1 : 2
+        let type: String = change == 0 ? "DELETED" : change == 1 ? "ADDED" : "MODIFIED"
+        func shown() -> KeyValue {
+            var keyValue: KeyValue = object.keyValue
+            keyValue.modRevision = event.revision
+            return keyValue
+        }
+        let shared: Bytes? = sharedForm.flatMap { form in
+            try? event.encodings?.bytes(form: 3 * form + change) {
+                var bytes: Bytes = []
+                let item = try StoredItem(kind: kind, keyValue: shown())
+                try representation.appendEvent(type, item, to: &bytes, withHeaders: false)
+                return bytes
+            }
+        }
+        guard let shared else { return try await send(type, shown()) }
+        if out.isEmpty { out = shared } else { out += shared }
+        if out.count >= Self.flushBytes { try await flush() }
+    }
+
+    /// The same number for all watches that encode an event alike. Nil for a table, whose first
+    /// event differs.
+    private var sharedForm: Int? {
+        guard representation.form != .table, let index: Int = kind.builtInIndex else { return nil }
+        let shape: Int =
+            representation.form == .full ? 0 : representation.metaVersion == "v1" ? 1 : 2
+        return 6 * index + 2 * shape + (representation.media == .protobuf ? 1 : 0)
     }
 
     mutating func sendInitial(_ keyValues: [KeyValue]) async throws {

@@ -38,7 +38,8 @@ extension APIServer {
                     stream.respond(status: 200, headers: headers, body: ByteBuffer(bytes: body))
                     metrics.requestEnded(success.durations, started: started)
                 } catch {
-                    finish(cleared, name, .failure(error), claim, HTTPResponseWriter(stream), started)
+                    finish(
+                        cleared, name, .failure(error), claim, HTTPResponseWriter(stream), started)
                 }
             }
         }
@@ -97,7 +98,8 @@ extension APIServer {
         case .failure(let error):
             response = APIResponse(error)
             guard error.code >= 500 else { break }
-            let path: String = String(decoding: cleared.key.path.utf8.prefix(cleared.key.collectionBytes), as: UTF8.self)
+            let path: String = String(
+                decoding: cleared.key.path.utf8.prefix(cleared.key.collectionBytes), as: UTF8.self)
             options.log.warning("\(cleared.key.method) \(path)\(name): \(error.code) \(error)")
         }
         response?.name(cleared.grounds.flow.uids)
@@ -151,7 +153,8 @@ extension APIServer {
         var empty = APIResponse(body: [])
         empty.name(flow.uids)
         return Clearance(
-            key, Clearance.Grounds(token: token, rolesVersion: rolesVersion, flow: flow), info, kind,
+            key, Clearance.Grounds(token: token, rolesVersion: rolesVersion, flow: flow), info,
+            kind,
             Identity(info: user), wanted,
             success: info.verb == "get"
                 ? (

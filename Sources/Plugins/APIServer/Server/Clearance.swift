@@ -62,7 +62,8 @@ final class Clearance: Sendable {
         var name: String {
             var text: String = path
             return text.withUTF8 {
-                unsafe String(decoding: UnsafeBufferPointer(rebasing: $0[collectionBytes...]), as: UTF8.self)
+                unsafe String(
+                    decoding: UnsafeBufferPointer(rebasing: $0[collectionBytes...]), as: UTF8.self)
             }
         }
 
@@ -78,7 +79,8 @@ final class Clearance: Sendable {
             var text: String = text
             return text.withUTF8 {
                 unsafe CRC32C.checksum(
-                    UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: $0[range])), continuing: sum)
+                    UnsafeRawBufferPointer(UnsafeBufferPointer(rebasing: $0[range])),
+                    continuing: sum)
             }
         }
 
