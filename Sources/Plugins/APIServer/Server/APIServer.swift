@@ -279,7 +279,7 @@ public final class APIServer: Sendable {
 
     private func metricsPage() async -> String {
         let status = try? await service.store.status()
-        var page = MetricsText(of: [metrics, ProcessMetrics()])
+        var page = MetricsText(of: [metrics, ProcessMetrics(), AllocationMetrics()])
         if let status {
             page.gauge("martlet_store_revision", "Newest revision of the store.", status.revision)
             page.gauge("martlet_store_file_bytes", "Size of the keyspace file.", status.fileBytes)
