@@ -32,3 +32,71 @@ import Testing
                 == created.map { $0.path("metadata", "name") })
     }
 }
+
+@Test func `Lists from the cache equal lists from the store while objects change`() async throws {
+    let cluster = try await TestCluster()
+    var random = SeededRandom(seed: 48)
+    // This loads the kind. A limit makes a list read the store.
+    _ = await cluster.ask("GET", "/api/v1/configmaps?labelSelector=a")
+    for changes in [300, 0, 1, 40] {
+        for _ in 0..<changes {
+            let collection =
+                "/api/v1/namespaces/\(random.chance(1, in: 3) ? "kube-system" : "default")/configmaps"
+            let name = String(repeating: "a", count: random.below(20)) + "\(random.below(30))"
+            let data: JSON = ["a": .string(String(repeating: "<", count: random.below(200)))]
+            if await cluster.ask("POST", collection, TestCluster.configMap(name, [:], data)).status
+                == 409
+            {
+                _ = await cluster.ask("DELETE", collection + "/" + name)
+            }
+        }
+        for path in ["/api/v1/configmaps", TestCluster.configMaps] {
+            for accept in ["application/json", "application/vnd.kubernetes.protobuf"] {
+                let cached = await cluster.ask("GET", path, accept: accept)
+                let stored = await cluster.ask("GET", path + "?limit=1000", accept: accept)
+                let isSame = cached.body == stored.body
+                #expect(isSame && cached.body.count > 20_000, "\(path) \(accept)")
+            }
+        }
+    }
+}
+
+@Test func `Watches that share events get what a watch from history gets`() async throws {
+    let cluster = try await TestCluster()
+    let path = TestCluster.configMaps
+    let version = try await cluster.create(path, TestCluster.configMap("first"))
+        .path("metadata", "resourceVersion")?.stringValue
+    _ = await cluster.ask("GET", path + "?labelSelector=a")
+    let forms = [
+        "application/json", "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1",
+        "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1beta1",
+    ]
+    func watches() -> [TestStream] {
+        ["", "&labelSelector=on"].flatMap { selector in
+            forms.map {
+                cluster.begin(
+                    "GET", "\(path)?watch=1&resourceVersion=\(version ?? "")\(selector)", accept: $0
+                )
+            }
+        }
+    }
+    let live = watches() + watches()
+    var random = SeededRandom(seed: 48)
+    // Each of these is an event with the selector too, of another type.
+    try await cluster.create(path, TestCluster.configMap("m", ["on": "0"]))
+    var isOn = true
+    for step in 1..<20 {
+        isOn = !isOn || random.chance(1, in: 2)
+        for watch in live { _ = await watch.events(step) }
+        let labels: JSON = isOn ? ["on": .string("\(step)")] : [:]
+        _ = await cluster.ask("PUT", path + "/m", TestCluster.configMap("m", labels))
+    }
+    for (index, late) in watches().enumerated() {
+        let expected = await late.events(20)
+        for watch in [live[index], live[index + live.count / 2]] {
+            #expect(await watch.events(20) == expected)
+            watch.stop()
+        }
+        late.stop()
+    }
+}

@@ -8,11 +8,13 @@ import NIOPosix
 import Objects
 import TestSupport
 import Testing
+import Tokens
 
 /// An API server over a keyspace in a temporary directory, asked without sockets.
 final class TestCluster: Sendable {
     let store: KeyspaceStore
     let server: APIServer
+    let tokenKey = TokenKey()
     private let handler: any HTTPHandler
 
     init(serviceRange: String = "10.96.0.0/16", auditLog: AuditLog? = nil) async throws {
@@ -20,6 +22,7 @@ final class TestCluster: Sendable {
         var options = APIServer.Options()
         options.serviceRange = serviceRange
         options.auditLog = auditLog
+        options.tokenKey = tokenKey
         server = APIServer(store: store, options: options)
         handler = server.handler
         try await server.bootstrap()
@@ -155,6 +158,7 @@ final class TestStream: HTTPServerStream {
         change { $0.body += bytes }
     }
 
+    var hasEnded: Bool { state.withLock { $0.hasEnded } }
     var bufferedBytes: Int { 0 }
     func whenWritable(_ callback: @escaping @Sendable () -> Void) { callback() }
     func end(trailers: HTTPHeaders) { change { $0.hasEnded = true } }

@@ -110,7 +110,7 @@ public final class CachedObject: Sendable, Hashable {
     }
 
     /// Appends the object as clients get it, without the members in `prefix`. Returns false, and
-    /// adds nothing, unless it is valid and begins with those. Its checksum was verified on arrival.
+    /// adds nothing, unless it is valid and begins with those. Its checksum is not verified again.
     public func appendWire(without prefix: Bytes = [], to out: inout Bytes) -> Bool {
         guard isValid, let value: Bytes = body?.value else { return false }
         let first: Int = StoredValue.headerBytes + 1
