@@ -40,8 +40,8 @@ import Testing
     _ = await cluster.ask("GET", "/api/v1/configmaps?labelSelector=a")
     for changes in [300, 0, 1, 40] {
         for _ in 0..<changes {
-            let collection =
-                "/api/v1/namespaces/\(random.chance(1, in: 3) ? "kube-system" : "default")/configmaps"
+            let namespace = random.chance(1, in: 3) ? "kube-system" : "default"
+            let collection = "/api/v1/namespaces/\(namespace)/configmaps"
             let name = String(repeating: "a", count: random.below(20)) + "\(random.below(30))"
             let data: JSON = ["a": .string(String(repeating: "<", count: random.below(200)))]
             if await cluster.ask("POST", collection, TestCluster.configMap(name, [:], data)).status
