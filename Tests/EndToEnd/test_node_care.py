@@ -147,6 +147,13 @@ class NodeCare(PodTools, unittest.TestCase):
         self.event("far", "nodeAffinity that does not match the node node-1")
         self.event("device", "/dev/null is not a file")
 
+    def test_a_volume_in_memory_and_its_new_sub_path_are_sticky(self):
+        mounts = [*MOUNTS, mount("v", "/part", subPath="new")]
+        self.create(pod("sticky", container("stat -c %a /v /part", volumeMounts=mounts),
+                        volumes=[{"name": "v", "emptyDir": {"medium": "Memory"}}],
+                        securityContext={"fsGroup": 123}))
+        self.assertEqual(self.output("sticky").split(), ["3777", "3777"])
+
     def test_the_node_tells_of_its_start_and_counts_ended_containers(self):
         for reason in ("Starting", "NodeReady", "NodeHasNoDiskPressure"):
             self.event("node-1", reason + ":")

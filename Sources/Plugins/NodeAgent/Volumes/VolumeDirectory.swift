@@ -140,12 +140,10 @@ package struct VolumeDirectory: Sendable {
                 throw RuntimeError("FailedMount", "mounting tmpfs: \(errnoText(error))")
             }
         }
-        if let group {
-            Files.setGroup(path, group)
-            Files.setMode(path, 0o2777)
-        } else {
-            Files.setMode(path, 0o777)
-        }
+        // A tmpfs keeps its sticky bit, as /tmp and /dev/shm do, for which it often stands.
+        let mode: mode_t = isInMemory ? 0o1777 : 0o777
+        if let group { Files.setGroup(path, group) }
+        Files.setMode(path, group == nil ? mode : mode | 0o2000)
     }
 
     @discardableResult
