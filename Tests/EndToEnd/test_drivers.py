@@ -11,6 +11,7 @@ import unittest
 import wire
 from api_client import Client
 from cluster import Cluster, is_gone, run, wait_for
+from hosts import Lan
 from images import require_containerd
 from pods import IDLE, PodTools, container, mount, pod, resource
 
@@ -505,3 +506,40 @@ class Drivers(PodTools, unittest.TestCase):
                 ("node-1", {"reservedFor": None}, 'resource "resourceclaims/binding"')]:
             self.assertIn(problem, report(node, **status)[1]["message"])
         self.assertEqual(report("node-1", devices=[device])[0], 200)
+
+
+class JoinedHost(unittest.TestCase):
+    def test_a_volume_is_mounted_again_after_a_reboot(self):
+        lan = Lan()
+        self.addCleanup(lan.close)
+        server, agent = lan.add("server"), lan.add("agent")
+        server.start("server", "--cluster-init", "--runtime=process").ready()
+        agent.join("agent", server, "--runtime=process").ready()
+
+        def start_driver():
+            driver = subprocess.Popen([*agent.enter, PYTHON, HERE / "node_driver.py", "csi", DISK,
+                                       "/var/lib/kubelet", agent.home])
+            self.addCleanup(driver.wait)
+            self.addCleanup(driver.kill)
+
+        start_driver()
+        size = {"storage": "1Mi"}
+        common = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+        server.kubectl("create", "-f", "-", input="\n".join(map(json.dumps, [
+            named(DISK, apiVersion="storage.k8s.io/v1", kind="CSIDriver",
+                  spec={"attachRequired": False}),
+            resource("PersistentVolume", "data", spec={
+                "capacity": size, "csi": {"driver": DISK, "volumeHandle": "data"}, **common}),
+            resource("PersistentVolumeClaim", "data",
+                     spec={"resources": {"requests": size}, **common}),
+            user("writer", claimed("data"), f"echo kept >>/d/f; {IDLE}", restartPolicy="Always",
+                 nodeSelector={DISK + "/zone": "west"})])))
+        data = agent.home / "volumes/data/f"
+        wait_for("the first line", lambda: data.exists() and data.read_text() == "kept\n")
+        agent.reboot()
+        agent.start().ready()
+        start_driver()
+        wait_for("the second line", lambda: data.exists() and data.read_text() == "kept\nkept\n")
+        server.kubectl("delete", "pod", "writer")
+        self.assertNotIn("kubernetes.io", agent.run("cat", "/proc/self/mountinfo").out)
+        self.assertEqual(data.read_text(), "kept\nkept\n")
