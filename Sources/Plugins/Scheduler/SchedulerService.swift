@@ -39,6 +39,7 @@ public struct SchedulerService: Sendable {
     package var hostConfiguration: PluginHost.Configuration {
         var host = PluginHost.Configuration(plugin: "scheduler", kinds: Scheduler.kinds)
         host.fieldManager = "kube-scheduler"
+        host.indexesOwners = false
         host.leaseSeconds = configuration.leaseSeconds
         host.environment = configuration.environment
         host.log = configuration.log

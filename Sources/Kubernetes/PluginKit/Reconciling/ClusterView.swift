@@ -21,6 +21,8 @@ public struct ClusterView: Sendable {
     /// For countdowns that start at a stored timestamp, and so go on under the next leader.
     public package(set) var clockSteps: ClockSteps = ClockSteps()
     private let namesOnly: [ResourceKind]
+    /// If false, lookups by UID or owner scan the view.
+    private let indexesOwners: Bool
     private var tables: [ResourceKind: ObjectTable] = [:]
     /// Objects of any kind that have an owner.
     private var owned: ObjectTable = ObjectTable(indexes: [.owner])
@@ -32,7 +34,12 @@ public struct ClusterView: Sendable {
 
     /// Of the kinds in `namesOnly` the view holds metadata with the name and nothing else.
     public init(kinds: [ResourceKind], namesOnly: [ResourceKind] = []) {
+        self.init(kinds: kinds, namesOnly: namesOnly, indexesOwners: true)
+    }
+
+    package init(kinds: [ResourceKind], namesOnly: [ResourceKind], indexesOwners: Bool) {
         self.namesOnly = namesOnly
+        self.indexesOwners = indexesOwners
         setKinds(kinds)
         tables[.pod]?.register(.node)
     }
@@ -44,7 +51,8 @@ public struct ClusterView: Sendable {
             tables[kind] = nil
         }
         for kind in wanted where !holds(kind) {
-            tables[kind] = ObjectTable(indexes: [.namespace, .controller, Self.orphan])
+            tables[kind] = ObjectTable(
+                indexes: indexesOwners ? [.namespace, .controller, Self.orphan] : [.namespace])
         }
         kinds = wanted
     }
@@ -73,7 +81,7 @@ public struct ClusterView: Sendable {
     }
 
     public func object(uid: String) -> Object? {
-        byUID[uid]?.object
+        entry(uid: uid)?.object
     }
 
     public func all(_ kind: ResourceKind) -> [Object] {
@@ -102,11 +110,11 @@ public struct ClusterView: Sendable {
 
     /// Objects of any kind that name `uid` among their owners.
     public func dependents(ofUID uid: String) -> [Object] {
-        resolve(owned.find(.owner, uid))
+        resolve(dependentEntries(ofUID: uid))
     }
 
     public func dependentCount(ofUID uid: String) -> Int {
-        owned.count(.owner, uid)
+        indexesOwners ? owned.count(.owner, uid) : dependentEntries(ofUID: uid).count
     }
 
     /// Objects of `kind` whose controller is `uid`.
@@ -138,7 +146,10 @@ public struct ClusterView: Sendable {
         return tables[kind]?[kind.key(namespace: reference.namespace, name: reference.name)]
     }
 
-    public func entry(uid: String) -> CachedObject? { byUID[uid] }
+    public func entry(uid: String) -> CachedObject? {
+        if indexesOwners || uid.isEmpty { return byUID[uid] }
+        return kinds.lazy.flatMap(entries).first { $0.uid == uid }
+    }
 
     public func entries(_ kind: ResourceKind) -> [CachedObject] { tables[kind]?.objects ?? [] }
 
@@ -146,7 +157,10 @@ public struct ClusterView: Sendable {
         tables[kind]?.find(index, key) ?? []
     }
 
-    public func dependentEntries(ofUID uid: String) -> [CachedObject] { owned.find(.owner, uid) }
+    public func dependentEntries(ofUID uid: String) -> [CachedObject] {
+        indexesOwners
+            ? owned.find(.owner, uid) : kinds.flatMap { entries($0, index: .owner, key: uid) }
+    }
 
     // MARK: Writing
 
@@ -233,6 +247,13 @@ public struct ClusterView: Sendable {
         let new: CachedObject? = value?.isValid == true ? value : nil
         let old: CachedObject? = tables[kind]?.replace(key, with: new)
         guard old !== new else { return nil }
+        if indexesOwners { trackOwners(key, from: old, to: new) }
+        if old?.revision == new?.revision, old?.keyValue.value == new?.keyValue.value { return nil }
+        return EntryChange(kind: kind, old: old, new: new)
+    }
+
+    private mutating func trackOwners(_ key: Bytes, from old: CachedObject?, to new: CachedObject?)
+    {
         if new?.ownerUIDs.isEmpty == false {
             owned.replace(key, with: new)
         } else if old?.ownerUIDs.isEmpty == false {
@@ -240,7 +261,5 @@ public struct ClusterView: Sendable {
         }
         if let old, old.uid != new?.uid, byUID[old.uid] === old { byUID[old.uid] = nil }
         if let new, !new.uid.isEmpty { byUID[new.uid] = new }
-        if old?.revision == new?.revision, old?.keyValue.value == new?.keyValue.value { return nil }
-        return EntryChange(kind: kind, old: old, new: new)
     }
 }

@@ -23,6 +23,8 @@ public final class PluginHost {
         public var kinds: [ResourceKind]
         /// Kinds of which the view holds the names only.
         public var namesOnly: [ResourceKind] = []
+        /// False saves memory for a plugin that looks nothing up by UID or owner.
+        package var indexesOwners: Bool = true
         public var environment = PluginEnvironment()
         public var leaseSeconds: Int64 = 3
         public var eventTTLSeconds: Int64 = 3600
@@ -38,6 +40,10 @@ public final class PluginHost {
             self.plugin = plugin
             fieldManager = plugin
             self.kinds = kinds
+        }
+
+        var emptyView: ClusterView {
+            ClusterView(kinds: kinds, namesOnly: namesOnly, indexesOwners: indexesOwners)
         }
     }
 
@@ -95,7 +101,7 @@ public final class PluginHost {
         executor = GuardedExecutor(crashGuard)
         makeReconcilers = reconcilers
         random = SeededRandom(seed: seed)
-        view = ClusterView(kinds: configuration.kinds, namesOnly: configuration.namesOnly)
+        view = configuration.emptyView
         leadership = Leadership(
             store: store, plugin: configuration.plugin,
             identity: configuration.plugin + "-" + Names.uid(using: &random),
@@ -268,7 +274,7 @@ public final class PluginHost {
 
     /// What the reconcilers remember belongs to the view, so both go together.
     func forget() {
-        view = ClusterView(kinds: configuration.kinds, namesOnly: configuration.namesOnly)
+        view = configuration.emptyView
         queue.removeAll()
         parked.cancel()
         parked = ParkedPlans()
