@@ -71,6 +71,11 @@ extension ExternalVolumes {
                 try await reporter.reportVolumes()
             }
             session.attachment = try await attachment(of: volume, session)
+        } else if entry.isAttached, entry.step == .attach {
+            // The CSIDriver came after the pod, whose VolumeAttachment nobody will serve.
+            entry.isAttached = false
+            try await begin(.attach)
+            drivers.changes.update { $0 += 1 }
         }
         if !volume.isInline, session.details.capabilities.contains(.stage) {
             entry.staging = volume.staging
