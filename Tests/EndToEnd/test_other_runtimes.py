@@ -42,6 +42,14 @@ class FakeRuntime(PodTools):
         lines = (line.split(" ") for line in (self.folder / "calls").read_text().splitlines())
         return [bytes.fromhex(request) for name, request in lines if name == method]
 
+    def created(self):
+        """The sandbox id and the configuration of the latest container."""
+        request = fields(self.calls("CreateContainer")[-1])
+        return request[1][0], fields(request[2][0])
+
+    def subjects(self, method):
+        return [fields(request)[1][0] for request in self.calls(method)]
+
     def run_pod(self, name, main=None, **spec):
         self.create(pod(name, main or container(), restartPolicy="Always", **spec))
         self.ready(name)
@@ -52,6 +60,7 @@ class Docker(FakeRuntime, unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.start_runtime("docker")
+        cls.cluster.flags.append("--kubelet-arg=housekeeping-interval=1s")
         cls.cluster.start()
         cls.said = ""
 
@@ -106,6 +115,46 @@ class Docker(FakeRuntime, unittest.TestCase):
         (self.folder / f"removed-{self.main('removed')['containerID'][-64:]}").touch()
         self.assertIn("deleted", self.cluster.kubectl("delete", "pod", "removed").out)
 
+    def test_a_removed_sandbox_is_cleaned_up(self):
+        first = self.run_pod("bereft")
+        sandbox, _ = self.created()
+        (self.folder / f"removed-{sandbox.decode()}").touch()
+        self.until("bereft", lambda: self.main("bereft")["restartCount"] == 1)
+        self.assertIn(sandbox, self.subjects("StopPodSandbox"))
+        self.assertIn(first.encode(), self.subjects("StopContainer"))
+        self.cluster.kubectl("delete", "pod", "bereft")
+        wait_for("its removal", lambda: sandbox in self.subjects("RemovePodSandbox"))
+
+    def test_a_sandbox_without_an_address_is_replaced(self):
+        (self.folder / "no-address").touch()
+        self.run_pod("unwired")
+        self.assertRegex(self.status("unwired")["podIP"], r"^10\.244\.1\.")
+        self.event("unwired", "FailedCreatePodSandBox: .*no address")
+
+    def test_apparmor_is_in_the_field_that_cri_dockerd_reads(self):
+        profile = {"type": "Localhost", "localhostProfile": "tight"}
+        self.run_pod("confined", securityContext={"appArmorProfile": profile})
+        security = fields(fields(self.created()[1][15][0])[2][0])
+        self.assertEqual(security[9], [b"localhost/tight"])
+
+    def test_images_have_their_full_names(self):
+        self.run_pod("named")
+        self.assertEqual(self.main("named")["imageID"], "docker.io/library/shop@sha256:" + "1" * 64)
+        self.assertIn("docker.io/library/shop:1",
+                      run([MARTLET, "image", "list", "--data-dir", self.cluster.directory]).out)
+
+    def test_layer_sizes_are_asked_for_all_pods_at_once(self):
+        self.run_pod("measured", container(resources={"limits": {"ephemeral-storage": "1Gi"}}))
+        self.addCleanup(self.cluster.kubectl, "delete", "pod", "measured")
+        asked = wait_for("a measurement", lambda: self.subjects("ListContainerStats"))
+        [label] = fields(asked[-1])[3]
+        self.assertEqual(fields(label)[1], [b"martlet.io/node"])
+
+    def test_an_image_volume_is_refused(self):
+        self.create(pod("model", container(), volumes=[{"name": "m", "image": {"reference": "m"}}]))
+        self.addCleanup(self.cluster.kubectl, "delete", "pod", "model")
+        self.event("model", "FailedMount: .*Docker has no image volumes")
+
     def test_a_short_outage_of_dockerd_harms_nothing(self):
         probe = {"exec": {"command": ["true"]}, "periodSeconds": 1, "failureThreshold": 1}
         first = self.run_pod("probed", container(livenessProbe=probe))
@@ -153,9 +202,12 @@ class Docker(FakeRuntime, unittest.TestCase):
 
         text = check()
         for line in ("ok      docker 1.0", "ok      CNI configuration",
-                     "MISSING cri-dockerd streaming", "Docker live-restore"):
+                     "MISSING cri-dockerd streaming", "Docker live-restore", " socat"):
             self.assertIn(line, text)
         self.assertIn("ok      cri-dockerd streaming", check("--streaming-bind-addr=127.0.0.1"))
+        self.assertIn("note    CNI plugins", check("--cni-bin-dir", "/absent"))
+        (self.folder / "bridge").touch()
+        self.assertIn("ok      CNI plugins", check(f"--cni-bin-dir=/absent,{self.folder}"))
         done = run([MARTLET, "check", self.endpoint + ".absent"], check=False)
         self.assertEqual((done.code, "MISSING CRI v1 at" in done.out), (1, True))
 
@@ -183,10 +235,18 @@ class CRIO(FakeRuntime, unittest.TestCase):
     def test_image_volumes_go_through_cri(self):
         self.run_pod("model", container(volumeMounts=[mount("m", "/m", subPath="weights")]),
                      volumes=[{"name": "m", "image": {"reference": "model:1"}}])
-        mounts = map(fields, fields(fields(self.calls("CreateContainer")[-1])[2][0])[7])
-        [found] = [one for one in mounts if one[1] == [b"/m"]]
+        _, config = self.created()
+        [found] = [one for one in map(fields, config[7]) if one[1] == [b"/m"]]
         self.assertEqual((found.get(2), found[3], found[10]), (None, [1], [b"weights"]))
-        self.assertRegex(fields(found[9][0])[1][0], b"^id-of-.*model:1$")
+        # The short name was refused. Signatures are checked against the names in the pod.
+        self.assertEqual(fields(found[9][0]),
+                         {1: [b"id-of-docker.io/library/model:1"], 18: [b"model:1"]})
+        self.assertEqual(fields(config[2][0])[18], [BUSYBOX.encode()])
+
+    def test_a_probe_that_hangs_is_reported_as_timed_out(self):
+        self.create(pod("slow", container(readinessProbe={"exec": {"command": ["hang"]}})))
+        self.addCleanup(self.cluster.kubectl, "delete", "pod", "slow")
+        self.event("slow", '"hang" timed out after 1s')
 
     def test_an_address_outside_the_range_is_reported(self):
         (self.folder / "subnet").write_text("10.85.0")

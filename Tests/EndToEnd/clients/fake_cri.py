@@ -3,7 +3,8 @@
 Usage: fake_cri.py docker|cri-o FOLDER. It serves FOLDER/cri.sock and appends each request to
 FOLDER/calls. Files in FOLDER steer it: `cni/*` makes the network ready, `down` stops dockerd,
 `removed-ID` is `docker rm -f ID`, `driver` holds the cgroup driver's number, `subnet` the first
-three numbers of pods' addresses. Docker's logs are in FOLDER/logs.
+three numbers of pods' addresses, and `no-address` leaves the next sandbox without one. Docker's
+logs are in FOLDER/logs.
 """
 
 import hashlib
@@ -19,6 +20,7 @@ from wire import field, fields  # noqa: E402
 
 NAME, FOLDER = sys.argv[1], pathlib.Path(sys.argv[2])
 IS_DOCKER = NAME == "docker"
+DIGEST = b"shop@sha256:" + b"1" * 64
 sandboxes, containers = {}, {}
 
 
@@ -62,6 +64,7 @@ def container_status(request):
     config = fields(one["config"])
     status = (field(1, part(request, 1)) + field(2, config[1][0]) + field(3, one["state"])
               + field(5, one["started"]) + field(6, one["started"] if one["state"] == 2 else 0))
+    status += field(9, b"docker-pullable://" + DIGEST if IS_DOCKER else b"")
     status += b"".join(field(12, label) for label in config[9])
     return field(1, status + b"".join(field(13, note) for note in config[10]))
 
@@ -77,11 +80,21 @@ def start_container(request):
         one["log"].touch()
 
 
+def image_status(name):
+    if not IS_DOCKER and b"/" not in name:
+        raise Failure(f"short name mode is enforcing, but image name {name.decode()} returns"
+                      " ambiguous list")
+    return field(1, field(1, b"id-of-" + name))
+
+
 def sandbox_call(method, request):
     key = part(request, 1)
     if method == "RunPodSandbox":
         key = new_id(request)
         address = f"{(FOLDER / 'subnet').read_text()}.{len(sandboxes) + 2}".encode()
+        if (FOLDER / "no-address").exists():
+            (FOLDER / "no-address").unlink()
+            address = b""
         sandboxes[key] = {"config": part(request, 1), "state": 0, "address": address}
         return field(1, key)
     if method == "ListPodSandbox":
@@ -89,10 +102,12 @@ def sandbox_call(method, request):
             field(1, field(1, key) + field(2, part(one["config"], 1)) + field(3, one["state"]))
             for key, one in present(sandboxes, 6, fields(key).get(3, [])).items())
     if method == "PodSandboxStatus":
-        return field(1, field(5, field(1, sandboxes[key]["address"])))
+        return field(1, field(5, field(1, sandboxes[key]["address"]))
+                     + field(6, field(1, field(2, part(sandboxes[key]["config"], 8, 2, 1)))))
     sandboxes[key]["state"] = 1
     if method == "RemovePodSandbox":
-        (FOLDER / f"removed-{key.decode()}").touch()
+        for gone in [key] + [name for name, one in containers.items() if one["sandbox"] == key]:
+            (FOLDER / f"removed-{gone.decode()}").touch()
     return b""
 
 
@@ -106,10 +121,13 @@ def container_call(method, request):
     if method == "ListContainers":
         return b"".join(
             field(1, field(1, key) + field(2, one["sandbox"]) + field(3, part(one["config"], 1))
-                  + field(6, one["state"]))
+                  + field(6, one["state"])
+                  + b"".join(field(8, label) for label in fields(one["config"])[9]))
             for key, one in present(containers, 9, fields(part(request, 1)).get(4, [])).items())
     if method == "ContainerStatus":
         return container_status(request)
+    if method == "ExecSync" and part(request, 2) == b"hang" and not IS_DOCKER:
+        return field(2, b"command timed out") + field(3, (1 << 64) - 1)
     if method == "StartContainer":
         start_container(request)
     elif method == "StopContainer":
@@ -138,7 +156,9 @@ def answer(method, request):
             raise Failure("unknown method RuntimeConfig", grpc.StatusCode.UNIMPLEMENTED)
         return field(1, field(1, int((FOLDER / "driver").read_text())))
     if method == "ImageStatus":
-        return field(1, field(1, b"id-of-" + part(request, 1, 1)))
+        return image_status(part(request, 1, 1))
+    if method == "ListImages" and IS_DOCKER:
+        return field(1, field(1, b"sha256:2") + field(2, b"shop:1") + field(3, DIGEST))
     if "Sandbox" in method:
         return sandbox_call(method, request)
     return container_call(method, request)
