@@ -171,6 +171,7 @@ struct DeviceAllocationTests {
         for name in ["p", "q"] {
             cluster.addPod(name, "resourceClaims: [{name: c, resourceClaimTemplateName: t}]")
         }
+        #expect(cluster.message(of: "p").isEmpty)
         cluster.add(
             .resourceClaimTemplate, "t", "spec: {spec: {devices: {requests: [\(request())]}}}")
         #expect(cluster.node(of: "p") == "n2")

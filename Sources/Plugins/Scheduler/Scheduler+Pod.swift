@@ -42,6 +42,8 @@ extension Scheduler {
         }
         let deviceClaims: [DeviceClaims.Use] =
             profile.filters.contains(.dynamicResources) ? DeviceClaims.uses(of: pod) : []
+        // The pod comes back when its status names the claims that are being made for it.
+        if deviceClaims.contains(where: { $0.claim == nil }) { return }
         let sharesDevices: Bool = deviceClaims.compactMap(\.claim).contains {
             round.taken.contains(.init(.resourceClaim, namespace: pod.namespace, name: $0))
         }

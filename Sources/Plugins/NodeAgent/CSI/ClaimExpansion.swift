@@ -50,9 +50,14 @@ struct ClaimExpansion {
         stage = nil
     }
 
-    /// The same failure again changes nothing.
+    /// The same failure again changes nothing. If the user has asked for another size since, the
+    /// attempt counts as infeasible, because only then does the resizer take up the new size.
     mutating func fail(_ message: String, isInfeasible: Bool, now: WallTime) {
-        if isInfeasible, stage != nil { stage = "NodeResizeInfeasible" }
+        let wanted = Quantity(claim.spec.path("resources", "requests", "storage"))
+        let tried = Quantity(claim.status.path("allocatedResources", "storage"))
+        if isInfeasible || wanted != tried ?? wanted, stage != nil {
+            stage = "NodeResizeInfeasible"
+        }
         guard !conditions.contains(where: { $0["type"] == "NodeResizeError" }) else { return }
         conditions.append([
             "type": "NodeResizeError", "status": "True", "message": .string(message),
