@@ -106,8 +106,9 @@ import Testing
         #expect(driver.status()["containerStatuses"]?[0]?["started"] == false)
         _ = finish(&driver, .startup, false)
         #expect(driver.pass(10_000).probes == [.startup])
-        #expect(finish(&driver, .startup, true).probes == [.liveness, .readiness])
+        #expect(finish(&driver, .startup, true).probes == [.liveness])
         #expect(driver.status()["containerStatuses"]?[0]?["started"] == true)
+        #expect(driver.pass(50_000).probes == [.readiness])
     }
 
     @Test func aRedirectThatIsNotFollowedSucceedsWithAWarning() {
