@@ -13,7 +13,7 @@ import termios
 import unittest
 
 from api_client import tls_context
-from cluster import KUBECTL, Cluster, run, wait_for
+from cluster import KUBECTL, Cluster, is_gone, run, wait_for
 from images import BUSYBOX, require_containerd
 from pods import IDLE, PodTools, container, pod, resource
 
@@ -224,8 +224,8 @@ class ParkedTunnels(PodTools, unittest.TestCase):
         def restart(server):
             old = cluster.pid(f"replica-{server}")
             os.kill(old, signal.SIGKILL)
-            wait_for("a new server", lambda: cluster.pid(f"replica-{server}") != old
-                     and through(server, "get", "--raw=/readyz") == "ok")
+            wait_for("the end of the server", lambda: is_gone(old))
+            wait_for("a new server", lambda: through(server, "get", "--raw=/readyz") == "ok")
 
         # A new server knows nothing of what its predecessor parked.
         restart(third)
