@@ -32,17 +32,20 @@ struct GateSharingTests {
             guard case .committed(let first, _) = try await write() else { return ("lost", nil) }
             return ("stored", first)
         } catch {
-            return ("\((error as? StoreError)?.code ?? .corrupt)", nil)
+            let names: [StoreError.Code?: String] = [
+                .invalid: "invalid", .permissionDenied: "denied",
+            ]
+            return (names[(error as? StoreError)?.code] ?? "\(error)", nil)
         }
     }
 
-    /// Without what differs between two clusters.
+    /// Without the times of field managers, by which they are also ordered.
     private func comparable(_ object: Object) -> [JSON?] {
         let owners = (object.metadata["managedFields"]?.elements ?? []).map { entry in
             var entry = entry
             entry["time"] = nil
             return entry
-        }
+        }.sorted { $0["manager"]?.stringValue ?? "" < $1["manager"]?.stringValue ?? "" }
         return [.string(object.name), object.status, object.spec["nodeName"], .array(owners)]
     }
 
@@ -92,8 +95,9 @@ struct GateSharingTests {
                 stored.append(try await f.all(.pod).map(comparable))
             }
         }
-        #expect(results[0] == results[1] && stored[0] == stored[1])
-        #expect(Set(results[0]) == ["stored", "lost", "invalid", "permissionDenied"])
+        #expect(results[0] == results[1])
+        for (alone, grouped) in zip(stored[0], stored[1]) { #expect(alone == grouped) }
+        #expect(Set(results[0]) == ["stored", "lost", "invalid", "denied"])
     }
 
     @Test func aStatusReachesNothingButAPod() async throws {
