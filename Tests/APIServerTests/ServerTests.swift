@@ -35,7 +35,8 @@ import Testing
         #expect(await cluster.ask("GET", "/readyz/poststarthook/storage-readiness").status == 500)
         #expect(await cluster.ask("GET", "/livez").text == "ok")
         let follower = Task { await cluster.server.followConfiguration() }
-        for _ in 0..<6000 where await cluster.ask("GET", "/readyz").status != 200 {
+        for _ in 0..<6000 {
+            if await cluster.ask("GET", "/readyz").status == 200 { break }
             try await Task.sleep(for: .milliseconds(10))
         }
         follower.cancel()
