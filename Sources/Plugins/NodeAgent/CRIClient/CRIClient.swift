@@ -106,7 +106,8 @@ public struct CRIClient: Sendable {
             return CRIError(cause: .notFound, description: status.message)
         }
         if status.code == .unavailable || status.message == "server is not initialized yet"
-            || says("Cannot connect to the Docker daemon", "error during connect: ")
+            || says("Cannot connect to the Docker daemon", "cannot connect to the Docker daemon")
+            || says("error during connect: ")
         {
             return CRIError(
                 cause: .unavailable,
