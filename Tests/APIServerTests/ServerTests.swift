@@ -51,10 +51,17 @@ import Testing
         #expect(version["major"] == "1")
         #expect(version["minor"] == "36")
         _ = await cluster.ask("GET", C.pods)
-        #expect(
-            await cluster.ask("GET", "/metrics").text.contains(
-                "apiserver_request_total{code=\"200\",group=\"\",resource=\"pods\","
-                    + "scope=\"namespace\",subresource=\"\",verb=\"LIST\",version=\"v1\"} 1"))
+        let series =
+            "apiserver_request_total{code=\"200\",group=\"\",resource=\"pods\","
+            + "scope=\"namespace\",subresource=\"\",verb=\"LIST\",version=\"v1\"} 1"
+        // A request is counted after its answer has been sent.
+        var page = await cluster.ask("GET", "/metrics").text
+        for _ in 0..<1000 {
+            if page.contains(series) { break }
+            try await Task.sleep(for: .milliseconds(10))
+            page = await cluster.ask("GET", "/metrics").text
+        }
+        #expect(page.contains(series))
     }
 
     @Test func discovery() async throws {
