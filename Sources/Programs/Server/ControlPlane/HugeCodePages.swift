@@ -29,12 +29,13 @@ enum HugeCodePages {
 
     /// The addresses of the huge pages that lie wholly within the code.
     private static func pages() -> [UInt] {
-        let image = UInt(bitPattern: #dsohandle)
+        let function: @convention(c) () -> Void = {}
+        let inside: UInt = unsafe unsafeBitCast(function, to: UInt.self)
         for line in (Files.readText("/proc/self/maps") ?? "").split(separator: "\n") {
             let words: [Substring] = line.split(separator: " ")
             guard words.count > 1, words[1] == "r-xp" else { continue }
             let bounds: [UInt] = words[0].split(separator: "-").compactMap { UInt($0, radix: 16) }
-            guard bounds.count == 2, bounds[1] > image else { continue }
+            guard bounds.count == 2, bounds[0] <= inside, inside < bounds[1] else { continue }
             let start: UInt = (bounds[0] + pageBytes - 1) / pageBytes * pageBytes
             return Array(
                 stride(from: start, to: bounds[1] / pageBytes * pageBytes, by: Int(pageBytes)))
