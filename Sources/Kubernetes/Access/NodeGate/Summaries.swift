@@ -30,7 +30,8 @@ final class Summaries: Sendable {
             return result
         }
         object.json = kind == .pod ? Self.summary(ofPod: object) : Self.summary(ofNode: object)
-        result.value = object.encodeStored()
+        // A copy, because summaries are kept and the encoder's has room to spare.
+        result.value = object.encodeStored().map { $0 }
         return result
     }
 
@@ -46,12 +47,10 @@ final class Summaries: Sendable {
             return result
         }
         let made: KeyValue = make(stored)
-        // A copy, because the encoder's has room to spare.
-        let summary: Bytes = made.value.map { $0 }
         recent.withLock { recent in
             if recent.bytes > Self.recentBytesMax { recent = Recent() }
-            recent.byRevision[stored.modRevision] = (checksum, summary)
-            recent.bytes += summary.count + 96
+            recent.byRevision[stored.modRevision] = (checksum, made.value)
+            recent.bytes += made.value.count + 96
         }
         return made
     }
