@@ -54,7 +54,9 @@ struct ClaimProtection: Reconciler {
         if ClusterMutant.isOn(.claimInUseRemoved) { return false }
         // In a foreground deletion a stopped pod waits for the claims that it owns.
         let isOwner: Bool = claim.controllerOwner?.uid == pod.uid
-        if pod.podNode.isEmpty || (isOwner && pod.deletionGracePeriodSeconds == 0) { return false }
+        let hasStopped: Bool =
+            pod.isBeingDeleted && (pod.podHasEnded || pod.deletionGracePeriodSeconds == 0)
+        if pod.podNode.isEmpty || (isOwner && hasStopped) { return false }
         return VolumeRules.claims(of: pod).contains {
             $0.name == claim.name && (isOwner || !$0.isEphemeral)
         }
