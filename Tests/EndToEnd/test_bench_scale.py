@@ -25,7 +25,7 @@ class ScaleBenchmarkTests(unittest.TestCase):
                          r"25 pods on 10 nodes, anti-affinity: Martlet [\d,]+ pods/s \(\d")
 
     def test_simulated_nodes_run_pods_through_the_gate(self):
-        out = self.bench("--rows=services --nodes=100 --pods-per-node=3 --capacity-seconds=60")
+        out = self.bench("--rows=services --nodes=200 --pods-per-node=3 --capacity-seconds=60")
         for text in ("10 nodes joined", "30 pods running and 30 available", "leadership lost: none",
                      "failed requests: 0 probes, 0 of nodes"):
             self.assertIn(text, out)

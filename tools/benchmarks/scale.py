@@ -13,7 +13,7 @@ from scale_rate import measure_rate
 from scale_systems import REPLICAS, missing_peer, start_martlet, start_upstream
 
 RATE_ROWS = ["small", "plain", "spread", "anti-affinity"]
-CAPACITY_ROWS = {"tenth": 10, "full": 1, "services": 10}
+CAPACITY_ROWS = {"tenth": 10, "full": 1, "services": 20}
 ROWS = [*RATE_ROWS, *CAPACITY_ROWS]
 
 
@@ -48,7 +48,7 @@ def compare_sizes(options: argparse.Namespace) -> bool:
     runs = {}
     for row, part in CAPACITY_ROWS.items():
         if row in options.rows:
-            nodes, has_network = options.nodes // part, row == "services"
+            nodes, has_network = max(1, options.nodes // part), row == "services"
             runs[row] = measure_capacity(Load(
                 nodes, nodes * options.pods_per_node, options.in_flight,
                 options.pod_traffic or has_network, has_network, options.capacity_seconds,
