@@ -146,6 +146,9 @@ def answer(method, request):
         has_network = any(FOLDER.glob("cni/*"))
         return field(1, condition(b"RuntimeReady", not is_down, b"failed to get docker version")
                      + condition(b"NetworkReady", has_network, b"cni config uninitialized"))
+    if is_down and method == "ExecSync":
+        raise Failure("cannot connect to the Docker daemon. Is 'docker daemon' running on this"
+                      " host?: dial unix /var/run/docker.sock: connect: no such file or directory")
     if is_down:
         raise Failure("Cannot connect to the Docker daemon at unix:///var/run/docker.sock."
                       " Is the docker daemon running?")
