@@ -202,8 +202,7 @@ def serve(folder, socket, service, handler):
             if fault(name) == "crash":
                 os._exit(1)
             if fault(name) == "refuse":
-                record("Refuse" + name)
-                context.abort(grpc.StatusCode.INVALID_ARGUMENT, "refused")
+                context.abort(grpc.StatusCode.PERMISSION_DENIED, "refused")
             bad = {"garbage": b"\xff\xff\xff", "huge": field(9, bytes(5 << 20))}
             return bad.get(fault(name)) or getattr(handler, name)(fields(request)) or b""
         return grpc.unary_unary_rpc_method_handler(call)

@@ -322,10 +322,22 @@ class Drivers(PodTools, unittest.TestCase):
         self.until("late", lambda: len(self.calls(DISK, "Publish")) > before)
         self.patch(STORAGE + "csidrivers/" + DISK, spec={"requiresRepublish": False})
 
+    def test_6_a_volume_that_cannot_grow_is_left_to_the_resizer(self):
+        def stage():
+            return self.get(claim)["status"]["allocatedResourceStatuses"]["storage"]
+
+        self.fault(DISK, "NodeExpandVolume", "refuse")
+        claim, _ = self.expand("data", "9Mi")
+        self.until("late", lambda: self.get(claim)["status"]["conditions"][1]["type"])
+        self.assertEqual(stage(), "NodeResizeInProgress")
+        self.patch(claim, spec={"resources": {"requests": {"storage": "5Mi"}}})
+        self.until("late", lambda: stage() == "NodeResizeInfeasible")
+        self.fault(DISK, "NodeExpandVolume")
+
     def test_7_a_pod_does_not_wait_for_unstaging(self):
         self.fault(DISK, "NodeUnstageVolume", "refuse")
         self.delete("late")
-        wait_for("the event", lambda: "NodeUnstageVolume: inv" in self.events("node-1"))
+        wait_for("the event", lambda: "NodeUnstageVolume: perm" in self.events("node-1"))
         self.assertEqual(self.api.get(self.attachment("data")), 200)
         self.fault(DISK, "NodeUnstageVolume")
         self.api.until(self.attachment("data"), 404)
@@ -337,7 +349,7 @@ class Drivers(PodTools, unittest.TestCase):
         self.create(user("refused", claimed("sole"), "true"))
         self.provision("sole", accessModes=["ReadWriteOncePod"])
         self.attach("sole")
-        self.event("refused", "NodeStageVolume: invalidArgument")
+        self.event("refused", "NodeStageVolume: permissionDenied")
         self.create({**(rival := user("rival", claimed("sole"), "true")),
                      "spec": {**rival["spec"], "nodeName": "node-1"}})
         self.event("rival", "ReadWriteOncePod access mode and is already in use")
@@ -356,6 +368,26 @@ class Drivers(PodTools, unittest.TestCase):
         self.patch(STORAGE + "csidrivers/" + DISK, spec={"nodeAllocatableUpdatePeriodSeconds": 600})
         self.assertEqual(self.finished("surplus")["reason"], "VolumeAttachmentLimitExceeded")
         self.delete("surplus")
+
+    def test_a_late_csidriver_ends_the_wait_for_an_attachment(self):
+        self.api.ask("DELETE", STORAGE + "csidrivers/" + DISK)
+        self.api.until(self.attachment("sole"), 404)
+        self.create(user("early", claimed("sole"), f"echo up; {IDLE}"))
+        self.until("early", lambda: self.get(NODE)["status"]["volumesInUse"])
+        self.patch(self.attachment("sole") + "/status", status={"attachError": {"message": "no"}})
+        self.api.create(STORAGE + "csidrivers", named(DISK, spec={"attachRequired": False}))
+        self.log("early")
+        self.api.until(self.attachment("sole"), 404)
+        self.delete("early")
+
+    def test_a_pod_with_an_ephemeral_volume_is_deleted_in_the_foreground(self):
+        spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
+        volume = {"ephemeral": {"volumeClaimTemplate": {"spec": spec}}}
+        self.create(user("owner", volume, f"echo up; {IDLE}", terminationGracePeriodSeconds=1))
+        self.log("owner")
+        self.api.ask("DELETE", CORE + "pods/owner?propagationPolicy=Foreground")
+        self.api.until(CORE + "pods/owner", 404)
+        self.assertEqual(self.api.get(CORE + "persistentvolumeclaims/owner-d"), 404)
 
     def test_a_bad_csi_driver_affects_only_its_pods(self):
         name, method = "bad.example", "NodePublishVolume"
