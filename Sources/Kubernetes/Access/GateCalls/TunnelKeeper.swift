@@ -15,7 +15,7 @@ public final class TunnelKeeper: Sendable {
     private final class Line: Sendable {
         let need: Locked<Need> = Locked(.always)
         let isClosed: Locked<Bool> = Locked(false)
-        let wakeup: Wakeup = Wakeup()
+        let wakeup = Wakeup()
 
         func release(_ reason: Need) {
             need.withLock { $0 = reason }

@@ -98,7 +98,7 @@ extension APIServer {
         case .failure(let error):
             response = APIResponse(error)
             guard error.code >= 500 else { break }
-            let path: String = String(
+            let path = String(
                 decoding: cleared.key.path.utf8.prefix(cleared.key.collectionBytes), as: UTF8.self)
             options.log.warning("\(cleared.key.method) \(path)\(name): \(error.code) \(error)")
         }

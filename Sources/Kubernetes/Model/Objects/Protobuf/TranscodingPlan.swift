@@ -65,7 +65,7 @@ import Glibc
     }
 
     @inline(__always) private static func signature(_ name: UnsafeBufferPointer<UInt8>) -> UInt64 {
-        var signature: UInt64 = UInt64(truncatingIfNeeded: name.count &+ 1) &<< 32
+        var signature = UInt64(truncatingIfNeeded: name.count &+ 1) &<< 32
         for index in 0..<min(4, name.count) {
             signature |= unsafe UInt64(name[index]) &<< UInt64(truncatingIfNeeded: 8 &* index)
         }
