@@ -135,10 +135,10 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "APIServer": [
             "Audit", "CustomResources", "DynamicAdmission", "Fairness", "GateCalls", "History",
         ],
-        "Controllers": ["Reconciling", "ViewRules"],
-        "Scheduler": ["Reconciling", "UserFiles", "ViewRules"],
-        "ServiceProxy": ["Reconciling", "ViewRules"],
-        "ClusterDNS": ["CLDNS", "Reconciling", "ViewRules"],
+        "Controllers": ["ViewRules"],
+        "Scheduler": ["UserFiles", "ViewRules"],
+        "ServiceProxy": ["ViewRules"],
+        "ClusterDNS": ["CLDNS", "ViewRules"],
         "Ingress": ["CCrypt", "GatewayKinds", "Reconciling"],
         "Dashboard": ["Backup", "Pipeline", "SignIn"],
     ],
@@ -184,7 +184,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
 /// The folders of `Tests`, without that suffix. Tests/EndToEnd drives the built programs instead.
 let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "APIServer": ["APIServer", "TestSupport"],
-    "Admission": ["Audit", "Controllers", "Encryption", "NodeGate", "Reconciling", "TestSupport"],
+    "Admission": ["Audit", "Controllers", "Encryption", "NodeGate", "TestSupport"],
     "Backup": ["Backup", "TestSupport"],
     "Basics": ["Basics"],
     "Bolt": ["Bolt"],
@@ -197,7 +197,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Documents": ["Documents"],
     "EtcdAPI": ["EtcdAPI", "RemoteStore", "TestSupport"],
     "EtcdMessages": ["EtcdMessages", "Keyspace"],
-    "ExtremeValues": ["AgentCore", "Controllers", "Reconciling", "Scheduler", "TestSupport"],
+    "ExtremeValues": ["AgentCore", "Controllers", "Scheduler", "TestSupport"],
     "Fairness": ["Fairness"],
     "FieldManagement": ["FieldManagement", "Kinds"],
     "FuzzTargets": ["FuzzTargets", "NetworkFuzzTargets", "ObjectFuzzTargets"],
@@ -206,7 +206,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "HostState": ["HostState", "TestSupport"],
     "Host": ["Host"],
     "Hosts": ["Hosts", "TestSupport"],
-    "Ingress": ["Ingress", "Reconciling", nioEmbedded],
+    "Ingress": ["Ingress", nioEmbedded],
     "Keyspace": ["TestSupport"],
     "Kinds": ["Kinds"],
     "LMDB": ["LMDB"],
@@ -221,8 +221,8 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "ReplicaCore": ["TestSupport"],
     "Replica": ["PKI", "TestSupport"],
     "Sandbox": ["MartletTesting", "Planning"],
-    "Scheduler": ["Reconciling", "Scheduler"],
-    "ServiceProxy": ["Reconciling", "ServiceProxy"],
+    "Scheduler": ["Scheduler"],
+    "ServiceProxy": ["ServiceProxy"],
     "Simulator": ["Simulator"],
     "StoreJudgement": ["StoreJudgement"],
     "Streams": ["PKI", "Streams"],
@@ -236,7 +236,7 @@ let tools: [Target] = [
     library("NetworkFuzzTargets", "fuzz/NetworkFuzzTargets", ["ClusterDNS", "Ingress"]),
     library("ObjectFuzzTargets", "fuzz/ObjectFuzzTargets", ["CEL", "FieldManagement"]),
     library("Simulator", "fuzz/Simulator", ["ReplicaCore"]),
-    library("ClusterSimulator", "fuzz/ClusterSimulator", ["Reconciling", "Sandbox"]),
+    library("ClusterSimulator", "fuzz/ClusterSimulator", ["Sandbox"]),
     program(
         "cluster-fuzz", "fuzz/cluster-fuzz", ["CJemalloc", "ClusterSimulator", arguments],
         isStandalone: true),
@@ -388,17 +388,36 @@ let package = Package(
     targets: cTargets + libraryTargets + tools + fuzzers + testTargets
 )
 
+/// The named targets of this package, and all that they depend on.
+@MainActor
+func reachable(from names: [String]) -> Set<String> {
+    var pending: [String] = names
+    var found: Set<String> = []
+    while let name: String = pending.popLast() {
+        guard let target = package.targets.first(where: { $0.name == name }),
+            found.insert(name).inserted
+        else { continue }
+        pending += dependencyNames(of: target)
+    }
+    return found
+}
+
+func dependencyNames(of target: Target) -> [String] {
+    target.dependencies.compactMap { if case .byNameItem(let name, _) = $0 { name } else { nil } }
+}
+
+// SwiftPM recompiles a module only when a direct dependency changes. One that imports an indirect
+// dependency would keep the old layouts of its types, and crash.
+for target in package.targets {
+    let direct: [String] = dependencyNames(of: target)
+    target.dependencies += reachable(from: direct).subtracting(direct).sorted().map {
+        .byName(name: $0)
+    }
+}
+
 // MARTLET_TESTS=Objects,Scheduler builds only those test targets and what they import.
 if let selection: String = Context.environment["MARTLET_TESTS"] {
-    var pending: [String] = selection.split(separator: ",").map { $0 + "Tests" }
-    var needed: Set<String> = []
-    while let name: String = pending.popLast() {
-        guard needed.insert(name).inserted else { continue }
-        for case .byNameItem(let dependency, _) in package.targets.first(where: { $0.name == name }
-        )?.dependencies ?? [] {
-            pending.append(dependency)
-        }
-    }
+    let needed: Set<String> = reachable(from: selection.split(separator: ",").map { $0 + "Tests" })
     package.targets.removeAll { !needed.contains($0.name) }
     package.products = []
 }
