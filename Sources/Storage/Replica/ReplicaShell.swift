@@ -15,6 +15,7 @@ final class ReplicaShell: ReplicaEnvironment {
     private let readers: WorkerPool
     private let inPlaceBytesMax: Int64
     private let feed: LogFeed
+    private let writeback: Writeback
 
     init(
         _ configuration: ReplicaConfiguration, directory: ReplicaDirectory, shared: ReplicaShared,
@@ -28,6 +29,7 @@ final class ReplicaShell: ReplicaEnvironment {
         self.transport = transport
         self.readers = readers
         feed = LogFeed(directory, clusterID: configuration.settings.clusterID)
+        writeback = Writeback(keyspaceFolder: directory.keyspace)
     }
 
     func log(_ work: LogWork) { logWriter.add(work) }
@@ -182,6 +184,7 @@ final class ReplicaShell: ReplicaEnvironment {
     func publish(_ status: ReplicaStatus) {
         shared.publish(status)
         shared.noteFile(inPlaceBytesMax: inPlaceBytesMax)
+        writeback.advance(shared)
     }
 
     func publish(_ keyspace: Keyspace?) { shared.keyspace.withLock { $0 = keyspace } }

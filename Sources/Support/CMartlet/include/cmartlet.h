@@ -3,3 +3,4 @@
 #include "crc32c.h"
 #include "cmartlet_agent.h"
 #include "crash_note.h"
+#include "writeback.h"

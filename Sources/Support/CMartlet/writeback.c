@@ -1,0 +1,9 @@
+#define _GNU_SOURCE
+#include "writeback.h"
+
+#include <fcntl.h>
+
+int martlet_write_back(int descriptor, int64_t offset, int64_t count) {
+    return sync_file_range(
+        descriptor, offset, count, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
+}
