@@ -25,7 +25,8 @@ extension Raft {
         guard reads.hasWaiting, hasCommittedInTerm || Mutant.isOn(.readsBeforeOwnCommit)
         else { return }
         if answerByLease() { return }
-        guard reads.canStartRound else { return }
+        // Reads gather during a round, because each round wakes every member.
+        guard reads.batches.isEmpty else { return }
         reads.startRound(commit: log.commit, at: clock)
         sendHeartbeats()
         releaseReads()

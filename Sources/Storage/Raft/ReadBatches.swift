@@ -22,7 +22,7 @@ struct ReadBatches: Sendable {
         var confirmedBy: [UInt64] = []
     }
 
-    /// Rounds under way at a time; reads that come meanwhile gather for the next.
+    /// Rounds that renew a lease may overlap.
     static let roundsMax = 4
 
     /// Not yet in a round.
