@@ -38,7 +38,7 @@ import Testing
     var random = SeededRandom(seed: 48)
     // This loads the kind. A limit makes a list read the store.
     _ = await cluster.ask("GET", "/api/v1/configmaps?labelSelector=a")
-    for changes in [300, 0, 1, 40] {
+    for changes in [300, 0, 0, 1, 40] {
         for _ in 0..<changes {
             let namespace = random.chance(1, in: 3) ? "kube-system" : "default"
             let collection = "/api/v1/namespaces/\(namespace)/configmaps"

@@ -129,11 +129,17 @@ struct ListRemainder: Sendable {
         let list: ProtobufEncoder = try Representation.protobuf(shell)
         var memo = TranscodingMemo()
         var text: Bytes = []
-        for object in objects {
+        let listed: ListedItems = cursor.service.listedItems
+        for (object, known) in zip(objects, listed.find(objects)) {
+            if let known {
+                out += known
+                continue
+            }
             let start: Int = out.count
             text.removeAll(keepingCapacity: true)
             guard object.appendWire(to: &text), list.append(itemText: text, to: &out, memo: &memo)
             else { return nil }
+            if object.protobufBytes != nil { listed.keep(out[start...], of: object) }
             object.note(protobufBytes: out.count - start)
         }
         return out

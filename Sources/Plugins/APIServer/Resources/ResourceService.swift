@@ -21,6 +21,7 @@ final class ResourceService: Sendable {
     let dynamicAdmission: DynamicAdmission
     let metrics: Metrics
     let tunnels: AgentTunnels
+    let listedItems: ListedItems = ListedItems()
 
     init(
         store: any Store, cache: ObjectCache, allocator: ServiceAllocator, pipeline: WritePipeline,
