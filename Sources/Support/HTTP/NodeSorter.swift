@@ -52,7 +52,12 @@ final class NodeSorter: ChannelInboundHandler, RemovableChannelHandler {
     }
 
     private static func offers(_ name: String, _ hello: ByteBuffer) -> Bool {
-        hello.readableBytesView.firstRange(of: [UInt8(name.utf8.count)] + name.utf8) != nil
+        let wanted: [UInt8] = [UInt8(name.utf8.count)] + name.utf8
+        let bytes: [UInt8] = Array(buffer: hello)
+        // The standard library's search is not specialized, and costs as much as the handshake.
+        return bytes.indices.contains {
+            bytes[$0] == wanted[0] && bytes[$0...].starts(with: wanted)
+        }
     }
 
     /// Serves the socket on one of the nodes' loops. The result completes when it has closed.
