@@ -129,6 +129,15 @@ class Containerd(SharedPodTests, unittest.TestCase):
         self.assertEqual(missing["reason"], "StartError")
         self.assertIn("no-such-program", missing["message"])
 
+    def test_oom_scores_follow_the_qos_class(self):
+        script = "cat /proc/self/oom_score_adj"
+        self.create(pod("best-effort", container(script)), pod("guaranteed", container(
+            script, resources={"limits": {"cpu": "500m", "memory": "64Mi"}})))
+        # Without CAP_SYS_RESOURCE, nothing can go below the score that it inherits.
+        lowest = run(["sh", "-c", "echo -997 >/proc/self/oom_score_adj; " + script]).out
+        self.assertEqual([self.output("best-effort"), self.output("guaranteed")],
+                         ["1000\n", lowest])
+
     def test_security_context_terminal_and_sidecar(self):
         script = ("tty; cat /proc/self/status /proc/sys/net/ipv4/ip_unprivileged_port_start;"
                   " touch /f; ps -o comm")

@@ -29,6 +29,7 @@ package struct JoinedHost {
         if setup.host.podNetwork == .cni, Files.list(folder).isEmpty {
             say("the node stays NotReady until \(folder) holds a CNI configuration")
         }
+        try RuntimeSettings.read(directory).lowerOOMScore()
         try supervise(setup.host, manifests)
     }
 

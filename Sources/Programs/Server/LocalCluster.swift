@@ -93,6 +93,7 @@ package struct LocalCluster {
         try AuthorityInstaller.installPending(in: directory)
         if let note = flags?.note(after: directory) { notices.append(note) }
         try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
+        settings.lowerOOMScore()
         var applying: Task<Void, Never>?
         defer { applying?.cancel() }
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
