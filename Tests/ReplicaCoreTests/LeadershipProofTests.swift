@@ -33,6 +33,9 @@ import Testing
         fixture.now = fixture.now.advanced(milliseconds: 5_000)
         let late = try fixture.ask(question)
         #expect(late.withLock { $0 } == nil)
+        // The round that the second question began is too old to prove anything.
+        try fixture.confirm()
+        #expect(late.withLock { $0 } == nil)
         try fixture.confirm()
         #expect(late.withLock { $0 } != nil)
     }
