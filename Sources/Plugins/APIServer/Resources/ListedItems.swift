@@ -31,7 +31,7 @@ final class ListedItems: Sendable {
             return state.bytes == size
         }
         guard isFirst else { return }
-        Task.detached { [weak self] in
+        Task(priority: .utility) { [weak self] in
             try? await Task.sleep(for: Self.lifetime)
             self?.state.withLock { $0 = State() }
         }
