@@ -1,7 +1,8 @@
 // swift-tools-version: 6.2
 import PackageDescription
 
-/// Bugs to put back, for `tools/mutants` alone; no other build has them (docs/MUTANTS.md).
+/// Bugs to put back, for `tools/mutants` alone; no other build has them
+/// (docs/internals/mutants.md).
 let mutants: [SwiftSetting] =
     Context.environment["MARTLET_MUTANTS"] == "1" ? [.define("MUTANTS")] : []
 
@@ -9,8 +10,8 @@ let mutants: [SwiftSetting] =
 let fuzzed: [String] =
     Context.environment["MARTLET_FUZZED"]?.split(separator: ",").map(String.init) ?? []
 
-/// For speed: docs/decisions/0012-compiler-flags.md. `tools/mutants` builds without, and so with
-/// the checks of exclusive access at run time.
+/// For speed: docs/internals/decisions/0012-compiler-flags.md. `tools/mutants` builds without, and
+/// so with the checks of exclusive access at run time.
 let isFast = Context.environment["MARTLET_MUTANTS"] != "1"
 let fast: [SwiftSetting] =
     isFast
@@ -33,14 +34,14 @@ let house: [SwiftSetting] =
     ] + mutants + fast
 
 /// The Swift runtime stands within the program: its calls cost less, and the program runs where no
-/// toolchain is (docs/decisions/0014-static-runtime.md). The compiler does not name all that
-/// Foundation needs then.
+/// toolchain is (docs/internals/decisions/0014-static-runtime.md). The compiler does not name all
+/// that Foundation needs then.
 let standalone: [LinkerSetting] = [
     .unsafeFlags([
         "-static-stdlib", "-use-ld=lld", "-lCoreFoundation", "-l_FoundationICU",
         "-l_FoundationCShims", "-l_FoundationCollections", "-lswiftDispatch", "-ldispatch",
         "-lBlocksRuntime", "-lm", "-lstdc++",
-        // So that huge pages can map the code: docs/decisions/0012-compiler-flags.md.
+        // So that huge pages can map the code: docs/internals/decisions/0012-compiler-flags.md.
         "-Xlinker", "-zmax-page-size=0x200000",
     ])
 ]
@@ -64,8 +65,8 @@ let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-col
 let arguments: Target.Dependency = .product(
     name: "ArgumentParser", package: "swift-argument-parser")
 
-/// The modules by folder of `Sources` (docs/ARCHITECTURE.md). Each names the modules directly below
-/// it, and may also import what those depend on.
+/// The modules by folder of `Sources` (docs/internals/architecture.md). Each names the modules
+/// directly below it, and may also import what those depend on.
 let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = [
     "Support": [
         "Basics": ["CMartlet", deque, heap, logging],
@@ -279,7 +280,8 @@ let cTargets: [Target] = [
     .systemLibrary(
         name: "CLDNS", path: "Sources/Support/CLDNS", pkgConfig: "ldns",
         providers: [.apt(["libldns-dev"])]),
-    // Linked, and so in place of the C library's allocator: docs/decisions/0010-allocator.md.
+    // Linked, and so in place of the C library's allocator:
+    // docs/internals/decisions/0010-allocator.md.
     .systemLibrary(
         name: "CJemalloc", path: "Sources/Support/CJemalloc", pkgConfig: "jemalloc",
         providers: [.apt(["libjemalloc-dev"])]),

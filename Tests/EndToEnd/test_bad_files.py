@@ -321,7 +321,7 @@ def frame(kind, body):
 
 
 class PeerTests(unittest.TestCase):
-    """docs/formats/peer-protocol.md, spoken by somebody who should not."""
+    """docs/internals/formats/peer-protocol.md, spoken by somebody who should not."""
 
     @classmethod
     def setUpClass(cls):

@@ -52,7 +52,7 @@ import Testing
         #expect(throws: DecodingFailure.self) { try Message(decoding: bytes) }
     }
 
-    /// The bytes of docs/formats/raft-messages.md.
+    /// The bytes of docs/internals/formats/raft-messages.md.
     @Test func documentedExample() {
         let message = Message(
             from: 1, to: 2, term: 3,

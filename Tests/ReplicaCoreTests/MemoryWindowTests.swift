@@ -3,7 +3,8 @@ import Raft
 import ReplicaCore
 import Testing
 
-/// Which entries stay in memory for followers behind: docs/store/requests.md, "What is bounded".
+/// Which entries stay in memory for followers behind: docs/internals/store/requests.md, "What is
+/// bounded".
 struct MemoryWindowTests {
     /// Applies entries one by one, as a replica does; the first that is kept at the end, and the
     /// most bytes that were kept at a time.

@@ -11,7 +11,8 @@ import Reconciling
 import Sandbox
 import Store
 
-/// One seed: a cluster, users who change it, faults, and the checks. See docs/SIMULATOR.md.
+/// One seed: a cluster, users who change it, faults, and the checks. See
+/// docs/internals/simulator.md.
 public final class ClusterSimulation {
     public struct Options: Sendable {
         public static let usualSteps: Int = 40

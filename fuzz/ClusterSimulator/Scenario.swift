@@ -1,6 +1,6 @@
 import Basics
 
-/// What goes wrong. docs/SIMULATOR.md describes each.
+/// What goes wrong. docs/internals/simulator.md describes each.
 public enum Fault: String, CaseIterable, Sendable {
     case crash, pause, partition, lateWatch, staleWatch, compaction, reboot, clockStep, restore
     case rejectedWrite, lostAnswer

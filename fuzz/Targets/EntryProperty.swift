@@ -70,7 +70,7 @@ enum EntryProperty {
         _ = lessor.keepAlive(id: 1, now: now)
     }
 
-    /// Where the tables' entries have their checksums: docs/formats/keyspace.md.
+    /// Where the tables' entries have their checksums: docs/internals/formats/keyspace.md.
     private static func mend(_ value: inout Bytes, under key: Bytes, in table: TableName) {
         let seed = CRC32C.checksum(key)
         switch table {

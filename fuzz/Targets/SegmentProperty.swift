@@ -55,7 +55,7 @@ enum SegmentProperty {
         }
     }
 
-    /// With the checksums of its sectors put right; docs/formats/write-ahead-log.md.
+    /// With the checksums of its sectors put right; docs/internals/formats/write-ahead-log.md.
     private static func mended(_ file: Bytes) -> Bytes {
         var cluster = ByteWriter(reserving: 8)
         cluster.writeLittleEndian(clusterID)

@@ -11,9 +11,9 @@ struct ClusterFuzz: ParsableCommand {
         abstract: "Runs whole Kubernetes clusters of the production code under faults.",
         discussion: """
             Each seed deterministically simulates servers, controllers, schedulers, agents and \
-            network processes while users change workloads. See docs/SIMULATOR.md for the faults \
-            and checks. Exit codes: 0 ok, 1 a fault never reached a component in 200 or more \
-            seeds, 127 crash, 128 liveness violation, 129 correctness violation.
+            network processes while users change workloads. See docs/internals/simulator.md for \
+            the faults and checks. Exit codes: 0 ok, 1 a fault never reached a component in 200 or \
+            more seeds, 127 crash, 128 liveness violation, 129 correctness violation.
             """)
 
     private static let seedsForCoverage: UInt64 = 200
@@ -32,7 +32,7 @@ struct ClusterFuzz: ParsableCommand {
     @Option(help: "Number of worker processes.") var workers: Int = 2
     @Flag(help: .hidden) var worker: Bool = false
     #if MUTANTS
-        @Option(help: "Enable this bug (docs/MUTANTS.md).") var mutant: UInt8?
+        @Option(help: "Enable this bug (docs/internals/mutants.md).") var mutant: UInt8?
         @Flag(help: "List the available mutants.") var listMutants: Bool = false
     #endif
 

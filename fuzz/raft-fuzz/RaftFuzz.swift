@@ -11,8 +11,9 @@ struct RaftFuzz: ParsableCommand {
         discussion: """
             Each seed deterministically simulates 1 to 7 replicas with clients and watchers, under \
             network faults, crashes, power cuts, disk faults and clock drift. See \
-            docs/SIMULATOR.md for the checks. Exit codes: 0 ok, 1 a fault was never exercised in \
-            1,000 or more seeds, 127 crash, 128 liveness violation, 129 correctness violation.
+            docs/internals/simulator.md for the checks. Exit codes: 0 ok, 1 a fault was never \
+            exercised in 1,000 or more seeds, 127 crash, 128 liveness violation, 129 correctness \
+            violation.
             """)
 
     private static let stepsUsual = 8_000
@@ -27,7 +28,7 @@ struct RaftFuzz: ParsableCommand {
     @Flag(inversion: .prefixedNo, help: "Minimize a failing seed.")
     var shrink = true
     #if MUTANTS
-        @Option(help: "Enable this bug (docs/MUTANTS.md).") var mutant: UInt8?
+        @Option(help: "Enable this bug (docs/internals/mutants.md).") var mutant: UInt8?
         @Flag(help: "List the available mutants.") var listMutants = false
     #endif
     @Option(help: "Number of worker processes.") var workers = 2

@@ -3,7 +3,7 @@ public import Documents
 public import Store
 
 /// The messages of `/martlet.Store/Commit`, Martlet's own beside etcd's:
-/// docs/formats/store-commit.md.
+/// docs/internals/formats/store-commit.md.
 extension CommitRequest: ProtobufEncodable, ProtobufDecodable {
     public static var messageName: String { "CommitRequest" }
 

@@ -6,7 +6,7 @@ public import Identity
 public import Store
 
 /// Sign-in links and sessions. They live in the store, so they hold on every server and across
-/// restarts. See docs/formats/dashboard-session.md.
+/// restarts. See docs/internals/formats/dashboard-session.md.
 public struct Sessions: Sendable {
     enum Grant: String {
         case link, session

@@ -1,7 +1,7 @@
 // martlet-shim [--network] DIRECTORY: holds the processes of one pod.
 //
 // It outlives the agent that started it. Agents talk to it over DIRECTORY/shim.sock in lines, see
-// docs/formats/pod-state.md. It ends on "quit", or when the socket is removed.
+// docs/internals/formats/pod-state.md. It ends on "quit", or when the socket is removed.
 #include "shim.h"
 
 #include <errno.h>

@@ -1,4 +1,5 @@
-// The parts of martlet-shim. One shim process holds one pod; see docs/formats/pod-state.md.
+// The parts of martlet-shim. One shim process holds one pod; see
+// docs/internals/formats/pod-state.md.
 #pragma once
 
 #ifndef _GNU_SOURCE

@@ -3,7 +3,7 @@ import Keyspace
 public import Raft
 
 /// Committed entries of the log in a file of their own, beside the snapshots;
-/// docs/formats/log-archive.md.
+/// docs/internals/formats/log-archive.md.
 public struct ArchiveFile: Sendable, Hashable {
     private static let kind = ChunkedFile(
         magic: "MRTLARCH", versions: 1...2, name: "an archive of the log")

@@ -2,7 +2,8 @@ public import Basics
 import Documents
 import Keyspace
 
-/// One file with a snapshot, keys, settings and perhaps volumes; docs/formats/snapshot.md.
+/// One file with a snapshot, keys, settings and perhaps volumes;
+/// docs/internals/formats/snapshot.md.
 public enum BackupFile {
     static let kind = ChunkedFile(magic: "MRTLBKUP", versions: 1...1, name: "a backup")
     /// The first byte of a chunk: it names the next member, or continues the current one.

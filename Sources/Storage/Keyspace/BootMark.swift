@@ -6,7 +6,7 @@ import Host
 ///
 /// LMDB runs without syncs: its file survives a killed process, but not a crash of the
 /// operating system. The mark holds the boot id under which the file was opened, and whether it
-/// was synced and closed since. docs/formats/keyspace.md has its bytes.
+/// was synced and closed since. docs/internals/formats/keyspace.md has its bytes.
 public enum BootMark {
     public static let fileName = "boot"
     private static let running = "running"

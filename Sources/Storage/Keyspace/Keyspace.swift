@@ -122,7 +122,8 @@ public final class Keyspace: Sendable {
     public var appliedTerm: UInt64 { state.appliedTerm }
     public var revision: Int64 { state.revision }
     public var compactRevision: Int64 { state.compactRevision }
-    /// Equal on all replicas at equal applied indexes: docs/decisions/0007-running-hashes.md.
+    /// Equal on all replicas at equal applied indexes:
+    /// docs/internals/decisions/0007-running-hashes.md.
     public var hash: UInt64 { stored.withLock { $0.hash } }
     /// Who may do what, as of the newest `apply`.
     public var auth: AuthSnapshot { currentAuth.withLock { $0 } }

@@ -5,8 +5,8 @@ import Glibc
 /// One LMDB file, mapped. A file may be opened once in a process.
 ///
 /// Changes are made in the map, which saves a copy and a system call for each page, unless the file
-/// is too large for that (docs/decisions/0013-changes-in-the-map.md). `FileRoom` sees to it that
-/// there is a file below.
+/// is too large for that (docs/internals/decisions/0013-changes-in-the-map.md). `FileRoom` sees to
+/// it that there is a file below.
 ///
 /// Safe to share: LMDB serialises writers with its own mutex, and readers take no lock.
 /// Transactions keep their environment alive.

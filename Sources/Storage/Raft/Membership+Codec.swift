@@ -1,6 +1,6 @@
 public import Basics
 
-/// Bytes of a membership: docs/formats/raft-messages.md.
+/// Bytes of a membership: docs/internals/formats/raft-messages.md.
 extension Membership {
     public func encode(to writer: inout ByteWriter) {
         for list in [voters, outgoing, learners, joining] {

@@ -60,7 +60,7 @@ public struct MembershipChange: Sendable, Hashable {
     }
 }
 
-/// Bytes of a change: docs/formats/raft-messages.md.
+/// Bytes of a change: docs/internals/formats/raft-messages.md.
 extension MembershipChange {
     /// Above the actions, which format 1 began with.
     public static let formatVersion: UInt8 = 16

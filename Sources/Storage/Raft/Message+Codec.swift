@@ -1,6 +1,6 @@
 public import Basics
 
-/// Bytes of a message: docs/formats/raft-messages.md.
+/// Bytes of a message: docs/internals/formats/raft-messages.md.
 extension Message {
     /// Raised when a field changes its meaning. A receiver refuses other versions.
     public static let formatVersion: UInt8 = 2

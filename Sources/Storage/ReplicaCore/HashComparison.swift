@@ -4,7 +4,7 @@ public import Keyspace
 /// Compares this replica's hashes with what a majority of the voters reported for the same entry.
 ///
 /// Everything comes through the log, so that all replicas see the same reports; which of them
-/// differs is for each one itself to say. docs/decisions/0007-running-hashes.md.
+/// differs is for each one itself to say. docs/internals/decisions/0007-running-hashes.md.
 public struct HashComparison: Sendable {
     public enum Verdict: Sendable, Hashable {
         /// Not enough reports yet, or nothing new.

@@ -1,7 +1,7 @@
 import Basics
 public import Raft
 
-/// What one record of the log says. The bytes are in docs/formats/write-ahead-log.md.
+/// What one record of the log says. The bytes are in docs/internals/formats/write-ahead-log.md.
 public enum LogRecord: Sendable, Equatable {
     /// An entry; one whose index is in the log already replaces it and everything behind it.
     case entry(Entry)

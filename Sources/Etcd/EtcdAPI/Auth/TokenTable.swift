@@ -1,7 +1,8 @@
 public import Basics
 public import Keyspace
 
-/// Tokens that `Authenticate` gives out, and who is known by one: docs/decisions/0011-auth.md.
+/// Tokens that `Authenticate` gives out, and who is known by one:
+/// docs/internals/decisions/0011-auth.md.
 public final class TokenTable: Sendable {
     private struct Session {
         var permit: AuthPermit

@@ -5,7 +5,7 @@ import FoundationEssentials
 import Objects
 
 /// The keys that encrypt Secrets at rest. The first one encrypts, and all of them decrypt.
-/// See docs/formats/stored-object.md.
+/// See docs/internals/formats/stored-object.md.
 public struct SecretKeys: Sendable {
     private static let idBytes = 4
     private static let saltBytes = 16

@@ -1,7 +1,7 @@
 public import Basics
 public import Documents
 
-// The messages of `martlet.Node`. See docs/formats/store-commit.md.
+// The messages of `martlet.Node`. See docs/internals/formats/store-commit.md.
 
 /// A new status for one of the caller's pods. The answer is that of a commit.
 public struct StatusUpdate: Sendable, ProtobufEncodable, ProtobufDecodable {

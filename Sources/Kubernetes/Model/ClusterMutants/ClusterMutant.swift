@@ -1,6 +1,6 @@
 /// Bugs above the store, put back one at a time to see that `cluster-fuzz` finds them:
-/// docs/MUTANTS.md. Only a build with the flag `MUTANTS` has them. In every other one `isOn` is
-/// the constant false.
+/// docs/internals/mutants.md. Only a build with the flag `MUTANTS` has them. In every other one
+/// `isOn` is the constant false.
 public enum ClusterMutant: UInt8, Sendable, CaseIterable {
     // Nodes
     case restartNeedsServer = 101

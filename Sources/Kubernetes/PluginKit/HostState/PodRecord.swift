@@ -38,7 +38,7 @@ public struct PodIdentity: Sendable, Hashable {
 }
 
 /// A pod that holds an address on this host. The agent keeps a node's records in a file for the
-/// network process. See docs/formats/pod-state.md.
+/// network process. See docs/internals/formats/pod-state.md.
 public struct PodRecord: Sendable, Hashable {
     public var pod: PodIdentity
     public var address: IPAddress

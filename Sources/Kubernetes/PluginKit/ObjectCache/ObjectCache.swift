@@ -3,7 +3,7 @@ public import Logging
 public import Objects
 public import Store
 
-/// A process's indexed copy of the objects that it uses. See docs/reference/object-cache.md.
+/// A process's indexed copy of the objects that it uses. See docs/internals/object-cache.md.
 ///
 /// A kind is loaded on first use and dropped when unused. The cache's tasks end with it.
 public final class ObjectCache: Sendable {

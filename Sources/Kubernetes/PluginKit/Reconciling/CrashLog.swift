@@ -1,6 +1,6 @@
 import Basics
 
-/// Recent crashes, oldest first. See docs/formats/crash-log.md.
+/// Recent crashes, oldest first. See docs/internals/formats/crash-log.md.
 struct CrashLog: Sendable {
     private static let linesMax: Int = 512
 

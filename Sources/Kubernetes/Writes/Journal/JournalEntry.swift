@@ -2,7 +2,7 @@ public import Basics
 import Documents
 public import Store
 
-/// When a commit was made, and who wrote which of its keys. See docs/formats/journal.md.
+/// When a commit was made, and who wrote which of its keys. See docs/internals/formats/journal.md.
 ///
 /// Every commit overwrites one key, so the journal is that key's history and is compacted with
 /// the changes that it describes.

@@ -11,7 +11,8 @@ package protocol LedgerEntry: Sendable {
 }
 
 /// What each pod holds of a driver, in one file for each pod. An entry is on the disk before the
-/// driver is called, so that a later agent can undo the call. See docs/formats/pod-state.md.
+/// driver is called, so that a later agent can undo the call. See
+/// docs/internals/formats/pod-state.md.
 package final class Ledger<Entry: LedgerEntry>: Sendable {
     private let directory: String
     private let pods: Locked<[String: [String: Entry]]>

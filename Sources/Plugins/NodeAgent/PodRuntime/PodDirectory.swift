@@ -4,7 +4,7 @@ import Documents
 package import Host
 import Objects
 
-/// The files of one pod on this node. See docs/formats/pod-state.md.
+/// The files of one pod on this node. See docs/internals/formats/pod-state.md.
 package struct PodDirectory: Sendable {
     package let path: String
 

@@ -10,7 +10,7 @@ struct ShimAnswer: Sendable {
     var output: Bytes = []
 }
 
-/// The agent's end of a shim's socket. See docs/formats/pod-state.md for the lines.
+/// The agent's end of a shim's socket. See docs/internals/formats/pod-state.md for the lines.
 final class ShimConnection: Sendable {
     private struct State {
         var channel: (any Channel)?

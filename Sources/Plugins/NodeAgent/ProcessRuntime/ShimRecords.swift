@@ -1,7 +1,7 @@
 import AgentCore
 import Basics
 
-/// Writes the NUL-terminated records that the shim reads. See docs/formats/pod-state.md.
+/// Writes the NUL-terminated records that the shim reads. See docs/internals/formats/pod-state.md.
 struct ShimRecords {
     private(set) var bytes = Bytes()
     /// Set when a value holds a NUL, which no record and no process argument can carry.

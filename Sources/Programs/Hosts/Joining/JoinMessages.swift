@@ -1,6 +1,6 @@
 public import Basics
 
-/// The requests under `/martlet/join/`. See docs/formats/join.md.
+/// The requests under `/martlet/join/`. See docs/internals/formats/join.md.
 public enum JoinRoute: String, Sendable {
     case authority, describe, register, remove
     case createToken = "create-token"

@@ -4,7 +4,7 @@ import Host
 import PKI
 package import Supervisor
 
-/// The files of the three CAs after some step of a rotation. See docs/formats/join.md.
+/// The files of the three CAs after some step of a rotation. See docs/internals/formats/join.md.
 ///
 /// Each step works beside the one before it, so hosts can take it one after another.
 public struct Authorities: Codable, Sendable {

@@ -6,7 +6,7 @@ import Store
 
 /// The writes that a cluster takes although its store is out of space: those that keep nodes and
 /// controllers alive and reachable, and those that delete objects.
-/// See docs/store/durability.md.
+/// See docs/internals/store/durability.md.
 enum EssentialWrites {
     private static let heartbeats: [Bytes] = [
         "/registry/leases/", "/registry/minions/", "/martlet/leaders/", "/martlet/tunnels/",

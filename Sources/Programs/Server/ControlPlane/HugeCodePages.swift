@@ -3,7 +3,7 @@ import Glibc
 import Host
 
 /// A request runs through code on hundreds of pages, and each costs a miss in the TLB. See
-/// docs/decisions/0012-compiler-flags.md.
+/// docs/internals/decisions/0012-compiler-flags.md.
 enum HugeCodePages {
     private static let pageBytes: UInt = 2 << 20
     /// `MADV_COLLAPSE` of Linux 6.1.

@@ -1,6 +1,6 @@
 import Basics
 
-// Within commands and the blob `auth`: docs/formats/auth.md.
+// Within commands and the blob `auth`: docs/internals/formats/auth.md.
 
 private enum Tag: UInt8 {
     case enable = 1

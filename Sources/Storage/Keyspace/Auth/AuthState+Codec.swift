@@ -3,7 +3,8 @@ public import Basics
 extension AuthState {
     private static let formatVersion: UInt8 = 1
 
-    /// The meta blob `Keyspace.authName`; docs/formats/auth.md. The same bytes on all replicas.
+    /// The meta blob `Keyspace.authName`; docs/internals/formats/auth.md. The same bytes on all
+    /// replicas.
     public func encode() -> Bytes {
         var writer = ByteWriter()
         writer.write(Self.formatVersion)

@@ -1,6 +1,6 @@
 import Basics
 
-// The encoding of requests within commands: docs/formats/command.md.
+// The encoding of requests within commands: docs/internals/formats/command.md.
 
 extension ByteWriter {
     mutating func write(_ request: TransactionRequest) {

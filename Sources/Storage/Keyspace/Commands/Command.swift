@@ -1,6 +1,7 @@
 public import Basics
 
-/// What an entry of the Raft log does to the keyspace. `docs/formats/command.md` has the bytes.
+/// What an entry of the Raft log does to the keyspace. `docs/internals/formats/command.md` has the
+/// bytes.
 public enum Command: Sendable, Hashable {
     case transaction(TransactionRequest)
     case commit(CommitRequest)

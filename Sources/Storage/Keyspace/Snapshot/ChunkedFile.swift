@@ -1,7 +1,8 @@
 public import Basics
 import Host
 
-/// A kind of chunked file, and the numbers that all kinds share; docs/formats/snapshot.md.
+/// A kind of chunked file, and the numbers that all kinds share;
+/// docs/internals/formats/snapshot.md.
 public struct ChunkedFile: Sendable {
     /// Eight bytes that such a file begins with.
     public var magic: Bytes

@@ -1,6 +1,6 @@
 public import Basics
 
-/// Makes the frames of a chunked file one after the other; docs/formats/snapshot.md.
+/// Makes the frames of a chunked file one after the other; docs/internals/formats/snapshot.md.
 ///
 /// Snapshots and archives of the log are such files: a header, numbered chunks that are compressed,
 /// a trailer with a hash over all. The concatenation of the frames is the file.

@@ -2,7 +2,7 @@ public import Basics
 import Glibc
 import Host
 
-/// Snapshots as files. `docs/formats/snapshot.md` has the bytes.
+/// Snapshots as files. `docs/internals/formats/snapshot.md` has the bytes.
 public enum SnapshotFile {
     /// Writes the stream to a temporary file beside `path`, syncs it and moves it into place.
     ///

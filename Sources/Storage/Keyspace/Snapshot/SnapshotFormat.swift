@@ -1,6 +1,6 @@
 import Basics
 
-/// Numbers and parts of the snapshot format; docs/formats/snapshot.md.
+/// Numbers and parts of the snapshot format; docs/internals/formats/snapshot.md.
 enum SnapshotFormat {
     static let kind = ChunkedFile(magic: "MRTLSNAP", versions: 2...3, name: "a snapshot")
 

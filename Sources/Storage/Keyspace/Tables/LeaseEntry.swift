@@ -1,6 +1,6 @@
 import Basics
 
-/// Value of the lease table: 20 bytes, little-endian; docs/formats/keyspace.md.
+/// Value of the lease table: 20 bytes, little-endian; docs/internals/formats/keyspace.md.
 struct LeaseEntry: Sendable, Hashable {
     /// etcd's longest time to live.
     static let ttlSecondsMax: Int64 = 9_000_000_000

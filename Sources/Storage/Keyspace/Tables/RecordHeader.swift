@@ -1,4 +1,4 @@
-/// Begins the first chunk of a record: 56 bytes, little-endian; docs/formats/keyspace.md.
+/// Begins the first chunk of a record: 56 bytes, little-endian; docs/internals/formats/keyspace.md.
 struct RecordHeader: BitwiseCopyable {
     static let bytes = 56
     /// One chunk whole: two fit a page of 4 KiB without overflow pages.

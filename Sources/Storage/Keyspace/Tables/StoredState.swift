@@ -1,7 +1,7 @@
 import Basics
 
 /// The meta record `state`: where the keyspace stands. Written by every transaction that
-/// changes anything; docs/formats/keyspace.md.
+/// changes anything; docs/internals/formats/keyspace.md.
 struct StoredState: Sendable, Hashable {
     static let name = "state"
     private static let rawName: StaticString = "state"

@@ -6,7 +6,7 @@ public enum TableName: String, Sendable, CaseIterable {
     case records, current, history, leases, leaseKeys, longKeys, meta
 }
 
-/// The databases of a keyspace file; docs/formats/keyspace.md.
+/// The databases of a keyspace file; docs/internals/formats/keyspace.md.
 struct Tables: Sendable {
     /// `RecordKey` to record chunk.
     let records: Database

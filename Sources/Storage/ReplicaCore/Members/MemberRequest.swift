@@ -1,6 +1,6 @@
 public import Basics
 
-/// A change of the members that somebody asks for: docs/formats/peer-protocol.md.
+/// A change of the members that somebody asks for: docs/internals/formats/peer-protocol.md.
 public enum MemberRequest: Sendable, Hashable {
     /// Takes a new member in, as a learner. It becomes a voter by itself once it has caught up,
     /// unless it is to stay a learner. The id in it is chosen by the leader.

@@ -1,7 +1,7 @@
 import Basics
 import Glibc
 
-/// Where things lie in a replica's directory: docs/formats/replica-directory.md.
+/// Where things lie in a replica's directory: docs/internals/formats/replica-directory.md.
 public struct ReplicaDirectory: Sendable {
     public let path: String
 

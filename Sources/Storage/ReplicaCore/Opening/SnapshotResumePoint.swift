@@ -2,7 +2,7 @@ public import Basics
 public import Keyspace
 
 /// How much of which snapshot the receiver has; index 0 and offset 0 for nothing.
-/// docs/formats/peer-protocol.md.
+/// docs/internals/formats/peer-protocol.md.
 public struct SnapshotResumePoint: Sendable, Hashable {
     public var identity: SnapshotFile.Identity
     public var offset: UInt64

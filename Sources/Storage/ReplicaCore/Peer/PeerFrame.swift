@@ -1,6 +1,6 @@
 public import Basics
 
-/// One frame between peers. The bytes are in docs/formats/peer-protocol.md.
+/// One frame between peers. The bytes are in docs/internals/formats/peer-protocol.md.
 public struct PeerFrame: Sendable {
     public enum Kind: UInt8, Sendable {
         case hello = 1

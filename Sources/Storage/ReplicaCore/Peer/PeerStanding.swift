@@ -1,7 +1,7 @@
 public import Basics
 
 /// What a member says of itself to another one that asks, before that one begins:
-/// docs/formats/peer-protocol.md.
+/// docs/internals/formats/peer-protocol.md.
 public struct PeerStanding: Sendable, Hashable {
     public enum Phase: UInt8, Sendable {
         /// One of those that the cluster begins with. It has promised nothing yet: no vote, and

@@ -114,7 +114,7 @@ public enum PeerQuestion: Sendable, Hashable {
     }
 }
 
-/// Asks the leader: docs/formats/peer-protocol.md.
+/// Asks the leader: docs/internals/formats/peer-protocol.md.
 public struct PeerRequest: Sendable, Hashable {
     public enum Body: Sendable, Hashable {
         /// The encoded command.

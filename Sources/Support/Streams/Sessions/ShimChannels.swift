@@ -2,7 +2,7 @@ import Basics
 import Documents
 import NIOCore
 
-/// The channels of a relay process of `martlet-shim`. See docs/formats/pod-state.md.
+/// The channels of a relay process of `martlet-shim`. See docs/internals/formats/pod-state.md.
 public final class ShimChannels: RuntimeChannels {
     private static let frameBytesMax: Int = 32 * 1024
 

@@ -2,7 +2,7 @@ public import Basics
 public import Documents
 
 /// The value of an object's key: a header and the object as clients get it, compact JSON without
-/// `metadata.resourceVersion`. See docs/formats/stored-object.md.
+/// `metadata.resourceVersion`. See docs/internals/formats/stored-object.md.
 public struct StoredValue: Sendable {
     public static let headerBytes = 16
     private static let magic: Bytes = [0x4d, 0x4f, 0x42, 0x4a]

@@ -4,7 +4,7 @@ import Host
 package import Store
 
 /// The content of one key range on disk: a list, and the changes since then.
-/// See docs/formats/pod-state.md.
+/// See docs/internals/formats/pod-state.md.
 package struct RangeFile: Sendable {
     private static let header: Bytes = Bytes("MTLK".utf8) + [1, 0, 0, 0]
 

@@ -4,7 +4,7 @@ import Kinds
 import Objects
 import Store
 
-/// One file of what a node last knew. See docs/formats/pod-state.md.
+/// One file of what a node last knew. See docs/internals/formats/pod-state.md.
 enum LastKnownRecord: Sendable {
     /// A pod, and the names of the records that it needs.
     case pod(Object, needs: Set<String>)
