@@ -12,25 +12,11 @@ public enum Moment: Sendable, Equatable {
             self = .revision(revision)
         } else if let time: WallTime = text == "now" ? now : WallTime(rfc3339: text) {
             self = .time(time)
-        } else if let seconds: Double = Self.seconds(text) {
-            let age = Int64(saturating: seconds * 1_000_000)
+        } else if let past = Duration(parsing: text, allowsDays: true), past >= .zero {
+            let age: Int64 = past.wholeNanoseconds / 1_000
             self = .time(WallTime(microseconds: max(0, now.microseconds.saturatingSubtract(age))))
         } else {
             return nil
         }
-    }
-
-    private static func seconds(_ text: String) -> Double? {
-        let units: [Substring: Double] = ["ms": 0.001, "s": 1, "m": 60, "h": 3600, "d": 86_400]
-        var rest: Substring = text[...]
-        var sum: Double = 0
-        repeat {
-            let number: Substring = rest.prefix { $0.isNumber || $0 == "." }
-            let unit: Substring = rest[number.endIndex...].prefix { $0.isLetter }
-            guard let count = Double(number), let factor: Double = units[unit] else { return nil }
-            sum += count * factor
-            rest = rest[unit.endIndex...]
-        } while !rest.isEmpty
-        return sum
     }
 }

@@ -171,14 +171,7 @@ struct PodMetric {
 
     /// Reads a duration such as `1m0.5s`, rounding down.
     private static func seconds(_ text: String) -> Int64 {
-        let factors: [Substring: Double] = ["h": 3600, "m": 60, "s": 1]
-        let numbers: [Substring] = text.split(whereSeparator: \.isLetter)
-        let units: [Substring] = text.split { !$0.isLetter }
-        var total: Double = 0
-        for (number, unit) in zip(numbers, units) {
-            total += (Double(number) ?? 0) * factors[unit, default: 0]
-        }
-        return Int64(saturating: total)
+        Duration(parsing: text)?.wholeSeconds ?? 0
     }
 
     private static func amount(_ json: JSON?) -> Double? {

@@ -96,20 +96,12 @@ struct CompiledRoute: Sendable {
 
     /// Up to four parts such as `1m30s`, each of up to five digits.
     private static func milliseconds(_ json: JSON?) throws(Fault) -> Int64? {
-        guard var rest = json?.stringValue?[...] else { return nil }
-        let units: [Substring: Int64] = ["h": 3_600_000, "m": 60_000, "s": 1_000, "ms": 1]
-        var total: Int64 = 0
-        for _ in 0..<4 {
-            let digits: Substring = rest.prefix(while: \.isNumber)
-            let unit: Substring = rest[digits.endIndex...].prefix(while: \.isLetter)
-            guard digits.count <= 5, let count = Int64(digits), let scale = units[unit] else {
-                break
-            }
-            total += count * scale
-            rest = rest[unit.endIndex...]
-            if rest.isEmpty { return total }
-        }
-        throw .unsupported("invalid timeout \(json ?? "")")
+        guard let text = json?.stringValue else { return nil }
+        let numbers: [Substring] = text.split { "hms".contains($0) }
+        guard numbers.count <= 4, numbers.allSatisfy({ $0.count <= 5 && $0.allSatisfy(\.isNumber) }),
+            text != "0", let timeout = Duration(parsing: text)
+        else { throw .unsupported("invalid timeout \(json ?? "")") }
+        return timeout.wholeMilliseconds
     }
 }
 

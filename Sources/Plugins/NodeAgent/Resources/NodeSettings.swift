@@ -150,19 +150,10 @@ public struct NodeSettings: Sendable {
     }
 
     private static func milliseconds(_ text: String) throws -> UInt64 {
-        let units: [Substring: UInt64] = ["ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000]
-        var rest: Substring = text == "0" ? "0s" : text[...]
-        var total: UInt64 = 0
-        repeat {
-            let digits: Substring = rest.prefix(while: \.isNumber)
-            let unit: Substring = rest.dropFirst(digits.count).prefix { !$0.isNumber }
-            guard let count = UInt32(digits), let size = units[unit] else {
-                throw expected("a duration such as 1m30s", text)
-            }
-            total = min(total + UInt64(count) * size, 1 << 40)
-            rest = rest.dropFirst(digits.count + unit.count)
-        } while !rest.isEmpty
-        return total
+        guard let duration = Duration(parsing: text, allowsDays: true), duration >= .zero else {
+            throw expected("a duration such as 1m30s", text)
+        }
+        return UInt64(min(duration.wholeMilliseconds, 1 << 40))
     }
 
     /// The settings as a KubeletConfiguration, with the thresholds that apply to this node.

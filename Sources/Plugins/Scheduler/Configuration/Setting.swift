@@ -1,3 +1,4 @@
+import Basics
 import Documents
 
 /// A problem with the scheduler's configuration or with an extender.
@@ -69,19 +70,12 @@ struct Setting {
 
     /// A duration such as `1m30s`, or a number of nanoseconds.
     func milliseconds(or fallback: UInt64) throws -> UInt64 {
-        let units: [Substring: Double] = [
-            "ns": 1e-6, "us": 1e-3, "ms": 1, "s": 1e3, "m": 6e4, "h": 36e5,
-        ]
-        var rest = Substring(try json.intValue.map { "\($0)ns" } ?? text(or: "0s"))
-        var total: Double = 0
-        while !rest.isEmpty {
-            let digits: Substring = rest.prefix { !$0.isLetter }
-            let unit: Substring = rest[digits.endIndex...].prefix { $0.isLetter }
-            total += (Double(digits) ?? .nan) * (units[unit] ?? .nan)
-            rest = rest[unit.endIndex...]
+        let written: String = try json.intValue.map { "\($0)ns" } ?? text(or: "0s")
+        let duration: Duration? = written.isEmpty ? .zero : Duration(parsing: written)
+        if duration == .zero { return fallback }
+        guard let duration, duration >= .milliseconds(1), duration <= .seconds(3600) else {
+            throw error("must be a duration from 1ms to 1h")
         }
-        if total == 0 { return fallback }
-        guard total >= 1, total <= 36e5 else { throw error("must be a duration from 1ms to 1h") }
-        return UInt64(total)
+        return UInt64(duration.wholeMilliseconds)
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Basics
 import Hosts
 import Server
 
@@ -45,10 +46,10 @@ struct SnapshotOptions: ParsableArguments {
     }
 
     static func seconds(_ text: String) -> UInt64? {
-        let units: [Character: UInt64] = ["s": 1, "m": 60, "h": 3600, "d": 86_400]
-        guard let unit = text.last.flatMap({ units[$0] }), let count = UInt64(text.dropLast()),
-            count > 0, count < 1 << 20
+        guard let duration = Duration(parsing: text, allowsDays: true),
+            (1..<86_400 << 20).contains(duration.wholeSeconds),
+            duration == .seconds(duration.wholeSeconds)
         else { return nil }
-        return count * unit
+        return UInt64(duration.wholeSeconds)
     }
 }

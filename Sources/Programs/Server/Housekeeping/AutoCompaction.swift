@@ -25,19 +25,10 @@ public struct AutoCompaction: Sendable, Equatable {
 
     /// Go's durations as far as whole seconds go: `1h30m`, `45s`.
     public static func seconds(_ text: String) -> UInt64? {
-        let units: [Character: UInt64] = ["s": 1, "m": 60, "h": 3600]
-        var (sum, digits): (UInt64, String) = (0, "")
-        for character in text {
-            if character.isASCII, character.isNumber {
-                digits.append(character)
-            } else if let unit = units[character], let count = UInt64(digits), count < 1 << 20 {
-                sum += count * unit
-                digits = ""
-            } else {
-                return nil
-            }
-        }
-        return digits.isEmpty && sum > 0 ? sum : nil
+        guard let duration = Duration(parsing: text), duration.wholeSeconds > 0,
+            duration == .seconds(duration.wholeSeconds)
+        else { return nil }
+        return UInt64(duration.wholeSeconds)
     }
 
     /// How often to ask: a tenth of the time kept, a tenth of an hour at most; by revisions, etcd's

@@ -1,3 +1,4 @@
+import Basics
 import FoundationEssentials
 import FoundationInternationalization
 
@@ -7,12 +8,11 @@ enum Time {
     /// The years 1 to 9999.
     static let range: Range<Int128> = -62_135_596_800_000_000_000..<253_402_300_800_000_000_000
 
-    private static let units: [String: Int128] = [
-        "ns": 1, "us": 1000, "µs": 1000, "μs": 1000, "ms": 1_000_000, "s": 1_000_000_000,
-        "m": 60_000_000_000, "h": 3_600_000_000_000,
-    ]
-    private static let unitWords: [String: String] = [
-        "nano": "ns", "micro": "us", "milli": "ms", "sec": "s", "min": "m", "hour": "h", "hr": "h",
+    /// By the start of a unit's word.
+    private static let wordNanoseconds: [String: UInt128] = [
+        "nano": 1, "micro": 1_000, "milli": 1_000_000, "sec": 1_000_000_000,
+        "min": 60_000_000_000, "hour": 3_600_000_000_000, "hr": 3_600_000_000_000,
+        "day": 86_400_000_000_000, "week": 604_800_000_000_000,
     ]
 
     /// Days from 1970 to the first day of a month, where month 13 is the next January.
@@ -69,29 +69,16 @@ enum Time {
     }
 
     /// Parses Go's syntax, such as `-1h2.5s`.
-    static func duration(_ text: String, unit: (String) -> Int128? = { units[$0] }) -> Int64? {
-        var rest: Substring = text.dropFirst(text.first == "-" || text.first == "+" ? 1 : 0)
-        if rest == "0" { return 0 }
-        var total: Int128 = 0
-        repeat {
-            guard let amount: Int128 = number(&rest) else { return nil }
-            let name: Substring = rest.prefix { $0.isLetter }
-            rest = rest[name.endIndex...]
-            guard let scale: Int128 = unit(String(name)) else { return nil }
-            let product = amount.multipliedReportingOverflow(by: scale)
-            if product.overflow || total > Int64.max { return nil }
-            total += product.partialValue / second
-        } while !rest.isEmpty
-        return Int64(exactly: text.first == "-" ? -total : total)
+    static func duration(_ text: String) -> Int64? {
+        Duration(parsing: text)?.wholeNanoseconds
     }
 
     /// The `duration` format of schemas also has spaces, words, days and weeks.
     static func schemaDuration(_ text: String) -> Int64? {
-        duration(text.lowercased().filter { $0 != " " }) { (name: String) -> Int128? in
-            if name == "d" || name.hasPrefix("day") { return 86_400 * second }
-            if name == "w" || name == "wk" || name.hasPrefix("week") { return 604_800 * second }
-            return units[unitWords.first { name.hasPrefix($0.key) }?.value ?? name]
-        }
+        Duration(parsing: text.lowercased().filter { $0 != " " }) { name in
+            let word: Substring = ["d": "day", "w": "week", "wk": "week"][name] ?? name
+            return wordNanoseconds.first { word.hasPrefix($0.key) }?.value
+        }?.wholeNanoseconds
     }
 
     static func text(duration: Int64) -> String {

@@ -127,20 +127,9 @@ public struct CronSchedule: Sendable {
     }
 
     private static func duration(_ text: Substring) throws(ParseError) -> Int64 {
-        let units: [Substring: Double] = [
-            "h": 3600, "m": 60, "s": 1, "ms": 1e-3, "us": 1e-6, "ns": 1e-9,
-        ]
-        var rest: Substring = text
-        var seconds: Double = 0
-        while !rest.isEmpty {
-            let digits: Substring = rest.prefix { !$0.isLetter }
-            let unit: Substring = rest[digits.endIndex...].prefix(while: \.isLetter)
-            guard let amount = Double(digits), let factor: Double = units[unit] else {
-                throw ParseError(description: "'\(text)' is not a duration, such as 1h30m")
-            }
-            seconds += amount * factor
-            rest = rest[unit.endIndex...]
+        guard let interval = Duration(parsing: text) else {
+            throw ParseError(description: "'\(text)' is not a duration, such as 1h30m")
         }
-        return max(1, Int64(saturating: seconds))
+        return max(1, interval.wholeSeconds)
     }
 }
