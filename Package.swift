@@ -70,9 +70,8 @@ let arguments: Target.Dependency = .product(
 let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = [
     "Support": [
         "Basics": ["CMartlet", deque, heap, logging],
-        "Host": ["Basics", "CHost"],
+        "Host": ["Basics", "CHost", "CMartlet"],
         "Documents": ["Basics", "CYAML"],
-        "UserFiles": ["Basics"],
         "RE2": ["CRE2"],
         "HTTP": ["Basics", "CNGHTTP2", "CZlib", nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS],
         "Streams": ["Documents", "HTTP", crypto, nioWebSocket],
@@ -113,7 +112,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Admission": ["HostState", "Pipeline"],
         "DynamicAdmission": ["Admission", "RBAC"],
         "CustomResources": ["Pipeline"],
-        "History": ["CustomResources", "UserFiles"],
+        "History": ["CustomResources", "Host"],
     ],
     "Kubernetes/Access": [
         "Identity": ["Objects"],
@@ -129,17 +128,18 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     "Kubernetes/PluginKit": [
         "ObjectCache": ["ClusterMutants", "Kinds"],
         "HostState": ["GatewayKinds", "Host", "Kinds", crypto],
-        "Reconciling": ["CCrashGuard", "CustomResources", "DynamicAdmission"],
-        "ViewRules": ["Reconciling"],
+        "PluginSettings": ["Kinds"],
+        "ClusterView": ["ObjectCache"],
+        "Reconciling": ["CCrashGuard", "ClusterView", "CustomResources", "DynamicAdmission"],
     ],
     "Plugins": [
         "APIServer": [
             "Audit", "CustomResources", "DynamicAdmission", "Fairness", "GateCalls", "History",
         ],
-        "Controllers": ["ViewRules"],
-        "Scheduler": ["UserFiles", "ViewRules"],
-        "ServiceProxy": ["ViewRules"],
-        "ClusterDNS": ["CLDNS", "ViewRules"],
+        "Controllers": ["PluginSettings", "Reconciling"],
+        "Scheduler": ["Reconciling"],
+        "ServiceProxy": ["PluginSettings", "Reconciling"],
+        "ClusterDNS": ["CLDNS", "ClusterView", "PluginSettings", nioCore, nioPosix],
         "Ingress": ["CCrypt", "GatewayKinds", "Reconciling"],
         "Dashboard": ["Backup", "Pipeline", "SignIn"],
     ],
@@ -147,14 +147,16 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Resources": ["Host", "Kinds"],
         "AgentCore": ["ClusterMutants", "HostState", "Resources"],
         "CRIClient": ["HTTP", protobuf],
-        "PodRuntime": ["AgentCore", "CNode", "CRIClient", "GateCalls", "Streams"],
+        "PodRuntime": [
+            "AgentCore", "CNode", "CRIClient", "GateCalls", "PluginSettings", "Streams",
+        ],
         "Volumes": ["PodRuntime", "Reconciling"],
         "DriverClient": ["PodRuntime"],
         "CSI": ["DriverClient", "Volumes"],
         "Devices": ["DriverClient"],
         "CRI": ["PodRuntime"],
         "ProcessRuntime": ["Volumes"],
-        "NodeAgent": ["CSI", "Devices", "UserFiles"],
+        "NodeAgent": ["CSI", "Devices"],
     ],
     "Sandbox": [
         "Sandbox": [
@@ -169,16 +171,21 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "MartletPlugin": ["Reconciling", "RemoteStore"],
     ],
     "Programs": [
-        "Supervisor": ["Documents", "ReplicaCore", "UserFiles"],
-        "Hosts": [
-            "APIServer", "Backup", "CRI", "ClusterDNS", "Controllers", "Encryption", "LocalStore",
-            "RemoteStore", "ServiceProxy", "SignIn", "Supervisor",
+        "Supervisor": ["Documents", "Host"],
+        "Settings": ["Audit", "PluginSettings", "ReplicaCore", "SignIn", "Tokens", "PKI"],
+        "Joining": [
+            "CRI", "Encryption", "LocalStore", "RemoteStore", "ServiceProxy", "Settings",
+            "Supervisor",
         ],
+        "Recovery": ["APIServer", "Backup", "EtcdAPI", "Joining", "Migration"],
+        "ManifestFolder": ["History", "Joining"],
+        "Housekeeping": ["Recovery"],
         "Server": [
-            "Dashboard", "EtcdAPI", "Hosts", "Ingress", "MartletPlugin", "Migration", "NodeAgent",
-            "NodeGate", "Planning", "ProcessRuntime", "Scheduler",
+            "ClusterDNS", "Dashboard", "Housekeeping", "Ingress", "ManifestFolder", "MartletPlugin",
+            "NodeAgent", "NodeGate", "Planning", "ProcessRuntime", "Scheduler",
         ],
-        "CLI": ["Server", arguments],
+        "Maintenance": ["Server"],
+        "CLI": ["Maintenance", arguments],
     ],
 ]
 
@@ -206,8 +213,8 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "History": ["History"],
     "HostState": ["HostState", "TestSupport"],
     "Host": ["Host"],
-    "Hosts": ["Hosts", "TestSupport"],
     "Ingress": ["Ingress", nioEmbedded],
+    "Joining": ["Joining", "TestSupport"],
     "Keyspace": ["TestSupport"],
     "Kinds": ["Kinds"],
     "LMDB": ["LMDB"],
@@ -219,6 +226,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "RE2": ["RE2"],
     "Raft": ["Raft"],
     "Reconciling": ["Reconciling"],
+    "Recovery": ["Recovery", "TestSupport"],
     "ReplicaCore": ["TestSupport"],
     "Replica": ["PKI", "TestSupport"],
     "Sandbox": ["MartletTesting", "Planning"],
@@ -245,17 +253,19 @@ let tools: [Target] = [
     program("crash-images", "fuzz/crash-images", ["CRecorder", "ReplicaCore"]),
     program(
         "raft-fuzz", "fuzz/raft-fuzz", ["CJemalloc", "Simulator", arguments], isStandalone: true),
-    program("json-bench", "tools/json-bench", ["CJemalloc", "Host", "ObjectCache"]),
-    program("keyspace-bench", "tools/keyspace-bench", ["Keyspace", arguments]),
+    program("json-bench", "tools/programs/json-bench", ["CJemalloc", "Host", "ObjectCache"]),
+    program("keyspace-bench", "tools/programs/keyspace-bench", ["Keyspace", arguments]),
     program(
-        "martlet-dump", "tools/martlet-dump", ["Backup", "Migration", arguments], isStandalone: true
+        "martlet-dump", "tools/programs/martlet-dump", ["Backup", "Migration", arguments],
+        isStandalone: true
     ),
     program(
-        "node-load", "tools/node-load",
+        "node-load", "tools/programs/node-load",
         ["CJemalloc", "GateCalls", "Host", "PKI", arguments], isStandalone: true),
-    program("store-bench", "tools/store-bench", ["EtcdMessages", "HTTP", arguments]),
-    library("StoreJudgement", "tools/store-judgement", ["Simulator"]),
-    program("store-load", "tools/store-load", ["RemoteStore", "StoreJudgement", arguments]),
+    program("store-bench", "tools/programs/store-bench", ["EtcdMessages", "HTTP", arguments]),
+    library("StoreJudgement", "tools/programs/store-judgement", ["Simulator"]),
+    program(
+        "store-load", "tools/programs/store-load", ["RemoteStore", "StoreJudgement", arguments]),
 ]
 
 let cTargets: [Target] = [
@@ -305,8 +315,8 @@ let cTargets: [Target] = [
 func settings(_ name: String) -> [SwiftSetting] {
     if fuzzed.contains(name) { return house + [.unsafeFlags(["-O", "-sanitize=fuzzer,address"])] }
     let cold: Set<String> = [
-        "CLI", "Hosts", "Supervisor", "Dashboard", "CRIClient", "DriverClient", "CSI", "Devices",
-        "SignIn",
+        "CLI", "Settings", "Joining", "Recovery", "ManifestFolder", "Maintenance", "Supervisor",
+        "Dashboard", "CRIClient", "DriverClient", "CSI", "Devices", "SignIn",
     ]
     let loadTests: Set<String> = [
         "RaftTests", "LMDBTests", "WriteAheadLogTests", "KeyspaceTests", "ReplicaCoreTests",

@@ -1,6 +1,7 @@
 import Basics
 import ClusterDNS
 import Documents
+import PluginSettings
 import Testing
 import Views
 

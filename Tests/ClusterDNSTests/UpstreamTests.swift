@@ -1,4 +1,5 @@
 import ClusterDNS
+import PluginSettings
 import Testing
 
 struct UpstreamTests {

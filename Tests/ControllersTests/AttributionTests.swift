@@ -9,6 +9,7 @@ import Logging
 import ObjectCache
 import Objects
 import Pipeline
+import PluginSettings
 import Reconciling
 import Scheduler
 import Store

@@ -3,6 +3,7 @@ import Controllers
 import Documents
 import Kinds
 import Objects
+import PluginSettings
 import Reconciling
 import Store
 import Testing

@@ -3,9 +3,9 @@ import Controllers
 import Documents
 import Kinds
 import Objects
+import PluginSettings
 import Reconciling
 import Testing
-import ViewRules
 import Views
 
 struct ServiceNetworkTests {

@@ -4,7 +4,6 @@ import Kinds
 import Objects
 import Scheduler
 import Testing
-import ViewRules
 
 extension TestCluster {
     fileprivate static func storage(local: Bool) -> TestCluster {

@@ -68,7 +68,7 @@ class CheckTests(unittest.TestCase):
             for name in ("guides/orphan", "three")]))
 
     def stages(self, script):
-        return run(["bash", "-euo", "pipefail", "-c", f"source tools/stages; {script}; finish"],
+        return run(["bash", "-euo", "pipefail", "-c", f"source tools/shell/stages; {script}; finish"],
                    check=False, cwd=ROOT)
 
     def test_a_stage_without_its_peer_counts_as_skipped(self):

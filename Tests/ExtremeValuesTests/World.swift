@@ -7,6 +7,7 @@ import Kinds
 import ObjectCache
 import Objects
 import Pipeline
+import PluginSettings
 import Reconciling
 import Scheduler
 import Store

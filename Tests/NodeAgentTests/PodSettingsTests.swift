@@ -6,6 +6,7 @@ import Documents
 import Kinds
 import NodeAgent
 import Objects
+import PluginSettings
 import PodRules
 import PodRuntime
 import Resources

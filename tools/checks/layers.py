@@ -6,7 +6,7 @@ from pathlib import Path
 
 # C modules contain no Swift, so they are not listed.
 FOLDERS = {
-    "Support": "Basics Host Documents UserFiles RE2 HTTP Streams PKI",
+    "Support": "Basics Host Documents RE2 HTTP Streams PKI",
     "Storage": "Store RemoteStore LocalStore Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica "
                "Backup",
     "Etcd": "Bolt EtcdMessages EtcdAPI",
@@ -16,18 +16,19 @@ FOLDERS = {
                          "CustomResources History",
     "Kubernetes/Access": "Identity Tokens SignIn RBAC Audit Encryption Fairness GateCalls "
                          "NodeGate",
-    "Kubernetes/PluginKit": "ObjectCache HostState Reconciling ViewRules",
+    "Kubernetes/PluginKit": "ObjectCache HostState PluginSettings ClusterView Reconciling",
     "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Dashboard",
     "Plugins/NodeAgent": "Resources AgentCore CRIClient PodRuntime Volumes CRI ProcessRuntime "
                          "DriverClient CSI Devices NodeAgent",
     "Sandbox": "Sandbox Planning",
     "Libraries": "MartletStore MartletPlugin MartletTesting",
-    "Programs": "Supervisor Hosts Server CLI martlet",
+    "Programs": "Supervisor Settings Joining Recovery ManifestFolder Housekeeping Server "
+                "Maintenance CLI martlet",
 }
 # From the bottom up.
 LAYERS = [
     "Basics RE2 ClusterMutants",
-    "Host Documents UserFiles Store Raft LMDB Bolt HTTP PKI",
+    "Host Documents Store Raft LMDB Bolt HTTP PKI",
     "WriteAheadLog Keyspace EtcdMessages Streams Views",
     "ReplicaCore Backup RemoteStore",
     "Replica",
@@ -36,13 +37,12 @@ LAYERS = [
     "CEL PodRules GatewayKinds Identity Journal FieldManagement",
     "CustomSchemas",
     "Kinds",
-    "ObjectCache HostState Audit Encryption Migration",
-    "Pipeline GateCalls",
+    "ObjectCache HostState PluginSettings Audit Encryption Migration",
+    "Pipeline GateCalls ClusterView",
     "Admission CustomResources Tokens SignIn Fairness",
     "RBAC",
     "DynamicAdmission",
     "Reconciling NodeGate History",
-    "ViewRules",
     "Resources CRIClient",
     "AgentCore",
     "PodRuntime",
@@ -51,9 +51,12 @@ LAYERS = [
     # Plugins share one layer, so none can import another.
     "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",
     "MartletStore MartletPlugin Supervisor Sandbox",
-    "MartletTesting Planning",
-    "Hosts",
+    "MartletTesting Planning Settings",
+    "Joining",
+    "Recovery ManifestFolder",
+    "Housekeeping",
     "Server",
+    "Maintenance",
     "CLI",
     "martlet",
 ]

@@ -3,8 +3,8 @@ public import Logging
 public import NIOCore
 import NIOPosix
 import Objects
-public import Reconciling
-import ViewRules
+public import ClusterView
+public import PluginSettings
 import Views
 
 /// The cluster's DNS server, on UDP and TCP.

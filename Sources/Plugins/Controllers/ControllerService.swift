@@ -4,6 +4,7 @@ import Kinds
 public import Logging
 import Objects
 public import PKI
+public import PluginSettings
 public import Reconciling
 public import Store
 public import Tokens

@@ -5,7 +5,6 @@ public import ObjectCache
 public import Objects
 import PodRules
 public import Reconciling
-import ViewRules
 import Views
 
 /// Assigns pods to nodes, many in one commit.

@@ -8,7 +8,6 @@ public import NIOCore
 public import ObjectCache
 import Objects
 public import Reconciling
-import ViewRules
 import Views
 
 /// Keeps the kernel's rules of one IP family in step with Services and EndpointSlices.

@@ -3,8 +3,8 @@ import Basics
 import Documents
 import Host
 import Objects
+import Settings
 import Supervisor
-import UserFiles
 
 /// Turns the keys of `--config FILE` into flags, so that both are parsed and checked alike.
 enum ConfigFile {

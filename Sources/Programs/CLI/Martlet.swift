@@ -1,5 +1,6 @@
 public import ArgumentParser
 import CMartlet
+import Settings
 import Supervisor
 
 /// The `martlet` command.

@@ -1,21 +1,24 @@
-import Basics
+package import Basics
 import CRI
 import Documents
 import GateCalls
 import HTTP
 import Host
-package import Hosts
+import Joining
 import Kinds
 package import Logging
-import NIOCore
+package import NIOCore
 import NIOPosix
 import NodeAgent
 import Objects
 import PKI
-import PodRuntime
+package import PluginSettings
+package import PodRuntime
 import ProcessRuntime
+import Recovery
 import RemoteStore
 import Resources
+package import Settings
 import Store
 package import Supervisor
 
@@ -93,7 +96,7 @@ package struct AgentProcess {
         try? await group.shutdownGracefully()
     }
 
-    func makeRuntime(
+    package func makeRuntime(
         podRange: IPNetwork?, _ network: NodeNetwork, _ group: any EventLoopGroup
     ) async throws -> any ContainerRuntime {
         let settings: RuntimeSettings = try RuntimeSettings.read(directory)

@@ -1,6 +1,9 @@
 import Basics
 import Host
-package import Hosts
+import Joining
+import ManifestFolder
+import Recovery
+package import Settings
 import Supervisor
 
 /// One host of a cluster of several: prepares its data directory and supervises its processes.

@@ -1,7 +1,10 @@
 import Basics
 import Glibc
 import Host
-package import Hosts
+import Joining
+package import ManifestFolder
+import Recovery
+package import Settings
 import Supervisor
 
 /// A whole cluster on this machine: prepares its data directory and supervises its processes.

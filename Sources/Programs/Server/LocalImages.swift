@@ -1,8 +1,9 @@
 import AgentCore
-package import Hosts
+import Host
 import NIOCore
 import NIOPosix
 package import PodRuntime
+package import Settings
 import Supervisor
 
 /// The image stores of a running local cluster.

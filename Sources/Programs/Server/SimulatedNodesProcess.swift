@@ -1,10 +1,12 @@
 import Basics
 import HTTP
-package import Hosts
+import Host
+import Joining
 import Logging
 import NIOPosix
 import RemoteStore
 import Sandbox
+package import Settings
 import Store
 package import Supervisor
 

@@ -1,6 +1,6 @@
 import Basics
 import Glibc
-import Host
+package import Host
 
 /// Starts this program in a session of its own, and shows its output until it is ready.
 package enum BackgroundStart {

@@ -1,7 +1,7 @@
 import Basics
 import CMartlet
 import Glibc
-import Host
+package import Host
 
 /// Runs the cluster's processes: starts them, starts again what dies, stops all in order.
 ///

@@ -1,5 +1,6 @@
 import Basics
 import Glibc
+import Host
 
 /// The child's end of the socket to the supervisor, descriptor 3 of a supervised process.
 package struct SupervisorLink: Sendable {

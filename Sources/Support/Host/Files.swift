@@ -166,7 +166,31 @@ public enum Files {
         (try? entries(path)) ?? []
     }
 
-    /// As `list`, but a directory that cannot be read is an error.
+    /// Whether the path names something, which may be a dangling link. Only ENOENT means no.
+    public static func isPresent(_ path: String) throws(FileError) -> Bool {
+        var status = stat()
+        if unsafe lstat(path, &status) == 0 { return true }
+        guard errno == ENOENT else { throw FileError(operation: "stat", path: path, code: errno) }
+        return false
+    }
+
+    /// The file's text; nil only if there is no such file.
+    public static func readTextIfPresent(_ path: String) throws(FileError) -> String? {
+        do { return String(decoding: try read(path), as: UTF8.self) } catch {
+            guard error.code == ENOENT else { throw error }
+            return nil
+        }
+    }
+
+    /// As `entries`; empty only if the directory is empty or does not exist.
+    public static func entriesIfPresent(_ path: String) throws(FileError) -> [String] {
+        do { return try entries(path) } catch {
+            guard error.code == ENOENT else { throw error }
+            return []
+        }
+    }
+
+    /// Names in the directory, sorted, without `.` and `..`.
     public static func entries(_ path: String) throws(FileError) -> [String] {
         guard let directory = unsafe opendir(path) else {
             throw FileError(operation: "open", path: path, code: errno)

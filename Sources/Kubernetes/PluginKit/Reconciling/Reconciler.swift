@@ -1,4 +1,5 @@
 public import Basics
+@_exported public import ClusterView
 public import Documents
 public import ObjectCache
 public import Objects

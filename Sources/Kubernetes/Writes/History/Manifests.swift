@@ -1,7 +1,7 @@
 public import Basics
 public import Documents
+import Host
 public import Objects
-import UserFiles
 
 /// Reads the objects of a YAML or JSON file.
 public enum Manifests {

@@ -49,12 +49,6 @@ public final class APIServer: Sendable {
         package var clearsRequests: Bool = true
 
         public init() {}
-
-        /// Whether this is an IPv4 range from /12 to /28, and optionally an IPv6 range from /64 to
-        /// /124 after a comma.
-        public static func isValid(serviceRange: String) -> Bool {
-            ServiceAllocator(cidr: serviceRange) != nil
-        }
     }
 
     static let briefBodyBytesMax: Int = 16 << 10

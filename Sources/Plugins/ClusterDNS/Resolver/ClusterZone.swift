@@ -1,8 +1,9 @@
 public import Basics
+import PluginSettings
 
 /// The records of `cluster.local`, and of the reverse names of the cluster's addresses.
 public struct ClusterZone: Sendable {
-    public static let domain: String = "cluster.local"
+    public static let domain: String = NetworkConstants.clusterDomain
     static let ttl: UInt32 = 5
 
     private static let domainLabels: [String] = fixedName(domain).labels

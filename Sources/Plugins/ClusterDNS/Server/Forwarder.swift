@@ -1,6 +1,7 @@
 import Basics
 import Logging
 import NIOCore
+import PluginSettings
 
 /// Asks the upstream servers in turn, starting with the one that answered last.
 ///

@@ -1,6 +1,7 @@
 import Basics
 import NIOCore
 import NIOPosix
+import PluginSettings
 
 /// One query to one server. Its own socket gives it a random source port.
 final class UpstreamExchange: ChannelInboundHandler, Sendable {

@@ -5,7 +5,6 @@ import ObjectCache
 import Objects
 import PodRules
 import Reconciling
-import ViewRules
 
 /// Deletes the pods that use a device with a `NoExecute` taint that their claim does not tolerate.
 struct DeviceTaintEviction: Reconciler {

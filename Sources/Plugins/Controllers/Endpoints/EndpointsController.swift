@@ -4,7 +4,6 @@ import Kinds
 public import ObjectCache
 public import Objects
 public import Reconciling
-import ViewRules
 import Views
 
 /// Keeps the Endpoints object and the EndpointSlices of each Service that has a selector.

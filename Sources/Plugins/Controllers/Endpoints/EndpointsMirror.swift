@@ -3,7 +3,6 @@ import Kinds
 public import ObjectCache
 public import Objects
 public import Reconciling
-import ViewRules
 import Views
 
 /// Copies the Endpoints object of a Service without a selector into EndpointSlices.

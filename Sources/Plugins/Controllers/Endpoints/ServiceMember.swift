@@ -5,7 +5,6 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
-import ViewRules
 import Views
 
 /// A pod that a Service selects, as Endpoints and EndpointSlices list it.

@@ -3,7 +3,6 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
-import ViewRules
 import Views
 
 /// Distributes endpoints over the EndpointSlices of one owner, rewriting as few as possible.

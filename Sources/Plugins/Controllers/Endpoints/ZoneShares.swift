@@ -1,6 +1,6 @@
+import ClusterView
 import Documents
 import Objects
-import ViewRules
 import Views
 
 /// Divides the endpoints of a Service with `topology-mode: Auto` among the zones, in proportion

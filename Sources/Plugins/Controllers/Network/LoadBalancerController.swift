@@ -5,7 +5,6 @@ import Kinds
 public import ObjectCache
 public import Objects
 public import Reconciling
-import ViewRules
 import Views
 
 /// Publishes the addresses of ready nodes in the status of LoadBalancer Services.

@@ -1,6 +1,7 @@
 public import Basics
 import Kinds
 public import Objects
+public import PluginSettings
 public import Reconciling
 import Views
 

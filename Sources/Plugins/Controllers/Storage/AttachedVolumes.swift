@@ -4,7 +4,6 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
-import ViewRules
 
 /// Lists the attached CSI volumes in a Node's `status.volumesAttached`, for which a kubelet waits.
 struct AttachedVolumes: Reconciler {

@@ -4,7 +4,6 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
-import ViewRules
 import Views
 
 /// Binds a claim and a volume in one commit, or hands the claim to its provisioner.

@@ -4,7 +4,6 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
-import ViewRules
 import Views
 
 /// Keeps a deleted claim until no scheduled pod uses it.

@@ -3,7 +3,6 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
-import ViewRules
 import Views
 
 /// Creates a claim for each `ephemeral` volume. The pod owns it, so it is deleted with the pod.

@@ -3,7 +3,6 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
-import ViewRules
 import Views
 
 /// Provisions a directory on the node that the scheduler selected for a claim.

@@ -4,7 +4,6 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
-import ViewRules
 import Views
 
 /// Keeps a VolumeAttachment for each CSI volume on each node whose pods need it. A driver's

@@ -5,7 +5,6 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
-import ViewRules
 import Views
 
 /// Sets the phase of volumes that are not bound, and keeps bound ones from being deleted.

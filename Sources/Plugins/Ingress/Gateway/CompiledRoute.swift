@@ -98,7 +98,8 @@ struct CompiledRoute: Sendable {
     private static func milliseconds(_ json: JSON?) throws(Fault) -> Int64? {
         guard let text = json?.stringValue else { return nil }
         let numbers: [Substring] = text.split { "hms".contains($0) }
-        guard numbers.count <= 4, numbers.allSatisfy({ $0.count <= 5 && $0.allSatisfy(\.isNumber) }),
+        guard numbers.count <= 4,
+            numbers.allSatisfy({ $0.count <= 5 && $0.allSatisfy(\.isNumber) }),
             text != "0", let timeout = Duration(parsing: text)
         else { throw .unsupported("invalid timeout \(json ?? "")") }
         return timeout.wholeMilliseconds

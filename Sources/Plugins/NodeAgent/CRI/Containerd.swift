@@ -5,6 +5,7 @@ import CNode
 import Glibc
 import Host
 import NIOPosix
+import PluginSettings
 import PodRuntime
 
 /// Supervises a node's private containerd. It ends with the agent; its containers do not.

@@ -2,6 +2,7 @@ package import AgentCore
 import Basics
 import Documents
 import Host
+import PluginSettings
 
 extension PodNetwork {
     /// The CNI configuration that attaches pods to the node's bridge.

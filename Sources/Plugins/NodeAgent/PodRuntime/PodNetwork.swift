@@ -4,6 +4,7 @@ import CMartlet
 import CNode
 import Glibc
 import Host
+package import PluginSettings
 
 /// A node's bridge, and the addresses that the process runtime hands out.
 ///

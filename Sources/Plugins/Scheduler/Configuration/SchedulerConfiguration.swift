@@ -2,7 +2,6 @@ public import Basics
 import Documents
 import Host
 import Objects
-import UserFiles
 
 /// The contents of a KubeSchedulerConfiguration file.
 public struct SchedulerConfiguration: Sendable {

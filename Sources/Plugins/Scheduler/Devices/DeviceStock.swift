@@ -2,7 +2,6 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
-import ViewRules
 
 /// The devices that one node can reach, and what is left of them.
 struct DeviceStock: Sendable {

@@ -6,7 +6,6 @@ import Host
 import NIOCore
 import NIOPosix
 import Streams
-import UserFiles
 
 /// An HTTP server that takes part in scheduling.
 final class Extender: Sendable {

@@ -2,7 +2,6 @@ import Documents
 import Kinds
 import Objects
 import Reconciling
-import ViewRules
 
 /// Keeps the volumes of each CSI driver on a node within the count in its CSINode.
 struct NodeVolumeLimits: Sendable {

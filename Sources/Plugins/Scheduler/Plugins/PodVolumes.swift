@@ -3,7 +3,6 @@ import Kinds
 import Objects
 import PodRules
 import Reconciling
-import ViewRules
 import Views
 
 /// The volume plugins for the claims of one pod.

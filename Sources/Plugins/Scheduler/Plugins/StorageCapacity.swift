@@ -3,7 +3,6 @@ import Kinds
 import ObjectCache
 import Objects
 import Reconciling
-import ViewRules
 
 /// Where a claim's driver has reported room for its volume.
 struct StorageCapacity: Sendable {

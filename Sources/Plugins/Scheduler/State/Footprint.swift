@@ -1,7 +1,7 @@
+import ClusterView
 import Documents
 import Objects
 import PodRules
-import ViewRules
 import Views
 
 /// How a pod affects the placement of other pods. The replicas of a template have equal values.

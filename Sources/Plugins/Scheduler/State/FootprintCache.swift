@@ -1,7 +1,7 @@
+import ClusterView
 import Documents
 import Objects
 import PodRules
-import ViewRules
 import Views
 
 /// Gives the replicas of a controller one shared `Footprint`, without computing it for each.

@@ -1,8 +1,8 @@
 import ClusterMutants
+import ClusterView
 import Documents
 import Objects
 import PodRules
-import ViewRules
 import Views
 
 /// What a node offers, apart from its images.

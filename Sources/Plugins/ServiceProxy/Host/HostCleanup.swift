@@ -1,5 +1,6 @@
 import Basics
 import Kinds
+import PluginSettings
 
 /// Removes one cluster's rules, routes and interfaces, whichever modes it ran in.
 public enum HostCleanup {

@@ -21,8 +21,6 @@ public struct HostInterface: Sendable {
         }
     }
 
-    public static var isSupported: Bool { Subprocess.find("ip") != nil }
-
     private let name: String
     private let ip: HostProgram
 

@@ -1,5 +1,6 @@
 public import Basics
 import Kinds
+import PluginSettings
 public import Views
 
 /// The commands that route each remote node's pod range to its host.
@@ -20,7 +21,7 @@ public struct OverlayPlan: Sendable {
         }
     }
 
-    public static let vxlanOverheadBytes: Int64 = 50
+    public static let vxlanOverheadBytes: Int64 = NetworkConstants.vxlanOverheadBytes
     /// Marks the routes as ours.
     static let routeProtocol: String = "77"
 

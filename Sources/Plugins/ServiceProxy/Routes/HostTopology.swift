@@ -1,6 +1,7 @@
 public import Basics
 public import HostState
 public import Kinds
+import PluginSettings
 
 /// The cluster's addresses of one IP family on one host, which may run several nodes.
 public struct HostTopology: Sendable, Hashable {
@@ -18,7 +19,7 @@ public struct HostTopology: Sendable, Hashable {
     }
 
     /// Every interface of every Martlet cluster has a name that starts with this.
-    public static let interfacePrefix: String = "mt"
+    public static let interfacePrefix: String = NetworkConstants.interfacePrefix
 
     public var serviceRange: IPNetwork
     public var clusterRange: IPNetwork

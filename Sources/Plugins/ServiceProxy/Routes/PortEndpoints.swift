@@ -1,6 +1,6 @@
 import Basics
+import ClusterView
 import Kinds
-import ViewRules
 import Views
 
 /// The endpoints of one Service port, and which of them each traffic policy selects.

@@ -1,5 +1,6 @@
 import ArgumentParser
-import Hosts
+import Host
+import Settings
 import SignIn
 import Supervisor
 

@@ -1,7 +1,8 @@
 import ArgumentParser
 import Basics
-import Hosts
+import Host
 import Server
+import Settings
 import Supervisor
 
 /// `martlet agent`: one node agent.

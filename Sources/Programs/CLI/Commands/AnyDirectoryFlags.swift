@@ -1,7 +1,7 @@
 import ArgumentParser
 import Host
-import Hosts
 import RemoteStore
+import Settings
 
 /// The data directory of a command that serves both `martlet up` and joined hosts.
 struct AnyDirectoryFlags: ParsableArguments {

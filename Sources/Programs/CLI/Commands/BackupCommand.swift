@@ -4,8 +4,9 @@ import Basics
 import Glibc
 import HTTP
 import Host
-import Hosts
+import Recovery
 import RemoteStore
+import Settings
 import Store
 import Supervisor
 

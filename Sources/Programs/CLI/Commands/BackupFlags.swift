@@ -1,7 +1,7 @@
 import ArgumentParser
 import Backup
 import Basics
-import Hosts
+import Settings
 
 /// The backup schedule of `martlet up` and of a joined server. The data directory remembers it.
 struct BackupFlags: ParsableArguments {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Basics
-import Hosts
+import Joining
+import Settings
 import Supervisor
 
 /// `martlet certificate`

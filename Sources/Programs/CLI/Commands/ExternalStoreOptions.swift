@@ -1,5 +1,6 @@
 import ArgumentParser
-import Hosts
+import Host
+import Settings
 import Supervisor
 
 /// Where the state lies, if not in replicas of this cluster's own; for `martlet up` and

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Basics
+import Host
 import SignIn
 import Supervisor
 

@@ -1,8 +1,8 @@
 public import ArgumentParser
 import Basics
 import Glibc
-import Hosts
 import Objects
+import Settings
 
 extension HostRole: ExpressibleByArgument {}
 extension PodNetworkMode: ExpressibleByArgument {}

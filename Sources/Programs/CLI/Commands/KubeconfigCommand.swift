@@ -3,7 +3,7 @@ import Basics
 import Documents
 import Glibc
 import Host
-import Hosts
+import Settings
 import Supervisor
 
 /// `martlet kubeconfig`

@@ -1,5 +1,5 @@
 import ArgumentParser
-import Hosts
+import Settings
 
 /// The flags that `martlet up` shares with the processes it starts.
 struct KubernetesFlags: ParsableArguments {

@@ -1,6 +1,7 @@
 import ArgumentParser
-import Hosts
+import Host
 import Server
+import Settings
 import Supervisor
 
 /// `martlet network`

@@ -1,7 +1,8 @@
 import ArgumentParser
 import ClusterDNS
-import Hosts
+import PluginSettings
 import ServiceProxy
+import Settings
 
 /// The flags of the Service proxy, DNS and ingress.
 struct NetworkFlags: ParsableArguments {

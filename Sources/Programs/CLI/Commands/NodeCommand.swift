@@ -1,5 +1,5 @@
 import ArgumentParser
-import Hosts
+import Joining
 
 /// `martlet node`
 struct NodeCommand: ParsableCommand {

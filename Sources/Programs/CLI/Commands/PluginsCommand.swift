@@ -1,6 +1,6 @@
 import ArgumentParser
-import Hosts
 import Server
+import Settings
 import Supervisor
 
 /// `martlet plugins`: started by `martlet server`, never by hand.

@@ -1,6 +1,7 @@
 import ArgumentParser
-import Hosts
+import Maintenance
 import Server
+import Settings
 
 /// `martlet reset`
 struct ResetCommand: AsyncParsableCommand {

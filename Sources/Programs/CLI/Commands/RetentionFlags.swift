@@ -1,4 +1,5 @@
 import ArgumentParser
+import Basics
 import Server
 
 struct RetentionFlags: ParsableArguments {
@@ -25,8 +26,7 @@ struct RetentionFlags: ParsableArguments {
     }
 
     private static func seconds(_ text: String) -> UInt64? {
-        if ["0", "0s", "0m", "0h", "0d"].contains(text) { return 0 }
-        return SnapshotOptions.seconds(text) ?? AutoCompaction.seconds(text)
+        Duration(parsing: text, allowsDays: true) == .zero ? 0 : SnapshotOptions.seconds(text)
     }
 
     private var given: [(flag: String, text: String)] {

@@ -1,6 +1,7 @@
 import ArgumentParser
-import Hosts
+import PluginSettings
 import PodRuntime
+import Settings
 
 /// The flags of `martlet up` that choose the container runtime.
 struct RuntimeFlags: ParsableArguments {

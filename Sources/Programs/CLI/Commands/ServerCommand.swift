@@ -1,9 +1,11 @@
 import ArgumentParser
 import Basics
 import Glibc
-import Hosts
+import Host
+import Joining
 import Logging
 import Server
+import Settings
 import Supervisor
 
 /// `martlet server`: one server process, of a cluster that `martlet up` laid out or, with etcd's

@@ -1,7 +1,8 @@
 import ArgumentParser
 import Basics
-import Hosts
+import Recovery
 import Server
+import Settings
 
 /// Snapshots by the clock, for `martlet up` and `martlet server`.
 struct SnapshotOptions: ParsableArguments {

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Host
-import Hosts
+import Settings
 import Supervisor
 
 /// `martlet start`

@@ -1,6 +1,6 @@
 import ArgumentParser
 import Documents
-import Hosts
+import Maintenance
 
 /// `martlet status`
 struct StatusCommand: AsyncParsableCommand {

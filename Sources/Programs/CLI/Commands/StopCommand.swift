@@ -2,7 +2,7 @@ import ArgumentParser
 import Basics
 import Glibc
 import Host
-import Hosts
+import Settings
 import Supervisor
 
 /// `martlet stop`

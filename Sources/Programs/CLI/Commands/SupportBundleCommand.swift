@@ -1,6 +1,8 @@
 import ArgumentParser
-import Hosts
+import Host
+import Maintenance
 import Server
+import Settings
 import Supervisor
 
 /// `martlet support-bundle`

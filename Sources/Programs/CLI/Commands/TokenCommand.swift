@@ -1,7 +1,8 @@
 import ArgumentParser
 import Basics
 import Glibc
-import Hosts
+import Joining
+import Settings
 
 /// How the commands that manage hosts find their server.
 struct ServerDirectoryFlags: ParsableArguments {

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Basics
-import Hosts
+import Host
+import ManifestFolder
 import Server
+import Settings
 import Supervisor
 
 /// `martlet up`: a whole cluster on this machine, supervised.

@@ -1,4 +1,5 @@
-public import Server
+public import Housekeeping
+import Server
 
 extension AutoCompaction {
     /// nil when it is off.

@@ -1,11 +1,12 @@
 import Host
-import Hosts
+import Joining
 import Logging
 import NIOCore
 import NIOPosix
 import Replica
 import ReplicaCore
 import Server
+import Settings
 import Supervisor
 
 /// What a member without a directory is: one that a new cluster begins with, one that was added to

@@ -1,9 +1,9 @@
 import EtcdAPI
 import HTTP
 import Host
-import Hosts
 import Replica
 import Server
+import Settings
 import Supervisor
 
 /// A server that etcd's flags describe: its folder, the cluster's layout, and what it is told.

@@ -1,6 +1,7 @@
 import Basics
 import EtcdAPI
-public import Server
+public import Housekeeping
+import Server
 
 /// One member as etcd's flags describe it.
 public struct EtcdOptions: Sendable {

@@ -1,4 +1,5 @@
 import EtcdAPI
+import Housekeeping
 import Server
 
 /// What `--auth-token` and `--auth-token-ttl` say.

@@ -2,8 +2,10 @@ import ArgumentParser
 import Basics
 import Documents
 import HTTP
+import Host
 import NIOCore
 import NIOPosix
+import Settings
 import Supervisor
 
 /// The flags with which kubectl finds a cluster.

@@ -6,7 +6,6 @@ import History
 import Host
 import Objects
 import Supervisor
-import UserFiles
 
 struct ApplyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Documents
+import Host
 import Supervisor
 
 struct DiffCommand: AsyncParsableCommand {

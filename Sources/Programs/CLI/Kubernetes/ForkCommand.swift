@@ -1,9 +1,10 @@
 import ArgumentParser
 import Basics
 import Documents
-import Hosts
+import Recovery
 import Sandbox
 import Server
+import Settings
 import Supervisor
 
 struct ForkCommand: AsyncParsableCommand {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Documents
 import Glibc
+import Host
 import Supervisor
 
 struct UndoCommand: AsyncParsableCommand {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Basics
 import Glibc
+import Host
 import RemoteStore
 import Store
 import Supervisor

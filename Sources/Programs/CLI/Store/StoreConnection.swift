@@ -1,11 +1,12 @@
 import ArgumentParser
 import Basics
 import HTTP
-import Hosts
+import Host
 import NIOCore
 import NIOPosix
 import PKI
 import RemoteStore
+import Settings
 import Store
 import Supervisor
 

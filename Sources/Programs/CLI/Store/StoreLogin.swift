@@ -2,6 +2,7 @@ import Basics
 import Documents
 import EtcdMessages
 import HTTP
+import Host
 import Supervisor
 
 /// Logs in where a user is given, as `etcdctl --user` does.

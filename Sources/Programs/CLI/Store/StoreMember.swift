@@ -2,7 +2,8 @@ import ArgumentParser
 import Basics
 import EtcdAPI
 import HTTP
-import Hosts
+import Host
+import Joining
 import ReplicaCore
 import Store
 import Supervisor

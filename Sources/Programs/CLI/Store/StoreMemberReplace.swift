@@ -3,9 +3,9 @@ import Basics
 import EtcdAPI
 import HTTP
 import Host
-import Hosts
 import RemoteStore
 import ReplicaCore
+import Settings
 import Store
 import Supervisor
 

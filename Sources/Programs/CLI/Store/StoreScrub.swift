@@ -2,6 +2,7 @@ import ArgumentParser
 import Basics
 import EtcdAPI
 import HTTP
+import Host
 import Supervisor
 
 struct StoreScrub: AsyncParsableCommand {

@@ -1,10 +1,11 @@
 import APIServer
 import Dashboard
 import HTTP
-import Hosts
+import Joining
 import NIOCore
 import RBAC
 import RemoteStore
+import Settings
 import SignIn
 import Store
 

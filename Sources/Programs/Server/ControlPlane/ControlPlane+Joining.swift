@@ -1,9 +1,11 @@
 import APIServer
 import Basics
-import Hosts
+import Joining
 import Logging
 import Pipeline
+import PluginSettings
 import ServiceProxy
+import Settings
 
 extension ControlPlane {
     /// Nil under `martlet up`, which no host can join.

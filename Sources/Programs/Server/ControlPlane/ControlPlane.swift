@@ -1,7 +1,8 @@
 import APIServer
 import Basics
 import HTTP
-import Hosts
+import Host
+import Joining
 import LocalStore
 import Logging
 import NIOCore
@@ -9,6 +10,8 @@ import ObjectCache
 import Objects
 import Pipeline
 import RBAC
+import Recovery
+import Settings
 import SignIn
 import Store
 import Supervisor

@@ -1,11 +1,12 @@
 import APIServer
 import Basics
 import HTTP
-package import Hosts
+import Housekeeping
 package import Logging
 import NIOCore
 import NIOPosix
 import RemoteStore
+package import Settings
 import Store
 package import Supervisor
 

@@ -1,4 +1,6 @@
 import Basics
+import Host
+import Housekeeping
 import Keyspace
 import LocalStore
 import Replica

@@ -4,13 +4,16 @@ import EtcdAPI
 import Glibc
 import HTTP
 import Host
-package import Hosts
+import Housekeeping
+import Joining
 import LocalStore
 package import Logging
 import NIOCore
 import NIOPosix
+package import Recovery
 import Replica
 import ReplicaCore
+package import Settings
 import Store
 package import Supervisor
 
@@ -37,7 +40,9 @@ package struct ServerProcess {
         let store = LocalStore(running)
         let admin: ReplicaAdmin = ReplicaAdmin(
             running, folder: directory.replicaPath(replica.number) + "/snapshots")
-        let backups: BackupSchedule? = try BackupSchedule(self, running, store)
+        let backups: BackupSchedule? = try BackupSchedule(
+            directory, layout: layout, replicaName: replica.name, snapshots: snapshots,
+            replica: running, store: store, log: log, link: link)
         let storePorts = try await startStorePorts(store, running, admin, backups, group)
         for port in storePorts {
             log.info("\(replica.name) serves etcd clients on port \(port.port)")

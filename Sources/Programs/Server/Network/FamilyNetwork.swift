@@ -1,10 +1,11 @@
 import Basics
-import Hosts
 import Kinds
 import Logging
 import NIOCore
 import ObjectCache
+import PluginSettings
 import ServiceProxy
+import Settings
 
 /// The host's routes and Service rules for one IP family.
 ///

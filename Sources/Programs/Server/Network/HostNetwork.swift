@@ -1,10 +1,12 @@
 import Basics
 import ClusterDNS
-import Hosts
+import Joining
 import Logging
 import NIOCore
 import ObjectCache
+import PluginSettings
 import ServiceProxy
+import Settings
 import Supervisor
 
 /// The parts of the network that need root: interface, packet rules, DNS and the API relay.

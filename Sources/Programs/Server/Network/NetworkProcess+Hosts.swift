@@ -1,20 +1,22 @@
 import Basics
 import Controllers
 import HTTP
-import Hosts
 import Ingress
+import Joining
 import Kinds
 import ObjectCache
 import Objects
+import PluginSettings
 import Reconciling
-import ServiceProxy
+package import ServiceProxy
+package import Settings
 import Supervisor
 import Views
 
 /// What the network process does differently on a joined host.
 extension NetworkProcess {
     /// One for each family, IPv4 first.
-    func topologies(_ settings: NetworkSettings) -> [HostTopology] {
+    package func topologies(_ settings: NetworkSettings) -> [HostTopology] {
         let first: HostTopology = topology(settings)
         return [first, settings.ipv6Topology(beside: first, joined)].compactMap { $0 }
     }

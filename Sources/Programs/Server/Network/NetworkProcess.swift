@@ -1,18 +1,21 @@
 import Basics
 import ClusterDNS
 import HTTP
+package import Host
 import HostState
-package import Hosts
 import Ingress
+import Joining
 import Kinds
 import Logging
 import NIOCore
 import NIOPosix
 import ObjectCache
 import Objects
+import PluginSettings
 import Reconciling
 import RemoteStore
 import ServiceProxy
+package import Settings
 import Store
 package import Supervisor
 

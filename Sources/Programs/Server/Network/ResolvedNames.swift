@@ -1,5 +1,6 @@
 import Basics
 import Glibc
+import Host
 import Supervisor
 
 /// The addresses of servers that are known by name. A name keeps its last ones while it does not

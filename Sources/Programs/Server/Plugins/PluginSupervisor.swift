@@ -5,10 +5,10 @@ import EtcdAPI
 import Glibc
 import HTTP
 import Host
-import Hosts
 import Logging
 import NIOCore
 import Reconciling
+import Settings
 import Store
 import Supervisor
 

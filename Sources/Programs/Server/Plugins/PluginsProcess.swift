@@ -2,7 +2,7 @@ import Basics
 import Controllers
 import Glibc
 import Host
-package import Hosts
+import Joining
 import Kinds
 import Logging
 import MartletPlugin
@@ -10,6 +10,7 @@ import ObjectCache
 import Objects
 import Reconciling
 import Scheduler
+package import Settings
 import Store
 package import Supervisor
 

@@ -1,10 +1,10 @@
 import Basics
+import ClusterView
 import Documents
 import Kinds
 import Objects
 import Resources
 import Store
-import ViewRules
 import Views
 
 /// The Node, its Lease and its local volumes.

@@ -9,7 +9,7 @@
 //   https://github.com/apple/swift-protobuf/
 
 /// The part of the Container Runtime Interface v1 that the node agent uses.
-/// Run tools/make-cri after a change.
+/// Run tools/generators/make-cri after a change.
 
 #if canImport(FoundationEssentials)
 public import FoundationEssentials

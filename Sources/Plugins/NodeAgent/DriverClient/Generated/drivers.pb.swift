@@ -9,7 +9,7 @@
 //   https://github.com/apple/swift-protobuf/
 
 /// The parts of the kubelet's plugin APIs and of CSI 1 that the node agent uses. Messages with the
-/// same fields share one definition. Run tools/make-drivers after a change.
+/// same fields share one definition. Run tools/generators/make-drivers after a change.
 
 package import SwiftProtobuf
 

@@ -5,7 +5,6 @@ import Objects
 import PodRules
 import PodRuntime
 import Resources
-import UserFiles
 
 /// The directory of static pods' manifests.
 struct ManifestDirectory: Sendable {

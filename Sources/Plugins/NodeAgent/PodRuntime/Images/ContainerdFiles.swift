@@ -2,6 +2,7 @@ import Basics
 import CNode
 import Documents
 package import Host
+package import PluginSettings
 
 /// The directories and configuration of a node's private containerd.
 package struct ContainerdFiles: Sendable {

@@ -6,6 +6,7 @@ import EtcdMessages
 import Glibc
 import HTTP
 import Host
+import Recovery
 import Store
 import Supervisor
 

@@ -3,8 +3,8 @@ import Backup
 import Basics
 import EtcdAPI
 import Host
-import Hosts
 import Keyspace
+import Recovery
 import Server
 import Supervisor
 

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Backup
-import Hosts
+import Host
+import Recovery
+import Settings
 import Supervisor
 
 struct StoreRecover: ParsableCommand {

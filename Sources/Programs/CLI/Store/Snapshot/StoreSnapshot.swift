@@ -2,9 +2,11 @@ import ArgumentParser
 import Backup
 import Basics
 import Documents
-import Hosts
+import Host
 import Keyspace
 import Objects
+import Recovery
+import Settings
 import Supervisor
 
 struct StoreSnapshot: ParsableCommand {

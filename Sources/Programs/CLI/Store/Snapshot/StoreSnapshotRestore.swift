@@ -3,8 +3,8 @@ import Backup
 import Basics
 import Glibc
 import Host
-import Hosts
 import Keyspace
+import Recovery
 import Supervisor
 
 struct StoreSnapshotRestore: ParsableCommand {

@@ -6,6 +6,7 @@ import Glibc
 import HTTP
 import Host
 import Keyspace
+import Recovery
 import Supervisor
 
 struct StoreSnapshotSave: AsyncParsableCommand {

@@ -1,0 +1,4 @@
+/// The kernel facility that routes Services.
+public enum ProxyMode: String, Sendable {
+    case nftables, iptables, ipvs
+}

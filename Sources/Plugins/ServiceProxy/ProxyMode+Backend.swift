@@ -1,0 +1,33 @@
+import Host
+public import PluginSettings
+
+extension ProxyMode {
+    /// Throws if this host cannot run an optional mode.
+    public func checkHost() throws(ProxyError) {
+        if self == .iptables { _ = try HostProgram("iptables-restore", package: "iptables") }
+        guard self == .ipvs else { return }
+        if !Files.exists(IPVSBackend.listingPath), let modprobe = Subprocess.find("modprobe") {
+            _ = try? Subprocess.runBlocking(modprobe, ["ip_vs"])
+        }
+        guard Files.exists(IPVSBackend.listingPath) else {
+            throw ProxyError("the kernel has no IPVS (module ip_vs); use nftables or iptables")
+        }
+        _ = try HostProgram("ipvsadm", package: "ipvsadm")
+    }
+
+    /// Removes what an earlier run in another mode left behind, and returns this mode's backend.
+    public func backend(
+        table: String, interface: String, host: HostTopology
+    ) async throws(ProxyError) -> any ProxyBackend {
+        try checkHost()
+        if self != .iptables { try? await IptablesBackend(table: table, host: host).removeChains() }
+        if self != .ipvs, Files.exists(IPVSBackend.listingPath) {
+            try? await IPVSBackend(table: table, interface: interface, host: host).removeServers()
+        }
+        switch self {
+        case .nftables: return try NftablesBackend(table: table, host: host, routesServices: true)
+        case .iptables: return try IptablesBackend(table: table, host: host)
+        case .ipvs: return try IPVSBackend(table: table, interface: interface, host: host)
+        }
+    }
+}

@@ -1,0 +1,77 @@
+import Basics
+import Documents
+import Glibc
+import Host
+package import Logging
+import ReplicaCore
+package import Store
+import Supervisor
+
+/// Applies `HistoryRetention`. Every replica runs it, because each knows only its own disk.
+package struct RetentionService: Sendable {
+    let seconds: UInt64
+    let store: any Store
+    /// The replica's directory.
+    let directory: String
+    let log: Logger
+
+    package init(seconds: UInt64, store: any Store, directory: String, log: Logger) {
+        (self.seconds, self.store, self.directory, self.log) = (seconds, store, directory, log)
+    }
+
+    /// A crash keeps history longer by up to this much: one to ten minutes.
+    private var saveMilliseconds: UInt64 { min(600, max(60, seconds / 100)) * 1000 }
+
+    /// Runs until the task is cancelled.
+    package func run() async {
+        guard seconds > 0 else { return }
+        let path: String = directory + "/retention.json"
+        var retention = HistoryRetention(
+            seconds: seconds, saved: try? JSON.parse(Files.load(path)))
+        var last: MonotonicTime = .now()
+        var lastSave: MonotonicTime = last
+        var wasUnderPressure: Bool = false
+        while !Task.isCancelled {
+            if let status: StoreStatus = try? await store.status(), status.revision > 0 {
+                let now: MonotonicTime = .now()
+                let isUnderPressure: Bool =
+                    status.writeRefusal == .noSpace
+                    || HistoryRetention.isUnderPressure(status, disk: diskSpace())
+                if isUnderPressure, !wasUnderPressure {
+                    log.warning("space is low: compacting history before its retention ends")
+                }
+                let target: Int64? = retention.advance(
+                    byMilliseconds: Int64(clamping: now.milliseconds(since: last)), status,
+                    isUnderPressure: isUnderPressure)
+                (last, wasUnderPressure) = (now, isUnderPressure)
+                if let target, status.leaderID != 0 { await compact(to: target) }
+            }
+            try? await Task.sleep(for: .milliseconds(retention.tickMilliseconds))
+            if Task.isCancelled || last.milliseconds(since: lastSave) >= saveMilliseconds {
+                // A failed save only keeps history longer after a restart.
+                try? Files.save(path, retention.saved.bytes(), mode: 0o600)
+                lastSave = last
+            }
+        }
+    }
+
+    private func compact(to revision: Int64) async {
+        do throws(StoreError) {
+            _ = try await store.compact(to: revision)
+        } catch {
+            // Another replica may have compacted further.
+            if error.code != .compacted {
+                log.warning("compacting to \(revision) failed: \(error)")
+            }
+        }
+    }
+
+    private func diskSpace() -> DiskSpace? {
+        var space: statvfs = statvfs()
+        guard unsafe statvfs(directory, &space) == 0 else { return nil }
+        let block = UInt64(space.f_frsize)
+        return DiskSpace(
+            freeBytes: block.saturatingMultiply(UInt64(space.f_bavail)),
+            totalBytes: block.saturatingMultiply(UInt64(space.f_blocks)))
+    }
+}

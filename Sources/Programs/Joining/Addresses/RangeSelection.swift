@@ -1,0 +1,134 @@
+package import Basics
+import Glibc
+package import Host
+import Kinds
+package import PluginSettings
+import ServiceProxy
+package import Settings
+import Supervisor
+
+/// Chooses ranges that neither the host nor another cluster on it uses.
+package struct RangeSelection {
+    private let routes: [HostInterface.Route]
+    private let nameservers: [DNSUpstream] = DNSUpstream.ofHost()
+
+    /// `ownRanges` are routed by bridges that a runtime's CNI plugins made for this cluster.
+    package init(ignoring ownRanges: [IPNetwork] = []) {
+        routes = HostInterface.routes().filter {
+            $0.belongsToCluster || !ownRanges.contains($0.destination)
+        }
+    }
+
+    /// The settings for this run. The ranges stay reserved until the process ends.
+    package func settings(
+        for directory: DataDirectory, _ options: NetworkOptions, nodeCount: Int
+    ) throws(CommandError) -> NetworkSettings {
+        let isRemembered: Bool = Files.exists(NetworkSettings.path(in: directory))
+        var settings: NetworkSettings = try NetworkSettings.read(directory)
+        settings.proxyMode = options.proxyMode ?? settings.proxyMode
+        if let asked = options.serviceRange {
+            guard !isRemembered || asked == settings.serviceRange else {
+                throw CommandError(
+                    "--service-cidr \(asked): the Services of this cluster are in"
+                        + " \(settings.serviceRange), which cannot be changed")
+            }
+            settings.serviceRange = asked
+        } else if !isRemembered, !directory.hasLayout {
+            settings.serviceRange = try unusedRange(
+                Array(96...127), avoiding: options.clusterRange, flag: "--service-cidr")
+        }
+        // Sharing a Service range is allowed. The reservation only steers new clusters away.
+        _ = Self.reserve(settings.serviceRange)
+
+        if let asked = options.clusterRange {
+            settings.clusterRange = asked
+            settings.isClusterRangeFixed = true
+        }
+        if settings.isClusterRangeFixed {
+            if let conflict = reservePodRange(of: settings) {
+                throw CommandError("--cluster-cidr \(settings.clusterRange) overlaps \(conflict)")
+            }
+        } else if !isRemembered || reservePodRange(of: settings) != nil {
+            settings.clusterRange = try unusedRange(
+                Array(244...255) + Array(128...243), avoiding: settings.serviceRange,
+                flag: "--cluster-cidr")
+        }
+        try settings.adoptIPv6(options, mayAdd: true)
+        try settings.checkIPv6(options)
+        if let range = settings.ipv6?.cluster,
+            let conflict = reserve(range, among: HostInterface.routes(.ipv6), for: settings)
+        {
+            throw CommandError("--cluster-cidr \(range) overlaps \(conflict)")
+        }
+        let capacity: Int = settings.podRanges.capacity
+        guard nodeCount <= capacity else {
+            throw CommandError(
+                "--cluster-cidr \(settings.clusterRange) has room for \(counted(capacity, "node")),"
+                    + " not for \(nodeCount): the host and each node need a /24")
+        }
+        return settings
+    }
+
+    /// Returns what is in the way, if anything. The cluster's own routes may have survived a crash.
+    private func reservePodRange(of settings: NetworkSettings) -> String? {
+        let range: IPNetwork = settings.clusterRange
+        if range.overlaps(settings.serviceRange) {
+            return "the Service range \(settings.serviceRange)"
+        }
+        return reserve(range, among: routes, for: settings)
+    }
+
+    private func reserve(
+        _ range: IPNetwork, among routes: [HostInterface.Route], for settings: NetworkSettings
+    ) -> String? {
+        for route in routes where route.conflicts(with: range) {
+            let isOtherCluster: Bool =
+                route.interface.hasPrefix(NetworkSettings.interfacePrefix)
+                && route.interface != settings.interfaceName
+            if isOtherCluster || !route.belongsToCluster {
+                return "the route to \(route.destination) on \(route.interface)"
+            }
+        }
+        return Self.reserve(range) ? nil : "a range of another cluster on this host"
+    }
+
+    private func unusedRange(
+        _ numbers: [UInt8], avoiding other: IPNetwork?, flag: String
+    ) throws(CommandError) -> IPNetwork {
+        for range in numbers.map(NetworkSettings.privateRange) where other?.overlaps(range) != true
+        {
+            guard !routes.contains(where: { $0.conflicts(with: range) }),
+                !nameservers.contains(where: { range.contains($0.address) })
+            else { continue }
+            if Self.reserve(range) { return range }
+        }
+        throw CommandError("all default address ranges are in use; choose one with \(flag)")
+    }
+
+    /// Binds an abstract socket named after the range, so that clusters which start at the same
+    /// moment choose differently. Like routes, these names belong to the network namespace.
+    private static func reserve(_ range: IPNetwork) -> Bool {
+        let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue)
+        let descriptor: Int32 = socket(AF_UNIX, type, 0)
+        var address: sockaddr_un = sockaddr_un()
+        address.sun_family = sa_family_t(AF_UNIX)
+        unsafe withUnsafeMutableBytes(of: &address.sun_path) {
+            unsafe $0.copyBytes(from: "\0martlet/range/\(range.base)".utf8)
+        }
+        let result: Int32 = unsafe withUnsafePointer(to: &address) { pointer in
+            unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+                unsafe bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size))
+            }
+        }
+        guard result != 0 else { return true }
+        let isTaken: Bool = errno == EADDRINUSE
+        close(descriptor)
+        return !isTaken
+    }
+}
+
+extension DNSUpstream {
+    package static func ofHost() -> [DNSUpstream] {
+        ofHost { try? Files.loadText($0) }
+    }
+}

@@ -1,0 +1,31 @@
+package import Basics
+package import Settings
+import Supervisor
+
+/// Issues the certificates of a cluster anew while it runs; its processes take up what is in the
+/// files.
+package struct CertificateRenewal {
+    /// Several times in the life of a certificate: what stands in the way once does no harm.
+    private static let periodSeconds: Int64 = 90 * 86_400
+
+    let directory: DataDirectory
+    var issuedAt: WallTime
+
+    package init(directory: DataDirectory, issuedAt: WallTime) {
+        self.directory = directory
+        self.issuedAt = issuedAt
+    }
+
+    package mutating func renewIfDue(now: WallTime) {
+        // After a clock that was wrong is put right, certificates may count from a time to come.
+        guard abs(now.seconds - issuedAt.seconds) > Self.periodSeconds else { return }
+        issuedAt = now
+        do {
+            // Replicas may have come and gone since the start.
+            let layout = try directory.readLayout()
+            try ClusterPKI(directory, now: now).issueAll(for: layout, now: now)
+        } catch {
+            say("cannot renew the certificates: \(error)")
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package import Basics
+import FoundationEssentials
+import Host
+package import PKI
+package import Settings
+import Supervisor
+
+/// The cluster's authorities and certificates under `DATA-DIR/pki`.
+///
+/// Authorities stay until they are rotated. Everything they sign is issued anew on each start, and
+/// now and then while `martlet up` runs (`CertificateRenewal`): it costs milliseconds, never
+/// expires under a user's feet, and brings back a file that was lost.
+package struct ClusterPKI {
+    package let directory: DataDirectory
+    package let store: CertificateAuthority
+    package let peer: CertificateAuthority
+    package let api: CertificateAuthority
+
+    /// Names that every server on this machine answers to.
+    static var serverNames: [String] {
+        var names = ["localhost", "127.0.0.1", "::1"]
+        let host = hostName()
+        if !names.contains(host) { names.append(host) }
+        return names
+    }
+
+    package init(_ directory: DataDirectory, now: WallTime) throws {
+        self.directory = directory
+        try Files.ensureDirectory(directory.pkiPath, mode: 0o700)
+        store = try Self.authority(directory, file: "ca", name: "martlet-store-ca", now: now)
+        peer = try Self.authority(directory, file: "peer-ca", name: "martlet-peer-ca", now: now)
+        api = try Self.authority(directory, file: "api-ca", name: "martlet-api-ca", now: now)
+    }
+
+    private static func authority(
+        _ directory: DataDirectory, file: String, name: String, now: WallTime
+    ) throws -> CertificateAuthority {
+        let base = directory.pkiPath + "/" + file
+        let (hasCertificate, hasKey) = (Files.exists(base + ".crt"), Files.exists(base + ".key"))
+        if hasCertificate, hasKey {
+            let pair = try CertificateFiles.pair(certificate: base + ".crt", key: base + ".key")
+            if let reason = CertificatePair.invalidity(pair.certificatePEM, at: now) {
+                throw CommandError("\(base).crt \(reason)")
+            }
+            do { return try CertificateAuthority(pair: pair) } catch {
+                throw CommandError("\(base).crt and .key do not do for an authority: \(error)")
+            }
+        }
+        // A new authority would lock out everybody who trusts the old one.
+        guard !hasCertificate, !hasKey else {
+            throw CommandError(
+                "\(base).\(hasKey ? "crt" : "key") is missing, and \(base)."
+                    + "\(hasKey ? "key" : "crt") is there: put it back, or remove both for a new"
+                    + " authority")
+        }
+        let made = try CertificateAuthority.create(commonName: name, now: now)
+        try write(made.pair, base)
+        return made
+    }
+
+    /// Issues what this layout needs and writes the kubeconfig.
+    package func issueAll(for layout: ClusterLayout, now: WallTime) throws {
+        // The agent of a joined host renews the node's certificates.
+        let joined: HostSettings? = try HostSettings.read(directory)
+        var apiNames: [String] = try NetworkSettings.read(directory).apiServerNames
+        if let joined { apiNames += joined.tlsNames + layout.nodes }
+        for replica in layout.replicas {
+            let folder = directory.pkiPath + "/" + replica.name
+            try Files.ensureDirectory(folder, mode: 0o700)
+            var names = Self.serverNames + ["kubernetes"]
+            if !names.contains(replica.host) { names.append(replica.host) }
+            for (authority, file) in [(store, "store"), (peer, "peer"), (api, "api")] {
+                let request = CertificateRequest(
+                    commonName: replica.name, serverNames: file == "api" ? names + apiNames : names,
+                    isServer: true, isClient: file == "peer")
+                try Self.write(authority.issue(request, now: now), folder + "/" + file)
+            }
+        }
+        let client = CertificateRequest(commonName: "root", isClient: true)
+        try Self.write(store.issue(client, now: now), directory.pkiPath + "/client")
+        for node in layout.nodes where joined == nil {
+            let request = CertificateRequest(
+                commonName: "system:node:" + node, organizations: ["system:nodes"],
+                isClient: true)
+            try Self.write(api.issue(request, now: now), directory.pkiPath + "/" + node)
+        }
+        let servers: [ServerAddress] = joined == nil ? [] : try KnownServers(directory).all
+        if !layout.isStoreOnly, joined == nil {
+            let network: CertificateRequest = CertificateRequest(
+                commonName: "system:network:" + hostName(), organizations: ["system:network"],
+                isClient: true)
+            try Self.write(
+                api.issue(network, now: now), directory.pkiPath + "/" + DataDirectory.networkName)
+        }
+        if !layout.isStoreOnly {
+            try writeKubeconfig(layout, servers, now: now)
+        }
+    }
+
+    func writeKubeconfig(_ layout: ClusterLayout, _ servers: [ServerAddress], now: WallTime) throws
+    {
+        let admin = try api.issue(
+            CertificateRequest(
+                commonName: "kubernetes-admin", organizations: ["system:masters"],
+                isClient: true),
+            now: now)
+        let text = Kubeconfig(
+            layout: layout, caPEM: try directory.apiTrust(), admin: admin, servers: servers
+        ).text
+        try Files.save(directory.kubeconfigPath, text: text, mode: 0o600)
+    }
+
+    private static func write(_ pair: CertificatePair, _ base: String) throws(CommandError) {
+        try Files.save(base + ".crt", text: pair.certificatePEM + "\n", mode: 0o600)
+        try Files.save(base + ".key", text: pair.keyPEM + "\n", mode: 0o600)
+    }
+}
+
+extension DataDirectory {
+    /// Gives the kubeconfig of a joined server a context for each of these servers.
+    package func listInKubeconfig(_ servers: [ServerAddress]) throws {
+        try ClusterPKI(self, now: .now()).writeKubeconfig(try readLayout(), servers, now: .now())
+    }
+}
+
+/// The administrator's kubeconfig: one context for each API server.
+struct Kubeconfig {
+    var layout: ClusterLayout
+    var caPEM: String
+    var admin: CertificatePair
+    /// All servers of a joined cluster, whose layout has only this host.
+    var servers: [ServerAddress] = []
+
+    private var contexts: [(name: String, url: String)] {
+        layout.replicas.map { ("martlet-\($0.number)", "https://\($0.host):\($0.apiPort)") }
+            + servers.filter { !$0.name.isEmpty }.map { ("server-\($0.name)", "\($0)") }
+            .sorted { $0.0 < $1.0 }
+    }
+
+    var text: String {
+        var out = "apiVersion: v1\nkind: Config\ncurrent-context: martlet-1\nclusters:\n"
+        for (name, url) in contexts {
+            out += "- name: \(name)\n  cluster:\n"
+            out += "    server: \(url)\n"
+            out += "    certificate-authority-data: \(base64(caPEM))\n"
+        }
+        out += "users:\n- name: martlet-admin\n  user:\n"
+        out += "    client-certificate-data: \(base64(admin.certificatePEM))\n"
+        out += "    client-key-data: \(base64(admin.keyPEM))\n"
+        out += "contexts:\n"
+        for (name, _) in contexts {
+            out += "- name: \(name)\n  context:\n"
+            out += "    cluster: \(name)\n    user: martlet-admin\n"
+        }
+        return out
+    }
+
+    private func base64(_ text: String) -> String {
+        Data(text.utf8).base64EncodedString()
+    }
+}

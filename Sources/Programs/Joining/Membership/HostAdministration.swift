@@ -1,0 +1,57 @@
+import Basics
+package import HTTP
+import Host
+import PKI
+package import Settings
+import Supervisor
+
+/// Manages tokens and hosts with the keys in a server's data directory.
+package struct HostAdministration {
+    package let server: ServerAddress
+    let servers: [ServerAddress]
+    package let tls: TLSClientOptions
+
+    package init(_ directory: DataDirectory) throws {
+        guard let own = try HostSettings.read(directory)?.ownServer else {
+            throw CommandError(
+                "\(directory.path) is not the data directory of a server that was started with"
+                    + " --cluster-init or --server; run this on one, as root")
+        }
+        server = own
+        servers = try KnownServers(directory).all.filter { !$0.name.isEmpty }
+        let authority: CertificateAuthority = try ClusterPKI(directory, now: .now()).api
+        let request = CertificateRequest(
+            commonName: "kubernetes-admin", organizations: ["system:masters"], isClient: true)
+        let pair: CertificatePair = try authority.issue(request, now: .now())
+        tls = TLSClientOptions(
+            authorityPEM: try directory.apiTrust(),
+            certificate: TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM))
+    }
+
+    var client: JoinClient { JoinClient(servers: servers, tls: tls) }
+
+    func client(of server: ServerAddress) -> JoinClient { JoinClient(servers: [server], tls: tls) }
+
+    package func createToken(role: HostRole, seconds: Int64, description: String) async throws
+        -> JoinToken
+    {
+        let token = JoinToken(authorityPEM: tls.authorityPEM)
+        let record = TokenRecord(
+            token, role: role, expires: .now().adding(seconds: seconds), description: description)
+        let _: Bool = try await client.ask(.createToken, record)
+        return token
+    }
+
+    package func tokens() async throws -> [TokenRecord] { try await client.ask(.listTokens, true) }
+
+    package func deleteToken(_ id: String) async throws {
+        let _: Bool = try await client.ask(.deleteToken, id)
+    }
+
+    /// Asks another server than the one that is removed, which could not finish the job.
+    package func removeHost(_ name: String) async throws {
+        let others: [ServerAddress] = servers.filter { $0.name != name }
+        guard !others.isEmpty else { throw CommandError("\(name) is the cluster's only server") }
+        let _: Bool = try await JoinClient(servers: others, tls: tls).ask(.remove, name)
+    }
+}

@@ -1,0 +1,160 @@
+import Basics
+import Glibc
+import HTTP
+import Host
+import Logging
+import Objects
+import PKI
+package import Settings
+package import Supervisor
+
+/// Keeps a joined host registered and its certificates valid. It runs in the agent.
+///
+/// Its requests carry the host's proof instead of a certificate, so they also work on a host that
+/// was switched off until its certificates had expired.
+package actor HostMembership {
+    private static let renewalSeconds: Int64 = 120 * 86_400
+
+    private let directory: DataDirectory
+    private let servers: KnownServers
+    private let link: SupervisorLink?
+    private let log: Logger = .process
+    private var host: HostSettings
+    /// The serial of the `Authorities` that this process started with.
+    private let rotation: Int
+    /// Whether a server knows that all processes of this host work with them.
+    private var isRotationReported: Bool = false
+    private var lastFailure: String = ""
+
+    package init(
+        _ directory: DataDirectory, _ host: HostSettings, _ servers: KnownServers,
+        _ link: SupervisorLink?
+    ) {
+        self.directory = directory
+        self.host = host
+        self.servers = servers
+        self.link = link
+        rotation = (try? Authorities.installed(in: directory))?.serial ?? 0
+    }
+
+    /// Replaces certificates with which the agent could not start.
+    package func repair(until stop: StopLatch) async {
+        while !stop.isRaised, !hasCertificates(at: .now()), await !register() {
+            try? await Task.sleep(for: .seconds(1))
+        }
+    }
+
+    /// Registers once, and again whenever there is something to fetch or to report, until the task
+    /// is cancelled. A host without a connection may have missed a rotation.
+    package func run(isConnected: @Sendable () async -> Bool) async {
+        var isRegistered: Bool = false
+        for second in 0... {
+            var isDue: Bool = !isRegistered || isBehind || (!isRotationReported && isSettled)
+            if !isDue, second.isMultiple(of: 5) { isDue = await !isConnected() }
+            if isDue || (second.isMultiple(of: 60) && isRenewalDue) {
+                isRegistered = await register()
+            }
+            guard (try? await Task.sleep(for: .seconds(isRegistered ? 1 : 5))) != nil else { break }
+        }
+    }
+
+    /// Has a server create the Node if it is missing. Returns whether one answered.
+    @discardableResult
+    package func register() async -> Bool {
+        do {
+            var request = JoinRequest(host.identity)
+            request.clusterID = hexadecimal(try directory.readLayout().clusterID)
+            (request.rotation, request.isSettled) = (rotation, isSettled)
+            try accept(try await send(request))
+            if request.isSettled == true { isRotationReported = true }
+            lastFailure = ""
+            return true
+        } catch let error as APIError where [409, 410].contains(error.code) {
+            end(error.message, code: FatalExit.foreignDirectory.rawValue)
+        } catch {
+            if "\(error)" != lastFailure, !Task.isCancelled {
+                log.warning("cannot register: \(error)")
+                link?.send(.waiting("for a server: \(error)"))
+            }
+            lastFailure = "\(error)"
+            return false
+        }
+    }
+
+    private func send(_ request: JoinRequest) async throws -> JoinResponse {
+        var order: [ServerAddress] = servers.all
+        if isBehind { order.sort { $0.rotation ?? 0 > $1.rotation ?? 0 } }
+        let trusted: String = try directory.apiTrust()
+        var client = JoinClient(servers: order, tls: TLSClientOptions(authorityPEM: trusted))
+        client.patienceMilliseconds = 0
+        do {
+            return try await client.ask(.register, request)
+        } catch let error as APIError where error.code >= 500 || error.code == 429 {
+            var unverified = TLSClientOptions(authorityPEM: "")
+            unverified.verifiesServer = false
+            client = JoinClient(servers: order, tls: unverified)
+            client.patienceMilliseconds = 0
+            let successors: [Successor] = (try? await client.ask(.successors, true)) ?? []
+            let tls = TLSClientOptions(authorityPEM: Successor.extend(trusted, by: successors))
+            return try await JoinClient(servers: order, tls: tls).ask(.register, request)
+        }
+    }
+
+    private func accept(_ response: JoinResponse) throws {
+        let newest: Int = try Authorities.newest(in: directory).serial
+        if var authorities = response.authorities, authorities.serial > newest {
+            for (name, content) in response.files {
+                authorities.files[name] = String(decoding: content, as: UTF8.self)
+            }
+            return try authorities.submit(to: directory)
+        }
+        // What a server signs at another step may not be trusted for long.
+        let isCurrent: Bool = response.rotation ?? 0 == newest
+        if isCurrent, isRenewalDue {
+            try directory.install(response.files)
+            log.info("renewed the node's certificates")
+        }
+        // The supervisor also writes the file.
+        let stored: HostSettings = try HostSettings.read(directory) ?? host
+        var updated: HostSettings = stored
+        updated.identity.podCIDR = response.podCIDR
+        if isCurrent { updated.identity.proof = response.proof }
+        if host.identity.role == .agent { updated.disabled = response.cluster.disabled }
+        if updated.identity != stored.identity || updated.disabled != stored.disabled {
+            try updated.write(to: directory)
+        }
+        let hasMoved: Bool = updated.identity.podCIDR != host.identity.podCIDR
+        host = updated
+        if hasMoved { end("the node's pod range is now \(response.podCIDR)", code: 1) }
+    }
+
+    private var isSettled: Bool { !Files.exists(directory.pendingAuthoritiesPath) }
+
+    /// Whether to fetch a newer step. Servers are given theirs in turn, unless they were skipped.
+    private var isBehind: Bool {
+        let others: [Int] = servers.all.filter { !["", host.identity.name].contains($0.name) }
+            .map { $0.rotation ?? 0 }
+        return (host.identity.role == .agent ? others.max() : others.min()) ?? 0 > rotation
+    }
+
+    private func end(_ reason: String, code: Int32) -> Never {
+        log.warning(reason)
+        link?.send(.failed(reason))
+        _exit(code)
+    }
+
+    private var isRenewalDue: Bool {
+        let now: WallTime = .now()
+        return !hasCertificates(at: now)
+            || !hasCertificates(at: now.adding(seconds: Self.renewalSeconds))
+    }
+
+    private func hasCertificates(at time: WallTime) -> Bool {
+        ["node", "network"].allSatisfy { name in
+            let base: String = "\(directory.pkiPath)/\(name)"
+            let pair = try? CertificateFiles.pair(certificate: base + ".crt", key: base + ".key")
+            guard let pair else { return false }
+            return CertificatePair.invalidity(pair.certificatePEM, at: time) == nil
+        }
+    }
+}

@@ -1,0 +1,191 @@
+import Basics
+import Glibc
+import HTTP
+import Host
+import Kinds
+import NIOCore
+import NIOPosix
+import Objects
+import PluginSettings
+import RemoteStore
+import ServiceProxy
+import Settings
+import Store
+import Supervisor
+
+extension HostSetup {
+    static func address(
+        _ options: HostOptions, remembered: HostSettings?
+    ) throws(CommandError) -> HostAddress {
+        if let given = options.address {
+            guard let found = HostAddress(given) else {
+                throw CommandError("--node-ip \(given) is not an address of this host")
+            }
+            return found
+        }
+        if let old = remembered?.identity.address, let found = HostAddress(old) { return found }
+        // An interface that is late at boot must not move the host to another network.
+        if let name = remembered?.interface, HostAddress.exists(interface: name) {
+            guard let found = HostAddress.first(on: name) else {
+                throw CommandError("\(name) has no IPv4 address; to use another, pass --node-ip")
+            }
+            return found
+        }
+        guard let found = HostAddress.detect(server: options.server?.host) else {
+            throw CommandError("this host has no IPv4 address besides loopback; see --node-ip")
+        }
+        return found
+    }
+
+    /// The name is also the value of the label kubernetes.io/hostname.
+    func checkName() throws(CommandError) {
+        let name: String = host.identity.name
+        if let problem = (NameRules.dnsSubdomain(name) + NameRules.labelValue(name)).first {
+            throw CommandError("invalid node name \"\(name)\" (see --node-name): \(problem)")
+        }
+    }
+
+    func checkUnchanged() throws(CommandError) {
+        let old: HostIdentity = host.identity
+        guard old.role == options.role, old.name == options.name ?? old.name else {
+            throw CommandError(
+                "\(directory.path) belongs to the \(old.role) \(old.name); a host keeps its role"
+                    + " and name until it is removed and reset")
+        }
+        guard old.role == .server, let layout = try? directory.readLayout(),
+            layout.externalStore == nil
+        else { return }
+        guard old.storePort == options.storePort ?? old.storePort else {
+            throw CommandError(
+                "the replica of \(old.name) has --store-port \(old.storePort); to change it,"
+                    + " remove the server and join it again, or restore a backup")
+        }
+    }
+
+    /// Checks the flags and the host against the cluster's settings.
+    mutating func check(hasReplica: Bool) throws(CommandError) {
+        let asked: NetworkOptions = options.kubernetes.network
+        network.proxyMode = asked.proxyMode ?? network.proxyMode
+        do { try network.proxyMode.checkHost() } catch {
+            throw CommandError("--proxy-mode \(network.proxyMode.rawValue): \(error)")
+        }
+        network.isClusterRangeFixed = true
+        try Self.require("--service-cidr", asked.serviceRange, equals: network.serviceRange)
+        try Self.require("--cluster-cidr", asked.clusterRange, equals: network.clusterRange)
+        try Self.require("--pod-network", options.podNetwork, equals: host.podNetwork)
+        guard !network.clusterRange.overlaps(network.serviceRange) else {
+            throw CommandError(
+                "--cluster-cidr \(network.clusterRange) overlaps the Service range"
+                    + " \(network.serviceRange)")
+        }
+        for (flag, range) in ranges where range.contains(host.identity.address) {
+            throw CommandError(
+                "\(flag) \(range) overlaps the node address \(host.identity.address)")
+        }
+        try checkIPv6()
+        guard host.podNetwork != .cni || runtime.kind != .process else {
+            throw CommandError("--pod-network cni needs --runtime containerd or cri")
+        }
+        if options.cniConfiguration != nil || options.cniPlugins != nil,
+            host.podNetwork != .cni || runtime.kind != .containerd
+        {
+            throw CommandError(
+                "--cni-conf-dir and --cni-bin-dir need --pod-network cni and --runtime containerd")
+        }
+        if let store = options.externalStore { _ = (try store.addresses(), try store.tls()) }
+        try checkPorts(hasReplica: hasReplica)
+    }
+
+    /// Only for a new host: later, the cluster's own routes are among them.
+    func checkRoutes() throws(CommandError) {
+        for route in HostInterface.routes() + HostInterface.routes(.ipv6) {
+            for (flag, range) in ranges where route.conflicts(with: range) {
+                // The user's network may be in place already.
+                if host.podNetwork == .cni, flag == "--cluster-cidr" { continue }
+                let hint: String =
+                    route.belongsToCluster ? "; stop that cluster, or run `martlet reset`" : ""
+                throw CommandError(
+                    "the cluster's \(flag) \(range) overlaps this host's route to"
+                        + " \(route.destination) on \(route.interface)\(hint)")
+            }
+        }
+    }
+
+    /// A second founder would share the first one's state, but not its CAs and keys.
+    func checkEtcdIsUnused() async throws {
+        guard let etcd = options.externalStore else { return }
+        let channel = GRPCChannel(
+            endpoints: try etcd.addresses(), tls: try etcd.tls(),
+            group: MultiThreadedEventLoopGroup.singleton)
+        defer { channel.close() }
+        let store = RemoteStore(channel: channel, patienceMilliseconds: 15_000)
+        let servers: [ServerAddress]
+        do { servers = try await ServerList(store).all() } catch {
+            throw CommandError("etcd at \(etcd.text): \(CommandError(wrapping: error).message)")
+        }
+        if let first = servers.first {
+            throw CommandError(
+                "etcd at \(etcd.text) already holds a cluster; join it with --server \(first)")
+        }
+    }
+
+    /// One of several servers must not encrypt Secrets with a key that only it has.
+    func checkEncryption(hasKey: Bool) throws(CommandError) {
+        guard options.role == .server, options.kubernetes.access.encryptsSecrets, !hasKey else {
+            return
+        }
+        throw CommandError(
+            "--secrets-encryption: first give all servers of the cluster the same pki/secrets.keys")
+    }
+
+    /// A server must not replace a lost CA with a new one, which the other hosts would not trust.
+    func ownCredentials() throws -> HostCredentials {
+        for name in ["ca.key", "peer-ca.key", "api-ca.key", "service-account.key"] {
+            let path: String = "\(directory.pkiPath)/\(name)"
+            guard Files.exists(path) else {
+                throw CommandError("\(path) is missing; copy it from another server or a backup")
+            }
+        }
+        let credentials = HostCredentials(try ClusterPKI(directory, now: .now()).api)
+        guard credentials.recognizes(host.identity) else {
+            throw CommandError("\(directory.pkiPath) and host.json belong to different clusters")
+        }
+        return credentials
+    }
+
+    private var ranges: [(String, IPNetwork)] {
+        network.clusterRanges.map { ("--cluster-cidr", $0) }
+            + network.serviceRanges.map { ("--service-cidr", $0) }
+    }
+
+    private static func require<Value: Equatable>(
+        _ flag: String, _ asked: Value?, equals actual: Value
+    ) throws(CommandError) {
+        guard let asked, asked != actual else { return }
+        throw CommandError("\(flag) \(asked): the cluster uses \(actual), which cannot be changed")
+    }
+
+    private func checkPorts(hasReplica: Bool) throws(CommandError) {
+        var ports: [(flag: String, port: Int)] = options.kubernetes.network.ingressPortFlags
+        if options.role == .server {
+            let store = Int(host.identity.storePort)
+            ports.append(("--api-port", Int(host.apiPort)))
+            if hasReplica { ports += [("--store-port", store), ("--store-port", store + 1)] }
+        }
+        var seen: Set<Int> = [Int(HostSettings.relayPort)]
+        // A process that was just killed keeps its ports for a moment.
+        let end = MonotonicTime.now().advanced(milliseconds: Limits.killedProcessMilliseconds)
+        for (flag, port) in ports {
+            guard seen.insert(port).inserted else {
+                throw CommandError("\(flag): martlet uses port \(port) for something else")
+            }
+            let address: String = flag == "--store-port" ? "\(host.identity.address)" : "0.0.0.0"
+            while let reason = whyPortIsTaken(port, of: address) {
+                guard MonotonicTime.now() < end else {
+                    throw CommandError("port \(port) is not free (\(reason)); see \(flag)")
+                }
+                usleep(20_000)
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+import Basics
+import Host
+import Settings
+import Supervisor
+
+extension HostSetup {
+    /// Checks the host against the cluster's IPv6 ranges, and chooses its second address.
+    mutating func checkIPv6() throws(CommandError) {
+        try network.adoptIPv6(options.kubernetes.network, mayAdd: false)
+        try network.checkIPv6(options.kubernetes.network)
+        guard let ranges = network.ipv6 else {
+            guard let given = options.ipv6Address else { return }
+            throw CommandError("--node-ip \(given): the cluster uses only IPv4")
+        }
+        guard host.podMTU >= NetworkSettings.ipv6MTUMin else {
+            throw CommandError(
+                "the link of \(host.identity.address) leaves pods an MTU of \(host.podMTU),"
+                    + " and IPv6 needs \(NetworkSettings.ipv6MTUMin)")
+        }
+        host.ipv6Address = try ipv6Address()
+        guard let address = host.ipv6Address else {
+            guard host.podNetwork != .vxlan else { return }
+            throw CommandError(
+                "--pod-network \(host.podNetwork.rawValue) needs an IPv6 address on this host; see"
+                    + " --node-ip")
+        }
+        for (flag, range) in [
+            ("--cluster-cidr", ranges.cluster), ("--service-cidr", ranges.service),
+        ]
+        where range.contains(address) {
+            throw CommandError("\(flag) \(range) overlaps the node address \(address)")
+        }
+    }
+
+    /// The given one, the remembered one, or the first beside the node's IPv4 address.
+    private func ipv6Address() throws(CommandError) -> IPAddress? {
+        if let given = options.ipv6Address {
+            guard HostLink.holding(given) != nil else {
+                throw CommandError("--node-ip \(given) is not an address of this host")
+            }
+            return given
+        }
+        if let remembered = host.ipv6Address, HostLink.holding(remembered) != nil {
+            return remembered
+        }
+        return HostLink.holding(host.identity.address)?.ipv6Addresses.first
+    }
+}

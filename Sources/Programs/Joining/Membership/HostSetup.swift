@@ -1,0 +1,189 @@
+import Basics
+import HTTP
+import Host
+import Objects
+import PKI
+import PluginSettings
+import ServiceProxy
+package import Settings
+import Supervisor
+
+/// Prepares the data directory of a host that founds a cluster, joins one, or starts again.
+///
+/// Everything that can be checked is checked before the cluster or the directory changes.
+package struct HostSetup {
+    let directory: DataDirectory
+    let options: HostOptions
+    package var host: HostSettings
+    package var network: NetworkSettings
+    let runtime: RuntimeSettings
+    private let isNew: Bool
+
+    /// Holds the host's secret between the first attempt to join and its success.
+    private var pendingPath: String { directory.path + "/joining.json" }
+
+    package init(_ directory: DataDirectory, _ options: HostOptions) throws {
+        self.directory = directory
+        self.options = options
+        let stored: HostSettings? = try HostSettings.read(directory)
+        isNew = stored == nil
+        network = try NetworkSettings.read(directory)
+        var request: RuntimeSettings.Request = options.runtime
+        if isNew, request.kind == nil { request.kind = .containerd }
+        runtime = try RuntimeSettings.resolve(request, in: directory)
+        let found: HostAddress = try Self.address(options, remembered: stored)
+        let name: String = options.name ?? hostName().lowercased()
+        host =
+            stored
+            ?? HostSettings(HostIdentity(name: name, role: options.role, address: found.address))
+        if !isNew { try checkUnchanged() }
+        host.identity.address = found.address
+        host.identity.storePort = options.storePort ?? host.identity.storePort
+        if !options.labels.isEmpty { host.identity.labels = options.labels }
+        if !options.taints.isEmpty { host.identity.taints = options.taints }
+        host.mtu = found.mtu
+        host.interface = found.interface
+        host.apiPort = options.apiPort ?? host.apiPort
+        if !options.tlsNames.isEmpty { host.tlsNames = options.tlsNames }
+        host.server = options.server ?? host.server
+        host.cniConfiguration = options.cniConfiguration ?? host.cniConfiguration
+        host.cniPlugins = options.cniPlugins ?? host.cniPlugins
+        try checkName()
+    }
+
+    /// - Parameter snapshot: prepared by `ClusterRestore`, for the store to begin with.
+    package mutating func run(restoring snapshot: String? = nil) async throws {
+        if isNew, directory.hasLayout, !Files.exists(pendingPath) {
+            throw CommandError(
+                "\(directory.path) belongs to `martlet up` or a store member; choose another"
+                    + " --data-dir")
+        }
+        let layout: ClusterLayout
+        if let snapshot {
+            layout = try restore(snapshot)
+        } else if !isNew {
+            layout = try resume()
+        } else if let server = options.server {
+            layout = try await join(server)
+        } else {
+            try await checkEtcdIsUnused()
+            layout = try found()
+        }
+        try network.write(to: directory)
+        try runtime.write(to: directory)
+        try directory.write(layout)
+        try host.write(to: directory)
+        Files.remove(pendingPath)
+        if options.role == .server {
+            try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
+        }
+    }
+
+    private mutating func found() throws -> ClusterLayout {
+        let asked: NetworkOptions = options.kubernetes.network
+        network.serviceRange = asked.serviceRange ?? network.serviceRange
+        network.clusterRange = asked.clusterRange ?? network.clusterRange
+        try network.adoptIPv6(asked, mayAdd: true)
+        host.podNetwork = options.podNetwork ?? .vxlan
+        try check(hasReplica: options.externalStore == nil)
+        try checkRoutes()
+        try Files.save(pendingPath, try JoinCoding.encode(host.identity), mode: 0o600)
+        let credentials = HostCredentials(try ClusterPKI(directory, now: .now()).api)
+        _ = try AccessKeys(directory: directory).tokenKey()
+        host.identity.proof = credentials.proof(of: host.identity)
+        host.identity.podCIDR = IPNetwork(network.clusterRange.host(256), prefixLength: 24)
+        try directory.install(try credentials.files(for: host.identity, now: .now()))
+        var layout: ClusterLayout = layout(clusterID: .random(in: 1 ... .max))
+        layout.isBootstrapped = false
+        return layout
+    }
+
+    private mutating func join(_ server: ServerAddress) async throws -> ClusterLayout {
+        let token: JoinToken = try options.readToken()
+        let client: JoinClient = try await JoinClient.pinned(to: token, server: server)
+        let cluster: ClusterDescription = try await client.ask(
+            .describe, JoinRequest(host.identity, token: token))
+        var layout: ClusterLayout = try adopt(cluster)
+        if let earlier = try? JoinCoding.decode(Files.load(pendingPath)) as HostIdentity,
+            earlier.name == host.identity.name, earlier.role == options.role
+        {
+            host.identity.secret = earlier.secret
+        }
+        try Files.save(pendingPath, try JoinCoding.encode(host.identity), mode: 0o600)
+        let response: JoinResponse
+        do {
+            response = try await client.ask(.register, JoinRequest(host.identity, token: token))
+        } catch let error as APIError where error.code < 500 && !directory.hasLayout {
+            Files.remove(pendingPath)
+            throw error
+        }
+        host.identity.proof = response.proof
+        host.identity.podCIDR = response.podCIDR
+        try directory.install(response.files)
+        try directory.install(["api-ca.crt": Bytes(client.tls.authorityPEM.utf8)])
+        try response.authorities?.writeFiles(to: directory)
+        try KnownServers(directory).save(response.servers)
+        if options.role == .server, layout.externalStore == nil, !cluster.storeEndpoints.isEmpty {
+            layout.externalStore = SharedKeys(directory).externalStore(cluster.storeEndpoints)
+        }
+        return layout
+    }
+
+    private mutating func adopt(_ cluster: ClusterDescription) throws -> ClusterLayout {
+        guard let id = UInt64(cluster.clusterID, radix: 16) else {
+            throw CommandError("the server sent the invalid cluster id \(cluster.clusterID)")
+        }
+        guard options.externalStore == nil || !cluster.storeEndpoints.isEmpty else {
+            throw CommandError("--store-endpoints: the servers of this cluster hold its state")
+        }
+        network.serviceRange = cluster.serviceCIDR
+        network.clusterRange = cluster.clusterCIDR
+        network.ipv6 = cluster.ipv6
+        network.proxyMode = ProxyMode(rawValue: cluster.proxyMode) ?? .nftables
+        host.podNetwork = cluster.podNetwork
+        if options.role == .agent { host.disabled = cluster.disabled }
+        if host.tlsNames.isEmpty { host.tlsNames = cluster.tlsNames }
+        try checkEncryption(hasKey: cluster.encryptsSecrets)
+        try check(hasReplica: cluster.storeEndpoints.isEmpty)
+        try checkRoutes()
+        return layout(clusterID: id)
+    }
+
+    private mutating func resume() throws -> ClusterLayout {
+        guard directory.hasLayout else {
+            throw CommandError("\(directory.path) has keys but no cluster.json; pass --restore")
+        }
+        if let token = try? options.readToken(),
+            !token.pins(try directory.apiTrust()),
+            try !Authorities.installed(in: directory).formerPins.contains(token.authorityHash)
+        {
+            throw CommandError(
+                "the token pins another CA than that of the cluster in \(directory.path); to change"
+                    + " clusters, run `martlet reset --delete-data`")
+        }
+        var layout: ClusterLayout = try directory.readLayout()
+        if let store = options.externalStore {
+            try directory.check(layout.externalStore, against: store)
+            layout.externalStore = store
+        }
+        try check(hasReplica: layout.externalStore == nil)
+        if options.role == .server { _ = try ownCredentials() }
+        if try KnownServers(directory).all.count(where: { !$0.name.isEmpty }) > 1 {
+            try checkEncryption(hasKey: SharedKeys(directory).hasSecretsKey)
+        }
+        layout.replicas[0].host = "\(host.identity.address)"
+        layout.replicas[0].apiPort = Int(host.apiPort)
+        return layout
+    }
+
+    /// A host's layout lists only the host itself. Replicas learn of each other through Raft.
+    func layout(clusterID: UInt64) -> ClusterLayout {
+        var replica = ClusterLayout.Replica(
+            number: 1, memberID: .random(in: 1 ... .max), host: "\(host.identity.address)",
+            storePort: Int(host.identity.storePort), apiPort: Int(host.apiPort))
+        replica.name = host.identity.name
+        return ClusterLayout(
+            clusterID: clusterID, replicas: [replica], nodes: [replica.name], isStoreOnly: false,
+            isPlaintext: false, externalStore: options.externalStore, isBootstrapped: true)
+    }
+}

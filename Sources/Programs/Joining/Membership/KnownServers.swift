@@ -1,0 +1,101 @@
+import Basics
+import GateCalls
+package import HTTP
+package import Host
+import Logging
+package import NIOCore
+import RemoteStore
+package import Settings
+import Store
+import Supervisor
+
+/// The API servers that a host's processes can use. On a joined host the list follows the cluster
+/// and is kept in `servers.json`, so that a restart does not depend on any one server.
+package final class KnownServers: Sendable {
+    private let path: String
+    private let host: HostSettings?
+    private let servers: Locked<[ServerAddress]> = Locked([])
+
+    package init(_ directory: DataDirectory) throws(CommandError) {
+        path = directory.path + "/servers.json"
+        host = try HostSettings.read(directory)
+        if host != nil {
+            // A damaged file is replaced as soon as any server answers.
+            set((try? JoinCoding.decode(Files.load(path)) as [ServerAddress]) ?? [])
+        } else if directory.hasLayout {
+            let local: [ServerAddress] = try directory.readLayout().replicas.map {
+                ServerAddress(name: $0.name, host: $0.host, port: UInt16(clamping: $0.apiPort))
+            }
+            servers.withLock { $0 = local }
+        }
+    }
+
+    /// In the order in which to try them. The last may be a load balancer, which has no name.
+    package var all: [ServerAddress] { servers.withLock { $0 } }
+    package var endpoints: [GRPCChannel.Endpoint] { all.map(\.endpoint) }
+
+    package func channel(
+        _ tls: TLSClientOptions, _ group: any EventLoopGroup, isAgent: Bool = false
+    ) throws -> GRPCChannel {
+        guard !all.isEmpty else { throw CommandError("no server is known; pass --server") }
+        let limits: HTTPLimits = host == nil ? HTTPLimits() : GateCaller.limits(isAgent: isAgent)
+        return GRPCChannel(endpoints: endpoints, tls: tls, group: group, limits: limits)
+    }
+
+    /// Keeps the list and the channel current until the task is cancelled.
+    package func follow(_ channel: GRPCChannel, onChange: ([ServerAddress]) -> Void = { _ in })
+        async
+    {
+        guard host != nil else { return }
+        var last: [ServerAddress] = []
+        await ServerList(RemoteStore(channel: channel)).follow { listed in
+            guard !listed.isEmpty, listed != last else { return }
+            last = listed
+            set(listed)
+            channel.setEndpoints(endpoints)
+            onChange(listed)
+        }
+    }
+
+    /// Follows and saves the list, and runs `work` for each server for as long as it is listed.
+    package func runForEach(
+        following channel: GRPCChannel,
+        _ work: @escaping @Sendable (GRPCChannel.Endpoint) async -> Void
+    ) async {
+        var tasks: [GRPCChannel.Endpoint: Task<Void, Never>] = [:]
+        func adjust() {
+            let wanted: [GRPCChannel.Endpoint] = all.filter { !$0.name.isEmpty }.map(\.endpoint)
+            for endpoint in tasks.keys where !wanted.contains(endpoint) {
+                tasks.removeValue(forKey: endpoint)?.cancel()
+            }
+            for endpoint in wanted where tasks[endpoint] == nil {
+                tasks[endpoint] = Task { await work(endpoint) }
+            }
+        }
+        adjust()
+        await follow(channel) { listed in
+            adjust()
+            do { try save(listed) } catch { Logger.process.warning("\(error)") }
+        }
+        let running: [Task<Void, Never>] = Array(tasks.values)
+        await withTaskCancellationHandler {
+            for task in running { await task.value }
+        } onCancel: {
+            for task in running { task.cancel() }
+        }
+    }
+
+    func save(_ listed: [ServerAddress]) throws {
+        try Files.save(path, try JoinCoding.encode(listed) + [0x0a], mode: 0o600)
+    }
+
+    /// The random order spreads agents over the servers.
+    private func set(_ listed: [ServerAddress]) {
+        var ordered: [ServerAddress] = listed.shuffled()
+        if let own = host?.ownServer { ordered = [own] + ordered.filter { $0.name != own.name } }
+        if let given = host?.server { ordered.append(given) }
+        var seen: Set<GRPCChannel.Endpoint> = []
+        let distinct: [ServerAddress] = ordered.filter { seen.insert($0.endpoint).inserted }
+        servers.withLock { $0 = distinct }
+    }
+}

@@ -1,0 +1,54 @@
+import CRI
+package import Host
+package import Settings
+
+extension RuntimeSettings {
+    /// The settings for a run of `martlet up`, checked against this host.
+    package static func resolve(
+        _ request: Request, in directory: DataDirectory
+    ) throws(CommandError) -> RuntimeSettings {
+        let stored: RuntimeSettings = try read(directory)
+        var settings: RuntimeSettings = request.kind.map { RuntimeSettings(kind: $0) } ?? stored
+        if let path = request.socketPath { settings.socketPath = path }
+        if let folder = request.cniFolder { settings.cniFolder = folder }
+        if !request.mirrors.isEmpty { settings.mirrors = request.mirrors }
+        try settings.check()
+        if settings.kind != stored.kind, hasRunningPods(directory) {
+            throw CommandError(
+                "pods of the \(stored.kind) runtime may still be running; start the cluster"
+                    + " without --runtime and stop it before you change the runtime")
+        }
+        return settings
+    }
+
+    private func check() throws(CommandError) {
+        guard mirrors.isEmpty || kind == .containerd else {
+            throw CommandError("--registry-mirror needs --runtime containerd")
+        }
+        guard cniFolder == nil || kind == .cri else {
+            throw CommandError("--write-cni-config needs --runtime cri")
+        }
+        guard socketPath.isEmpty == (kind != .cri) else {
+            throw CommandError("--runtime cri and --container-runtime-endpoint need each other")
+        }
+        if kind == .cri, !Files.exists(socketPath) {
+            throw CommandError("--container-runtime-endpoint: there is no socket \(socketPath)")
+        }
+        if kind == .containerd, let obstacle = Containerd.obstacle() {
+            throw CommandError("--runtime containerd: \(obstacle)")
+        }
+    }
+
+    /// An orderly stop removes the link to containerd's socket, and the shims' sockets.
+    private static func hasRunningPods(_ directory: DataDirectory) -> Bool {
+        for node in (try? directory.readLayout())?.nodes ?? [] {
+            let path: String = directory.nodePath(node)
+            if (try? Files.names(path))?.contains("containerd.sock") == true { return true }
+            let pods: [String] = (try? Files.names(path + "/pods")) ?? []
+            if pods.contains(where: { Files.exists("\(path)/pods/\($0)/shim.sock") }) {
+                return true
+            }
+        }
+        return false
+    }
+}

@@ -1,0 +1,217 @@
+package import Basics
+import Documents
+import GatewayKinds
+import Identity
+import Kinds
+import ObjectCache
+import Objects
+import Pipeline
+import Settings
+import Store
+import Views
+
+/// Records which host holds each node name and pod range.
+package struct HostRegistry: Sendable {
+    /// Under it each server lists its backups.
+    package static let backupsPrefix: Bytes = Bytes("/martlet/backups/".utf8)
+    static let revokedPrefix: Bytes = Bytes("/martlet/revoked-hosts/".utf8)
+    private static let namePrefix: Bytes = Bytes("/martlet/hosts/".utf8)
+    private static let rangePrefix: Bytes = Bytes("/martlet/pod-ranges/".utf8)
+    private static let system: WriteOptions = .server("martlet-join", fieldManager: "martlet-join")
+
+    /// Where a server lists its backups.
+    package static func backupsKey(_ server: String) -> Bytes { backupsPrefix + server.utf8 }
+
+    let pipeline: WritePipeline
+    let clusterRange: IPNetwork
+    let ipv6Range: IPNetwork?
+    private var store: any Store { pipeline.cache.store }
+
+    /// Creates the host's Node if it is missing, and returns its pod range.
+    func register(_ host: HostIdentity) async throws -> (range: IPNetwork, isNew: Bool) {
+        guard try await store.record(Self.revokedPrefix + host.id.utf8) == nil else {
+            throw rejection(
+                410,
+                "\(host.name) was removed from the cluster; run `martlet reset --delete-data`"
+                    + " before it joins again")
+        }
+        for attempt in 1...20 {
+            let node: KeyValue? = try await store.record(nodeKey(host.name))
+            let holder: KeyValue? = try await store.record(Self.namePrefix + host.name.utf8)
+            if holder?.value != Bytes(host.id.utf8) {
+                let server: KeyValue? = try await store.record(ServerList.key(host.name))
+                if node != nil || (server != nil && host.proof == nil) {
+                    throw Self.nameTaken(host.name)
+                }
+            }
+            if let node {
+                guard let range = Self.podRange(try Object.decode(node, as: .node)) else {
+                    throw rejection(503, "Node \(host.name) has no podCIDR yet")
+                }
+                return (range, false)
+            }
+            do {
+                return (try await create(host, replacing: holder), true)
+            } catch let error as APIError where error.code == 409 {
+                try await Task.sleep(for: .milliseconds(Int.random(in: 0...20 * attempt)))
+            }
+        }
+        throw rejection(503, "too many hosts are joining at once")
+    }
+
+    /// Whether the host knows the secret with which its name was registered.
+    func isHolder(_ host: HostIdentity) async throws -> Bool {
+        try await store.record(Self.namePrefix + host.name.utf8)?.value == Bytes(host.id.utf8)
+    }
+
+    func names() async throws -> [String] {
+        try await store.records(under: Self.namePrefix).map {
+            String(decoding: $0.key.dropFirst(Self.namePrefix.count), as: UTF8.self)
+        }
+    }
+
+    static func nameTaken(_ name: String) -> APIError {
+        rejection(
+            409,
+            "the node name \(name) belongs to another host; choose one with --node-name, or free it"
+                + " with `martlet node remove \(name)` on a server")
+    }
+
+    /// Frees the name and the range. Returns false if the cluster knows no such host.
+    func remove(_ name: String, revoking: Bool) async throws -> Bool {
+        let holder: KeyValue? = try await store.record(Self.namePrefix + name.utf8)
+        if revoking, let holder { try await store.apply([revocation(holder)]) }
+        let node: KeyValue? = try await store.record(nodeKey(name))
+        if let node {
+            let addresses = CoreV1.Node(try Object.decode(node, as: .node)).status.addresses
+            try await withdrawFromIngresses(addresses.map(\.address))
+            _ = try await pipeline.delete(
+                .node, namespace: "", name: name, DeleteOptions(), Self.system)
+        }
+        let claims: [KeyValue] = try await store.records(under: Self.rangePrefix)
+        var keys: [Bytes] = claims.filter { $0.value == Bytes(name.utf8) }.map(\.key)
+        keys += [ServerList.key(name), Self.backupsKey(name), Self.namePrefix + name.utf8]
+        keys.append(RotationService.key(name))
+        try await store.apply(keys.map { .delete(key: $0) })
+        return holder != nil || node != nil
+    }
+
+    private func withdraw(_ addresses: [String], fromGateways kind: ResourceKind) async throws {
+        guard kind.hasSubresource(.status) else { return }
+        for found in try await pipeline.cache.list(ObjectSelector(kind), .current).objects {
+            _ = try await pipeline.update(
+                kind, namespace: found.namespace, name: found.name, subresource: .status,
+                Self.system
+            ) { (object: Object) throws(APIError) -> JSON in
+                var json: JSON = object.json
+                guard let listed = json.path("status", "addresses")?.arrayValue else { return json }
+                let kept: [JSON] = listed.filter {
+                    !addresses.contains($0["value"]?.stringValue ?? "")
+                }
+                json.set(.array(kept), at: "status", "addresses")
+                return json
+            }
+        }
+    }
+
+    /// Each ingress process publishes its own address, and cannot take back one that it has lost.
+    func withdrawFromIngresses(_ addresses: [String]) async throws {
+        for kind in Kinds.all where GatewayAPI.standIn(for: kind) == GatewayAPI.gateway {
+            try await withdraw(addresses, fromGateways: kind)
+        }
+        for found in try await pipeline.cache.list(ObjectSelector(.ingress), .current).objects {
+            _ = try await pipeline.update(
+                .ingress, namespace: found.namespace, name: found.name, subresource: .status,
+                Self.system
+            ) { (object: Object) throws(APIError) -> JSON in
+                var ingress = NetworkingV1.Ingress(object)
+                ingress.status.loadBalancer.ingress.removeAll { addresses.contains($0.ip) }
+                return ingress.json
+            }
+        }
+    }
+
+    /// Claims the name and a range in the commit that creates the Node.
+    private func create(_ host: HostIdentity, replacing holder: KeyValue?) async throws -> IPNetwork
+    {
+        let (range, claimRevision): (IPNetwork, Int64) = try await chooseRange(for: host)
+        let nameKey: Bytes = Self.namePrefix + host.name.utf8
+        let rangeKey: Bytes = Self.rangePrefix + range.description.utf8
+        var options: WriteOptions = Self.system
+        options.guards = [
+            .modRevision(key: nameKey, equals: holder?.modRevision ?? 0),
+            .modRevision(key: rangeKey, equals: claimRevision),
+        ]
+        options.mutations = [
+            .put(key: nameKey, value: Bytes(host.id.utf8), lease: 0),
+            .put(key: rangeKey, value: Bytes(host.name.utf8), lease: 0),
+        ]
+        if let holder, holder.value != Bytes(host.id.utf8) {
+            options.mutations.append(revocation(holder))
+        }
+        var labels: [String: String] = host.labels
+        switch host.role {
+        case .server: labels["node-role.kubernetes.io/control-plane"] = "true"
+        case .agent:
+            options.user = .node(host.name)
+            options.skipsDynamicAdmission = false
+        }
+        let type: JSON = ["apiVersion": "v1", "kind": "Node"]
+        var node = CoreV1.Node(type)
+        node.metadata.name = host.name
+        node.metadata.labels = labels
+        node.spec.podCIDR = range.description
+        let second: IPNetwork? = ipv6Range?.nodeRange(matching: range, in: clusterRange)
+        node.spec.podCIDRs = [range, second].compactMap { $0?.description }
+        node.spec.taints = host.taints.map { given in
+            var taint = CoreV1.Taint()
+            taint.key = given.key
+            taint.value = given.value
+            taint.effect = given.effect
+            return taint
+        }
+        _ = try await pipeline.create(.node, node.json, namespace: "", options)
+        return range
+    }
+
+    /// Prefers the range that the host has, then an unclaimed one. The claim of a deleted Node is
+    /// the last resort, because its host may still be running.
+    private func chooseRange(for host: HostIdentity) async throws -> (IPNetwork, Int64) {
+        var claims: [IPNetwork: KeyValue] = [:]
+        for claim in try await store.records(under: Self.rangePrefix) {
+            let text = String(decoding: claim.key.dropFirst(Self.rangePrefix.count), as: UTF8.self)
+            if let range = IPNetwork(text) { claims[range] = claim }
+        }
+        let nodes: CachedList = try await pipeline.cache.list(ObjectSelector(.node), .current)
+        let used: Set<IPNetwork> = Set(nodes.objects.compactMap(\.object).compactMap(Self.podRange))
+        let irregular: [IPNetwork] = used.filter { $0.prefixLength != 24 }
+        var free: [IPNetwork] = []
+        // The first /24 holds the address of DNS and the API relay.
+        for number in 1..<(Int(clamping: clusterRange.hostMask >> 8) + 1) {
+            guard let base = clusterRange.address(at: UInt128(number) << 8),
+                let range = IPNetwork(base, prefixLength: 24), !used.contains(range),
+                !irregular.contains(where: range.overlaps)
+            else { continue }
+            free.append(range)
+        }
+        let name = Bytes(host.name.utf8)
+        let unclaimed: [IPNetwork] = free.filter { (claims[$0]?.value ?? name) == name }
+        let own: IPNetwork? = unclaimed.first { $0 == host.podCIDR }
+        guard let range = own ?? unclaimed.first ?? free.first else {
+            throw rejection(422, "the cluster range \(clusterRange) has no /24 left for this node")
+        }
+        return (range, claims[range]?.modRevision ?? 0)
+    }
+
+    private func revocation(_ holder: KeyValue) -> CommitRequest.Mutation {
+        .put(key: Self.revokedPrefix + holder.value, value: [], lease: 0)
+    }
+
+    private func nodeKey(_ name: String) -> Bytes {
+        ResourceKind.node.key(namespace: "", name: name)
+    }
+
+    private static func podRange(_ node: Object) -> IPNetwork? {
+        IPNetwork(CoreV1.Node(node).spec.podCIDR)
+    }
+}

@@ -1,0 +1,88 @@
+import Basics
+import Documents
+public import HTTP
+import NIOCore
+import NIOPosix
+import Objects
+public import Settings
+
+/// Sends join requests to the first server that can answer them. Failures are `APIError`s.
+public struct JoinClient: Sendable {
+    private let servers: [ServerAddress]
+    public let tls: TLSClientOptions
+    /// For how long unreachable or unavailable servers are tried again.
+    public var patienceMilliseconds: UInt64 = 15_000
+
+    public init(servers: [ServerAddress], tls: TLSClientOptions) {
+        self.servers = servers
+        self.tls = tls
+    }
+
+    /// Fetches the server's CA and checks it against the token, before any secret is sent.
+    public static func pinned(to token: JoinToken, server: ServerAddress) async throws -> JoinClient
+    {
+        var unverified = TLSClientOptions(authorityPEM: "")
+        unverified.verifiesServer = false
+        let client = JoinClient(servers: [server], tls: unverified)
+        let authority: String
+        do {
+            authority = try await client.ask(.authority, true)
+        } catch let error as APIError where error.code <= 405 {
+            throw rejection(404, "\(server) is not a server of a cluster made with --cluster-init")
+        }
+        guard token.pins(authority) else {
+            throw rejection(
+                401,
+                "the CA of \(server) is not the one that the token pins: the token belongs to"
+                    + " another cluster, or the connection is intercepted")
+        }
+        return JoinClient(servers: [server], tls: TLSClientOptions(authorityPEM: authority))
+    }
+
+    public func ask<Response: Decodable>(
+        _ route: JoinRoute, _ message: some Encodable
+    ) async throws -> Response {
+        let body: Bytes = try JoinCoding.encode(message)
+        let end: MonotonicTime = MonotonicTime.now().advanced(milliseconds: patienceMilliseconds)
+        var failure: APIError = rejection(503, "no server is known")
+        repeat {
+            for server in servers {
+                do {
+                    return try JoinCoding.decode(try await send(route, body, to: server))
+                } catch let error as APIError where error.code >= 500 || error.code == 429 {
+                    failure = error
+                } catch let error as HTTPError {
+                    failure = rejection(503, "cannot reach \(server): \(error)")
+                    guard error.code == .tls, servers.count == 1 else { continue }
+                    if tls.verifiesServer {
+                        failure.message += "; do the servers have --tls-san \(server.host)?"
+                    }
+                    throw failure
+                }
+            }
+            try await Task.sleep(for: .milliseconds(100))
+        } while MonotonicTime.now() < end
+        throw failure
+    }
+
+    private func send(_ route: JoinRoute, _ body: Bytes, to server: ServerAddress) async throws
+        -> Bytes
+    {
+        let connection: HTTPClientConnection = try await HTTPClientConnection.connect(
+            host: server.host, port: Int(server.port), tls: tls,
+            group: MultiThreadedEventLoopGroup.singleton)
+        let timer: Scheduled<Void> = connection.eventLoop.scheduleTask(in: .seconds(60)) {
+            connection.close()
+        }
+        defer {
+            timer.cancel()
+            connection.close()
+        }
+        let response: HTTPClientResponse = try await connection.request(
+            HTTPClientRequest(method: "POST", target: JoinRoute.prefix + route.rawValue),
+            body: body, bodyBytesMax: 4 << 20)
+        guard response.status != 200 else { return response.body }
+        let message: String? = (try? JSON.parse(response.body))?["message"]?.stringValue
+        throw rejection(response.status, message ?? "\(server) answered \(response.status)")
+    }
+}

@@ -1,0 +1,81 @@
+public import Basics
+public import Settings
+
+/// The requests under `/martlet/join/`. See docs/internals/formats/join.md.
+public enum JoinRoute: String, Sendable {
+    case authority, describe, register, remove
+    case createToken = "create-token"
+    case listTokens = "list-tokens"
+    case deleteToken = "delete-token"
+    case successors, authorities, rotate
+    case rotationProgress = "rotation-progress"
+
+    static let prefix: String = "/martlet/join/"
+}
+
+/// The settings that a host takes over from the cluster.
+public struct ClusterDescription: Codable, Sendable {
+    public var clusterID: String
+    public var serviceCIDR: IPNetwork
+    public var clusterCIDR: IPNetwork
+    /// Nil in an IPv4 cluster.
+    public var ipv6: IPv6Ranges?
+    public var podNetwork: PodNetworkMode = .vxlan
+    public var proxyMode: String = ""
+    public var disabled: [String] = []
+    public var tlsNames: [String] = []
+    public var encryptsSecrets: Bool = false
+    /// Empty when the servers hold the state themselves.
+    public var storeEndpoints: [String] = []
+
+    public init(clusterID: String, serviceCIDR: IPNetwork, clusterCIDR: IPNetwork) {
+        self.clusterID = clusterID
+        self.serviceCIDR = serviceCIDR
+        self.clusterCIDR = clusterCIDR
+    }
+}
+
+public struct JoinRequest: Codable, Sendable {
+    package var host: HostIdentity
+    var token: String?
+    /// Of the store that a server's replica belongs to. A restore changes it.
+    var clusterID: String?
+    /// The serial of the host's `Authorities`, and whether all its processes work with them.
+    var rotation: Int?
+    var isSettled: Bool?
+
+    public init(_ host: HostIdentity, token: JoinToken? = nil) {
+        self.host = host
+        self.token = token?.description
+    }
+}
+
+public struct JoinResponse: Codable, Sendable {
+    public var cluster: ClusterDescription
+    public var proof: String
+    public var podCIDR: IPNetwork
+    public var servers: [ServerAddress]
+    /// The contents of files for the host's `pki` directory, by name.
+    public var files: [String: Bytes]
+    /// The serial of the server's `Authorities`, and those themselves if the host's are older.
+    var rotation: Int?
+    var authorities: Authorities?
+}
+
+/// A token as it is stored and listed.
+public struct TokenRecord: Codable, Sendable {
+    public var id: String
+    public var role: HostRole
+    /// Seconds since 1970.
+    public var expires: Int64
+    public var description: String
+    var secretHash: String
+
+    public init(_ token: JoinToken, role: HostRole, expires: WallTime, description: String) {
+        id = token.id
+        secretHash = sha256(token.secret)
+        self.role = role
+        self.expires = expires.seconds
+        self.description = description
+    }
+}

@@ -1,0 +1,36 @@
+package import Basics
+package import Store
+
+extension Store {
+    package func record(_ key: Bytes) async throws -> KeyValue? {
+        try await range(RangeRequest(.key(key))).keyValues.first
+    }
+
+    package func records(under prefix: Bytes) async throws -> [KeyValue] {
+        try await range(RangeRequest(.prefix(prefix))).keyValues
+    }
+
+    package func apply(_ mutations: [CommitRequest.Mutation]) async throws {
+        if !mutations.isEmpty { _ = try await commit(CommitRequest(mutations: mutations)) }
+    }
+
+    /// Calls `body` with all records, and again after each change, until the task is cancelled.
+    package func follow(_ prefix: Bytes, _ body: ([KeyValue]) -> Void) async {
+        while !Task.isCancelled {
+            do {
+                let listed: RangeResponse = try await range(RangeRequest(.prefix(prefix)))
+                body(listed.keyValues)
+                let stream: any WatchStream = watch(
+                    WatchRequest(.prefix(prefix), startRevision: listed.revision + 1))
+                defer { stream.cancel() }
+                try await withTaskCancellationHandler {
+                    while try await stream.next().events.isEmpty {}
+                } onCancel: {
+                    stream.cancel()
+                }
+            } catch {
+                try? await Task.sleep(for: .milliseconds(500))
+            }
+        }
+    }
+}

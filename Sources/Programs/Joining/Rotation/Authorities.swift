@@ -1,0 +1,144 @@
+package import Basics
+import Documents
+package import Host
+import PKI
+package import Settings
+import Supervisor
+
+/// The files of the three CAs after some step of a rotation. See docs/internals/formats/join.md.
+///
+/// Each step works beside the one before it, so hosts can take it one after another.
+public struct Authorities: Codable, Sendable {
+    package enum Step: String, CaseIterable, Sendable {
+        /// The old CAs sign, and the new ones are trusted too.
+        case trust
+        /// The new CAs sign, and the old ones are still trusted.
+        case sign
+        /// The old CAs are gone.
+        case retire
+    }
+
+    private static let formatVersion: Int64 = 1
+    private static let names: KeyValuePairs<String, String> = [
+        "ca": "martlet-store-ca", "peer-ca": "martlet-peer-ca", "api-ca": "martlet-api-ca",
+    ]
+    static let pendingName: String = "rotation-pending.json"
+
+    private var format: Int64 = Authorities.formatVersion
+    /// How many steps the cluster has taken in all its rotations.
+    package private(set) var serial: Int = 0
+    /// By name in `pki`. The first certificate in `NAME.crt` signs, with `NAME.key`.
+    var files: [String: String] = [:]
+    private(set) var successors: [Successor] = []
+    /// What earlier join tokens pin. Such a token may still stand in a host's configuration.
+    private(set) var formerPins: [String] = []
+
+    /// The last one taken.
+    package var step: Step { Step.allCases[(serial % 3 + 2) % 3] }
+    /// The CAs of the Kubernetes API that are trusted.
+    package var apiTrust: String { files["api-ca.crt"] ?? "" }
+
+    /// The same without private keys.
+    var forAgent: Authorities {
+        var copy: Authorities = self
+        copy.files = ["api-ca.crt": apiTrust]
+        return copy
+    }
+
+    /// The files after the next step.
+    package func next(now: WallTime) throws -> Authorities {
+        var next: Authorities = self
+        next.serial += 1
+        next.formerPins.append(sha256(apiTrust))
+        for (name, commonName) in Self.names {
+            let (chain, key, nextKey) = (name + ".crt", name + ".key", name + ".next.key")
+            var trusted: [String] = CertificateFiles.certificates(in: try file(chain))
+            guard trusted.count == (step == .retire ? 1 : 2) else {
+                throw CommandError("pki/\(chain) holds \(counted(trusted.count, "certificate"))")
+            }
+            switch next.step {
+            case .trust:
+                let made: CertificatePair = try CertificateAuthority.create(
+                    commonName: "\(commonName)-\(serial / 3 + 2)", now: now
+                ).pair
+                trusted.append(made.certificatePEM + "\n")
+                next.files[nextKey] = made.keyPEM + "\n"
+                guard name == "api-ca" else { break }
+                next.successors.append(try Successor(trusted[1], signedWith: try file(key)))
+            case .sign:
+                trusted.reverse()
+                next.files[key] = try file(nextKey)
+                next.files[nextKey] = nil
+            case .retire: trusted.removeLast()
+            }
+            next.files[chain] = trusted.joined()
+        }
+        return next
+    }
+
+    private func file(_ name: String) throws(CommandError) -> String {
+        guard let text = files[name] else { throw CommandError("pki/\(name) is missing") }
+        return text
+    }
+}
+
+extension Authorities {
+    /// What a process that starts now works with.
+    package static func installed(in directory: DataDirectory) throws(CommandError) -> Authorities {
+        var found: Authorities = try read(directory.pkiPath + "/rotation.json") ?? Authorities()
+        for name in names.flatMap({ [$0.key + ".crt", $0.key + ".key", $0.key + ".next.key"] })
+        where Files.exists("\(directory.pkiPath)/\(name)") {
+            found.files[name] = try Files.loadText("\(directory.pkiPath)/\(name)")
+        }
+        return found
+    }
+
+    /// The step that the host was given, until all its processes work with it.
+    static func pending(in directory: DataDirectory) throws(CommandError) -> Authorities? {
+        try read(directory.pendingAuthoritiesPath)
+    }
+
+    package static func newest(in directory: DataDirectory) throws(CommandError) -> Authorities {
+        if let pending = try pending(in: directory) { return pending }
+        return try installed(in: directory)
+    }
+
+    /// Hands the step to the host's supervisor, in one file, so that a kill leaves all or nothing.
+    func submit(to directory: DataDirectory) throws {
+        try Files.save(directory.pendingAuthoritiesPath, try JoinCoding.encode(self), mode: 0o600)
+    }
+
+    /// Can be repeated after a kill.
+    func writeFiles(to directory: DataDirectory) throws {
+        try directory.install(files.mapValues { Bytes($0.utf8) })
+        for (name, _) in Self.names where files[name + ".next.key"] == nil {
+            Files.remove("\(directory.pkiPath)/\(name).next.key")
+        }
+        var record: Authorities = self
+        record.files = [:]
+        try directory.install(["rotation.json": try JoinCoding.encode(record)])
+    }
+
+    private static func read(_ path: String) throws(CommandError) -> Authorities? {
+        guard Files.exists(path) else { return nil }
+        let bytes: Bytes = try Files.load(path)
+        if let format = (try? JSON.parse(bytes))?["format"]?.intValue, format > formatVersion {
+            throw CommandError(
+                "\(path): format \(format) is newer than this martlet understands",
+                exitCode: FatalExit.foreignDirectory.rawValue)
+        }
+        guard let found = try? JoinCoding.decode(bytes) as Authorities,
+            (0..<1 << 30).contains(found.serial)
+        else { throw CommandError("\(path) is damaged; copy it from another server or a backup") }
+        return found
+    }
+}
+
+extension DataDirectory {
+    var pendingAuthoritiesPath: String { "\(pkiPath)/\(Authorities.pendingName)" }
+
+    /// The CAs of the Kubernetes API: one, or two during a rotation.
+    package func apiTrust() throws(CommandError) -> String {
+        try CertificateFiles.authority(pkiPath + "/api-ca.crt")
+    }
+}

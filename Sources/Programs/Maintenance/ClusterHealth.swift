@@ -1,0 +1,197 @@
+import Basics
+import Documents
+import HTTP
+import Host
+import Joining
+import Kinds
+import NIOCore
+import NIOPosix
+import Objects
+import RemoteStore
+package import Settings
+import Store
+import Supervisor
+import Views
+
+/// What `martlet status` checks, as far as this host's keys let it see.
+package struct ClusterHealth {
+    package struct Check: Sendable {
+        package let name: String
+        package let isHealthy: Bool
+        package let detail: String
+    }
+
+    private let directory: DataDirectory
+    private let layout: ClusterLayout
+    private let host: HostSettings?
+
+    package init(_ directory: DataDirectory) throws {
+        self.directory = directory
+        layout = try directory.readLayout()
+        host = try HostSettings.read(directory)
+    }
+
+    /// A part that cannot be asked gives a failed check, not an error.
+    package func checks() async -> [Check] {
+        guard let running = RunningSupervisor(lockPath: directory.lockPath) else {
+            let command: String =
+                host.map { "systemctl start martlet-\($0.identity.role)" } ?? "martlet start"
+            let detail: String = "is not running; start it with `\(command)`"
+            return [Check(name: "cluster", isHealthy: false, detail: detail)]
+        }
+        var checks: [Check] = [await check("processes") { try processes(running) }]
+        if host?.identity.role == .agent {
+            checks.append(await check("node") { try await ownNode() })
+        } else {
+            checks.append(await check("store") { try await store() })
+            if !layout.isStoreOnly {
+                checks.append(await check("api") { try await api() })
+                checks.append(await check("nodes") { try await nodes() })
+            }
+        }
+        return checks + [await check("certificates") { try certificates() }]
+    }
+
+    private func check(_ name: String, _ body: () async throws -> String) async -> Check {
+        do { return Check(name: name, isHealthy: true, detail: try await body()) } catch {
+            return Check(
+                name: name, isHealthy: false, detail: CommandError(wrapping: error).message)
+        }
+    }
+
+    private func require(none problems: [String]) throws(CommandError) {
+        guard !problems.isEmpty else { return }
+        let more: String = problems.count > 10 ? "; and \(problems.count - 10) more" : ""
+        throw CommandError(problems.prefix(10).joined(separator: "; ") + more)
+    }
+
+    private func processes(_ running: RunningSupervisor) throws -> String {
+        var names: [String] = layout.replicas.map(\.name) + layout.nodes
+        if let host { names = host.identity.role == .server ? ["server", "agent"] : ["agent"] }
+        if !layout.isStoreOnly { names.append(DataDirectory.networkName) }
+        if !layout.isStoreOnly, try RuntimeSettings.read(directory).kind == .simulated {
+            names = layout.replicas.map(\.name) + [DataDirectory.simulatedNodesName]
+        }
+        let missing: [String] = names.filter { name in
+            let pid: String = (Files.readText(directory.pidPath(name)) ?? "").filter(\.isNumber)
+            return pid.isEmpty || !Files.exists("/proc/\(pid)")
+        }
+        try require(none: missing.map { "\($0) is not running" })
+        return "\(names.joined(separator: ", ")) under process \(running.pid)"
+    }
+
+    private func store() async throws -> String {
+        let pki: String = directory.pkiPath
+        let own: ExternalStore =
+            layout.externalStore
+            ?? ExternalStore(
+                endpoints: layout.storeEndpoints, authorityPath: pki + "/ca.crt",
+                certificatePath: pki + "/client.crt", keyPath: pki + "/client.key")
+        var targets: [(name: String, url: String)] = own.endpoints.map { ($0, $0) }
+        if layout.externalStore == nil {
+            targets = zip(layout.replicas, own.endpoints).map { ($0.name, $1) }
+            if host != nil {
+                targets = try await status(of: own).members.map { ($0.name, $0.joinedClientURL) }
+            }
+        }
+        var problems: [String] = []
+        for (name, url) in targets {
+            var one: ExternalStore = own
+            one.endpoints = [url]
+            do {
+                let status: StoreStatus = try await status(of: one)
+                if status.leaderID == 0 { problems.append("\(name) has no leader") }
+                if status.isLearner { problems.append("\(name) does not vote yet") }
+                problems += status.alarms.map { "\($0)" }.filter { !problems.contains($0) }
+            } catch {
+                problems.append("\(name) does not answer")
+            }
+        }
+        try require(none: problems)
+        return counted(targets.count, "replica")
+    }
+
+    private func status(of store: ExternalStore) async throws -> StoreStatus {
+        let channel = GRPCChannel(
+            endpoints: try store.addresses(), tls: try store.tls(),
+            group: MultiThreadedEventLoopGroup.singleton)
+        defer { channel.close() }
+        return try await RemoteStore(channel: channel, timeoutMilliseconds: 5_000).status()
+    }
+
+    private func api() async throws -> String {
+        let client = try await AdminClient(directory, user: "kubernetes-admin")
+        let connection: HTTPClientConnection = client.connection
+        let timer = connection.eventLoop.scheduleTask(in: .seconds(15)) { connection.close() }
+        defer {
+            timer.cancel()
+            connection.close()
+        }
+        let response: HTTPClientResponse = try await connection.request(
+            HTTPClientRequest(target: "/readyz"), body: [], bodyBytesMax: 1 << 20)
+        guard response.status != 200 else { return "ready" }
+        // Several checks may fail for one cause, which follows the check's name.
+        var causes: Set<Substring> = []
+        let lines: [Substring] = String(decoding: response.body, as: UTF8.self)
+            .split(separator: "\n").filter { line in
+                !line.hasPrefix("[+]") && causes.insert(line.drop { $0 != " " }).inserted
+            }
+        throw CommandError("not ready: " + lines.joined(separator: "; "))
+    }
+
+    private func nodes() async throws -> String {
+        let client = try await AdminClient(directory, user: "kubernetes-admin")
+        defer { client.connection.close() }
+        let list: JSON? = try await client.call("GET", "/api/v1/nodes")
+        let nodes: [CoreV1.Node] = (list?["items"]?.elements ?? []).map { CoreV1.Node($0) }
+        let names = Set(nodes.map(\.metadata.name))
+        try require(
+            none: layout.nodes.filter { !names.contains($0) }.map { "\($0) is not registered" }
+                + nodes.flatMap(Self.problems))
+        return counted(nodes.count, "node") + " Ready"
+    }
+
+    private func ownNode() async throws -> String {
+        let base: String = directory.pkiPath + "/node"
+        let tls = TLSClientOptions(
+            authorityPEM: try directory.apiTrust(),
+            certificate: try CertificateFiles.shown(certificate: base + ".crt", key: base + ".key"))
+        let channel: GRPCChannel = try KnownServers(directory).channel(
+            tls, MultiThreadedEventLoopGroup.singleton)
+        defer { channel.close() }
+        let name: String = host?.identity.name ?? ""
+        let found: KeyValue? = try await RemoteStore(channel: channel)
+            .record(ResourceKind.node.key(namespace: "", name: name))
+        guard let found else { throw CommandError("\(name) is not registered") }
+        try require(none: Self.problems(CoreV1.Node(try Object.decode(found, as: .node))))
+        return "\(name) is Ready"
+    }
+
+    private static func problems(_ node: CoreV1.Node) -> [String] {
+        let held: [String] = node.status.conditions.filter { $0.status == "True" }.map(\.type)
+        let name: String = node.metadata.name
+        return (held.contains("Ready") ? [] : ["\(name) is not Ready"])
+            + held.filter { $0.hasSuffix("Pressure") }.map { "\(name) has \($0)" }
+    }
+
+    private func certificates() throws -> String {
+        let soon: WallTime = .now().adding(seconds: 30 * 86_400)
+        // Those of nodes and replicas that the cluster no longer has are not renewed.
+        let inUse = Set(
+            ["ca", "peer-ca", "api-ca", "client", "node", DataDirectory.networkName] + layout.nodes
+                + layout.replicas.map(\.name))
+        var problems: [String] = try StoredCertificate.all(in: directory).compactMap { file in
+            let owner: Substring = file.name.dropFirst("pki/".count).prefix { !"./".contains($0) }
+            guard inUse.contains(String(owner)) else { return nil }
+            guard let end = file.summary?.expires else { return "\(file.name) is invalid" }
+            return end < soon ? "\(file.name) expires at \(end.rfc3339)" : nil
+        }
+        let step: Authorities.Step = try Authorities.newest(in: directory).step
+        if step != .retire {
+            problems.append(
+                "a CA rotation is at the step \(step); `martlet certificate rotate-ca` finishes it")
+        }
+        try require(none: problems)
+        return "valid for 30 days or more"
+    }
+}

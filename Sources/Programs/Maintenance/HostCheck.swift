@@ -1,0 +1,78 @@
+import CRI
+import Host
+import PluginSettings
+import ServiceProxy
+import Settings
+import Supervisor
+
+/// One thing that a host needs.
+package struct HostCheck {
+    package let name: String
+    package let problem: String?
+    package var isRequired: Bool = true
+
+    package static func all(needsContainerd: Bool = true) -> [HostCheck] {
+        let isRoot: Bool = NetworkSettings.isPrivileged
+        var checks: [HostCheck] = [
+            HostCheck(name: "root", problem: isRoot ? nil : "run as root, which checks more")
+        ]
+        let packages: KeyValuePairs<String, String> = [
+            "ip": "iproute2", "nft": "nftables", "iptables": "iptables", "conntrack": "conntrack",
+        ]
+        for (program, package) in packages {
+            let isFound: Bool = Subprocess.find(program) != nil
+            checks.append(HostCheck(name: program, problem: isFound ? nil : "install \(package)"))
+        }
+        checks += ["cpu", "memory", "pids"].map(cgroup)
+        guard isRoot else { return checks }
+        if needsContainerd {
+            checks.append(HostCheck(name: "containerd", problem: Containerd.obstacle()))
+            checks += installedRuntimes()
+        }
+        checks += [
+            kernel("bridge and veth", "ip link add br0 type bridge && ip link add type veth"),
+            kernel("VXLAN", "ip link add vx0 type vxlan id 1 dstport 8472"),
+            kernel("nftables NAT", "nft 'add table t; add chain t c; add rule t c masquerade'"),
+            kernel("overlayfs", "grep -qw overlay /proc/filesystems || modprobe -n overlay"),
+            kernel("br_netfilter", "test -d /proc/sys/net/bridge || modprobe -n br_netfilter"),
+        ]
+        var ipvs: String?
+        do { try ProxyMode.ipvs.checkHost() } catch { ipvs = error.description }
+        checks.append(HostCheck(name: "--proxy-mode ipvs", problem: ipvs, isRequired: false))
+        let drops: Bool = shell("iptables -S FORWARD | grep -qx -e '-P FORWARD DROP'") == nil
+        let advice: String =
+            "the policy of iptables' FORWARD chain is DROP; Martlet adds rules for its pods"
+        checks.append(
+            HostCheck(name: "forwarding", problem: drops ? advice : nil, isRequired: false))
+        return checks
+            + [80, 443, 2379, 2380, 6443, 10_250].map {
+                HostCheck(
+                    name: "port \($0)", problem: whyPortIsTaken($0, of: "0.0.0.0"),
+                    isRequired: false)
+            }
+    }
+
+    private static func cgroup(_ controller: String) -> HostCheck {
+        let unified: String = Files.readText("/sys/fs/cgroup/cgroup.controllers") ?? ""
+        let isPresent: Bool =
+            Files.exists("/sys/fs/cgroup/\(controller)/tasks")
+            || unified.split(whereSeparator: \.isWhitespace).contains { $0 == controller }
+        return HostCheck(
+            name: "cgroup \(controller)", problem: isPresent ? nil : "the controller is not enabled"
+        )
+    }
+
+    /// Tries the feature in a network namespace that ends with the script.
+    private static func kernel(_ name: String, _ script: String) -> HostCheck {
+        HostCheck(name: name, problem: shell(script, prefix: ["unshare", "--net"]))
+    }
+
+    /// Nil if the script succeeds.
+    private static func shell(_ script: String, prefix: [String] = []) -> String? {
+        let path: String = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+        let result: Subprocess.Result? = try? Subprocess.runBlocking(
+            "/usr/bin/env", [path] + prefix + ["sh", "-c", script])
+        guard result?.status != 0 else { return nil }
+        return String(result?.errorText.split(separator: "\n").first ?? "not available")
+    }
+}

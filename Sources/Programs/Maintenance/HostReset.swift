@@ -1,0 +1,88 @@
+import Basics
+package import Host
+import NIOPosix
+import NodeAgent
+import PodRuntime
+import Server
+import ServiceProxy
+package import Settings
+import Supervisor
+
+/// Removes from this host what the cluster in one data directory left running.
+package struct HostReset {
+    private let directory: DataDirectory
+    private let layout: ClusterLayout
+    private let network: NetworkSettings
+
+    /// Throws for a directory without a cluster, so a mistyped path deletes nothing.
+    package init(_ directory: DataDirectory) throws(CommandError) {
+        self.directory = directory
+        layout = try directory.readLayout()
+        network = try NetworkSettings.read(directory)
+    }
+
+    package func run(deletingData: Bool) async throws {
+        var locks: [DirectoryLock] = []
+        defer { for lock in locks { lock.release() } }
+        let replicas: [String] = layout.replicas.map { directory.replicaPath($0.number) + "/lock" }
+        for path in [directory.lockPath, directory.path + "/network.lock"] + replicas
+        where Files.exists(path) {
+            locks.append(try DirectoryLock(path: path, holder: "martlet"))
+        }
+        guard !isRangeServed || layout.isStoreOnly else {
+            throw CommandError(
+                "a running cluster uses the pod range \(network.clusterRange); stop it first")
+        }
+        for node in layout.nodes { try await stopPods(of: node) }
+        if NetworkSettings.hasHostAddress, !layout.isStoreOnly { try await removeNetwork() }
+        say("removed containers, mounts, links and rules")
+        guard deletingData else { return say("kept \(directory.path); --delete-data deletes it") }
+        // A joined host keeps its pods' logs outside the directory.
+        for pods in layout.nodes.map({ directory.nodePath($0) + "/pods" }) {
+            for uid in Files.list(pods) { PodDirectory(path: pods + "/" + uid).remove() }
+        }
+        // This does not follow links or descend into mounts.
+        for name in Files.list(directory.path) {
+            Files.remove("\(directory.path)/\(name)")
+        }
+        if let name = Files.list(directory.path).first {
+            throw CommandError(
+                "cannot delete \(directory.path)/\(name); is something mounted there?")
+        }
+        Files.remove(directory.path)
+        say("deleted \(directory.path)")
+    }
+
+    /// Links and tables are named after the pod range, which another cluster may have by now.
+    private var isRangeServed: Bool {
+        let address: String = Bytes(network.hostAddress.bytes.reversed()).hex.uppercased()
+        return (Files.readText("/proc/net/tcp") ?? "").split(separator: "\n").contains {
+            let fields: [Substring] = $0.split(separator: " ")
+            let listening: Substring = "0A"
+            return fields.count > 3 && fields[1].hasPrefix(address) && fields[3] == listening
+        }
+    }
+
+    private func stopPods(of node: String) async throws {
+        let joined: HostSettings? = try HostSettings.read(directory)
+        let runtime: any ContainerRuntime = try await AgentProcess(
+            directory: directory, layout: layout, node: node, log: .process, link: nil,
+            kubernetes: KubernetesOptions()
+        ).makeRuntime(
+            podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
+            network.nodeNetwork(ofNode: node, joined), MultiThreadedEventLoopGroup.singleton)
+        await runtime.stopEverything(graceMilliseconds: 2_000)
+        let own: String = directory.nodePath(node)
+        NodeAgent.dropMounts(
+            directory: own, kubeletRoot: joined == nil ? own + "/kubelet" : "/var/lib/kubelet")
+        await runtime.shutdown()
+    }
+
+    private func removeNetwork() async throws {
+        let hosts: [HostTopology] = try NetworkProcess(
+            directory: directory, kubernetes: KubernetesOptions(), link: nil
+        ).topologies(network)
+        try await HostCleanup.run(
+            table: network.tableName, interface: network.interfaceName, hosts: hosts)
+    }
+}

@@ -1,0 +1,104 @@
+import Basics
+import Documents
+import Glibc
+import Host
+import Kinds
+import Objects
+package import Settings
+package import Store
+import Supervisor
+
+/// An archive of what helps to find a fault, without secrets: it holds only what is listed here.
+package struct SupportBundle {
+    private static let logBytesMax: Int = 4 << 20
+    private static let settings: [String] = [
+        "cluster.json", "host.json", "network.json", "runtime.json", "backup.json", "servers.json",
+    ]
+    private static let hiddenKeys: Set<String> = ["secret", "proof", "remote", "mirrors"]
+
+    private let directory: DataDirectory
+    private var files: [String: Bytes] = [:]
+
+    /// Collects the version, the settings and the ends of Martlet's own logs.
+    package init(_ directory: DataDirectory) throws {
+        self.directory = directory
+        _ = try directory.readLayout()
+        add("version.txt", "\(MartletVersion.text)\n\(Files.readText("/proc/version") ?? "")")
+        for name in Self.settings where Files.exists("\(directory.path)/\(name)") {
+            let json: JSON? = try? JSON.parse(try Files.load("\(directory.path)/\(name)"))
+            files[name] = json.map { Self.redacted($0).bytes() } ?? Bytes("not valid JSON".utf8)
+        }
+        for folder in try Files.names(directory.path) {
+            for name in ["server.log", "agent.log", "network.log"] {
+                files["logs/\(folder)-\(name)"] = Self.tail("\(directory.path)/\(folder)/\(name)")
+            }
+        }
+    }
+
+    package mutating func add(_ name: String, _ text: String) { files[name] = Bytes(text.utf8) }
+
+    /// Adds the store's members, and the states of Nodes and pods without their specs or messages.
+    package mutating func addState(of store: any Store) async throws {
+        let status: StoreStatus = try await store.status()
+        let members: [String] = status.members.map { member in
+            let role: String = member.id == status.leaderID ? "leader" : "follower"
+            return "\(member.name): \(member.isLearner ? "learner" : role)\n"
+        }
+        add(
+            "store.txt",
+            "revision \(status.revision), term \(status.term), \(status.fileBytesInUse) bytes,"
+                + " alarms \(status.alarms)\n" + members.joined())
+        for (kind, name) in [(ResourceKind.node, "nodes.jsonl"), (.pod, "pods.jsonl")] {
+            var request = RangeRequest(kind.prefix(), limit: 500)
+            request.isSerializable = true
+            while true {
+                let page: RangeResponse = try await store.range(request)
+                for found in page.keyValues {
+                    guard let json = try? StoredValue(found.value).decode() else { continue }
+                    var line: JSON = ["key": .string(found.key.readable)]
+                    line["node"] = json.path("spec", "nodeName")
+                    line["status"] = json["status"].map { Self.redacted($0, hiding: ["message"]) }
+                    files[name, default: []] += line.bytes() + [0x0a]
+                }
+                guard page.more, let last = page.keyValues.last else { break }
+                request.range.start = last.key + [0]
+            }
+        }
+    }
+
+    /// Writes a gzipped tar archive, whole or not at all.
+    package func save(to path: String) throws {
+        let scratch: String = "\(DataDirectory(path).path).\(getpid()).scratch"
+        try Files.ensureDirectory(scratch, mode: 0o700)
+        defer { Files.remove(scratch) }
+        try Files.makeDirectories(scratch + "/martlet-support/logs")
+        for (name, bytes) in files {
+            try Files.write(bytes, to: "\(scratch)/martlet-support/\(name)")
+        }
+        let result: Subprocess.Result = try Subprocess.runBlocking(
+            "tar", ["-czf", scratch + "/bundle", "-C", scratch, "martlet-support"])
+        guard result.status == 0 else { throw CommandError(result.errorText) }
+        Files.setMode(scratch + "/bundle", 0o600)
+        try Files.rename(scratch + "/bundle", to: path)
+    }
+
+    private static func redacted(_ json: JSON, hiding keys: Set<String> = hiddenKeys) -> JSON {
+        if let items = json.arrayValue { return .array(items.map { redacted($0, hiding: keys) }) }
+        var copy: JSON = json
+        for member in json.objectValue ?? JSONObject() {
+            copy[member.key] =
+                keys.contains(member.key) ? "(hidden)" : redacted(member.value, hiding: keys)
+        }
+        return copy
+    }
+
+    private static func tail(_ path: String) -> Bytes? {
+        let file: Int32 = unsafe open(path, O_RDONLY | O_CLOEXEC)
+        guard file >= 0 else { return nil }
+        defer { close(file) }
+        var bytes = Bytes(repeating: 0, count: logBytesMax)
+        let start: Int = max(0, lseek(file, 0, SEEK_END) - logBytesMax)
+        let count: Int = unsafe pread(file, &bytes, logBytesMax, start)
+        return Bytes(bytes.prefix(max(0, count)))
+    }
+}

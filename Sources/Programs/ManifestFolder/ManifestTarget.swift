@@ -1,0 +1,52 @@
+import Basics
+import Documents
+import Host
+import Supervisor
+
+/// The URL path of the object that a manifest describes.
+struct ManifestTarget: Sendable, Hashable {
+    let path: String
+
+    init(path: String) { self.path = path }
+
+    /// - Parameter resources: the discovery document at the object's `root`; nil if there is none.
+    init(_ object: JSON, _ resources: JSON?) throws {
+        let kind: String = object["kind"]?.stringValue ?? ""
+        let served: JSON? = resources?["resources"]?.elements.first {
+            $0["kind"]?.stringValue == kind && $0["name"]?.stringValue?.contains("/") == false
+        }
+        guard let served, let plural = served["name"]?.stringValue else {
+            throw CommandError(
+                "the kind \"\(kind)\" is not served in \(object["apiVersion"]?.stringValue ?? "")")
+        }
+        var parts: [String] = [plural, object.path("metadata", "name")?.stringValue ?? ""]
+        if served["namespaced"] == true {
+            let given: String = object.path("metadata", "namespace")?.stringValue ?? ""
+            parts = ["namespaces", given.isEmpty ? "default" : given] + parts
+        }
+        path = try Self.root(of: object) + Self.joined(parts, "metadata.name or namespace")
+    }
+
+    /// `/api/v1` or `/apis/GROUP/VERSION`.
+    static func root(of object: JSON) throws -> String {
+        let parts: [String] = (object["apiVersion"]?.stringValue ?? "")
+            .split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
+        return (parts.count == 1 ? "/api" : "/apis") + (try joined(parts, "apiVersion"))
+    }
+
+    /// The same in every version of the API, so that a change of version deletes nothing.
+    var id: String {
+        var parts: [Substring] = path.split(separator: "/")
+        let version: Int = parts.first == "api" ? 1 : 2
+        if version < parts.count { parts.remove(at: version) }
+        return parts.dropFirst().joined(separator: "/")
+    }
+
+    var isNamespaced: Bool { path.split(separator: "/").count > 5 }
+
+    private static func joined(_ parts: [String], _ field: String) throws -> String {
+        guard !parts.contains(where: { ["", ".", ".."].contains($0) || $0.utf8.contains(0x2f) })
+        else { throw CommandError("\(field) is missing or invalid") }
+        return parts.map { "/" + PercentCoding.encode($0) }.joined()
+    }
+}

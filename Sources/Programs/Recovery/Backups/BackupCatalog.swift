@@ -1,0 +1,107 @@
+import Backup
+import Basics
+import Glibc
+import Host
+import Joining
+import Keyspace
+package import Settings
+package import Store
+import Supervisor
+
+/// The backups that a server knows of. Joined servers publish theirs in the store.
+package enum BackupCatalog {
+    package struct Entry: Codable, Sendable, Hashable {
+        package var server: String
+        /// `backup`, `backup+volumes` or `snapshot`.
+        package var kind: String
+        /// RFC 3339.
+        package var created: String
+        package var revision: Int64?
+        package var bytes: UInt64?
+        /// A path on that server, or a file on a remote.
+        package var location: String
+    }
+
+    /// Ends the series of backups that hold volumes.
+    package static let volumesMark: String = "-volumes"
+    /// Lists the files of `martlet backup save`, which may be anywhere.
+    static let savedName: String = "saved-backups.json"
+    private static let entriesMax: Int = 200
+
+    /// The files on this host that are still there and have a valid header.
+    package static func local(
+        _ directory: DataDirectory, snapshotFolder: String? = nil
+    ) throws -> [Entry] {
+        let server: String = try HostSettings.read(directory)?.identity.name ?? "local"
+        let folders: [String] = [
+            try BackupSettings.read(directory).folder(in: directory),
+            snapshotFolder.map { DataDirectory($0).path } ?? directory.path + "/snapshots",
+        ]
+        let scheduled: [String] = folders.flatMap { folder in
+            Files.list(folder).filter { $0.hasSuffix(".backup") || $0.hasSuffix(".snapshot") }
+                .map { "\(folder)/\($0)" }
+        }
+        return Set(scheduled + saved(directory)).sorted().compactMap { entry($0, server: server) }
+    }
+
+    package static func remote(
+        _ remote: BackupRemote, _ names: [String], server: String
+    ) -> [Entry] {
+        names.compactMap { text in
+            BackupName(text).map { name in
+                Entry(
+                    server: server,
+                    kind: name.series.hasSuffix(volumesMark) ? "backup+volumes" : "backup",
+                    created: name.time.rfc3339, location: remote.appending(text).description)
+            }
+        }
+    }
+
+    /// Remembers a file for `local`.
+    package static func noteSaved(_ path: String, in directory: DataDirectory) throws {
+        let file: String = DataDirectory(path).path
+        let paths: [String] = saved(directory).filter { $0 != file && Files.exists($0) } + [file]
+        let bytes: Bytes = try JoinCoding.encode(Array(paths.suffix(entriesMax)))
+        try Files.save("\(directory.path)/\(savedName)", bytes, mode: 0o600)
+    }
+
+    package static func publish(_ entries: [Entry], of server: String, in store: any Store)
+        async throws
+    {
+        let newest: [Entry] = Array(entries.sorted { $0.created < $1.created }.suffix(entriesMax))
+        try await store.apply([
+            .put(
+                key: HostRegistry.backupsKey(server), value: try JoinCoding.encode(newest), lease: 0
+            )
+        ])
+    }
+
+    /// What all servers last published.
+    package static func published(in store: any Store) async throws -> [Entry] {
+        try await store.records(under: HostRegistry.backupsPrefix).flatMap {
+            (try? JoinCoding.decode($0.value) as [Entry]) ?? []
+        }
+    }
+
+    private static func saved(_ directory: DataDirectory) -> [String] {
+        (try? JoinCoding.decode(Files.load("\(directory.path)/\(savedName)"))) ?? []
+    }
+
+    private static func entry(_ path: String, server: String) -> Entry? {
+        let (kind, made, revision): (String, UInt64, Int64)
+        if let header = (try? BackupReader(path))?.header {
+            kind = header.volumeNodes.isEmpty ? "backup" : "backup+volumes"
+            (made, revision) = (header.createdMilliseconds, header.revision)
+        } else if let header = try? SnapshotFile.header(path) {
+            (kind, made, revision) = ("snapshot", header.createdMilliseconds, header.revision)
+        } else {
+            return nil
+        }
+        var status = stat()
+        return Entry(
+            server: server, kind: kind, created: WallTime(milliseconds: made).rfc3339,
+            revision: revision,
+            bytes: unsafe stat(path, &status) == 0 ? UInt64(status.st_size) : nil,
+            location: path)
+    }
+}

@@ -1,0 +1,195 @@
+import Backup
+package import Basics
+import Host
+import Keyspace
+package import Logging
+import Raft
+package import Replica
+import ReplicaCore
+package import Settings
+package import Store
+package import Supervisor
+
+/// Takes backups by the clock, keeps the newest of them, and copies them to a remote.
+///
+/// Every joined server takes its own, because each may be the one that survives. The replicas of
+/// `martlet up` share a folder, so there only the leader does.
+package final class BackupSchedule: Sendable {
+    private struct State {
+        /// The newest backup that the remote is known to have.
+        var uploaded: BackupName?
+        var remoteNames: [String] = []
+        var published: [BackupCatalog.Entry]?
+        var newest: BackupName?
+        /// By step: its last failure, and when to try again.
+        var failures: [String: (message: String, retry: MonotonicTime)] = [:]
+    }
+
+    private static let defaultSeconds: UInt64 = 6 * 3600
+
+    private let directory: DataDirectory
+    private let settings: BackupSettings
+    private let maker: BackupMaker
+    private let replica: Replica
+    private let store: any Store
+    private let log: Logger
+    private let link: SupervisorLink?
+    private let name: String
+    private let isJoined: Bool
+    private let isStoreOnly: Bool
+    private let snapshotFolder: String
+    private let everySeconds: UInt64
+    private let keep: Int
+    private let state: Locked<State> = Locked(State())
+
+    private var folder: String { settings.folder(in: directory) }
+
+    /// Nil if this server takes no backups.
+    package init?(
+        _ directory: DataDirectory, layout: ClusterLayout, replicaName: String,
+        snapshots: SnapshotSchedule.Options, replica: Replica, store: any Store, log: Logger,
+        link: SupervisorLink?
+    ) throws {
+        self.directory = directory
+        settings = try BackupSettings.read(directory)
+        isJoined = directory.isJoinedHost
+        let snapshotSeconds: UInt64 = snapshots.everySeconds
+        everySeconds =
+            settings.everySeconds ?? (snapshotSeconds > 0 ? snapshotSeconds : Self.defaultSeconds)
+        guard isJoined || settings.isGiven, everySeconds > 0 else { return nil }
+        maker = try BackupMaker(directory)
+        keep = settings.keep ?? snapshots.keep
+        name = isJoined ? replicaName : "local"
+        isStoreOnly = layout.isStoreOnly
+        snapshotFolder = snapshots.folder
+        (self.replica, self.store, self.log, self.link) = (replica, store, log, link)
+    }
+
+    /// Works until it is cancelled.
+    @Sendable package func run() async {
+        while !Task.isCancelled {
+            if isJoined ? replica.status.leaderID != 0 : replica.status.role == .leader {
+                await attempt("backups") { try await takeIfDue() }
+                await attempt("remote backups") { try await onThread { try self.upload() } }
+                await attempt("the list of backups") { try await publish() }
+            }
+            try? await Task.sleep(for: .seconds(min(5, max(1, everySeconds / 10))))
+        }
+    }
+
+    package func writeMetrics(to text: inout MetricsText) {
+        text.gauge("martlet_backup_interval_seconds", "Time between backups.", everySeconds)
+        let (newest, uploaded) = state.withLock { ($0.newest, $0.uploaded) }
+        let targets = [("local", newest)] + (settings.remote == nil ? [] : [("remote", uploaded)])
+        for (target, backup) in targets {
+            text.sample(
+                "martlet_backup_last_success_timestamp_seconds", .gauge,
+                "When the newest scheduled backup was made; 0 without one.",
+                labels: "target=\"\(target)\"", value: "\(backup?.time.seconds ?? 0)")
+        }
+    }
+
+    /// A step that fails is reported once, and pauses without holding up the others.
+    private func attempt(_ step: String, _ body: () async throws -> Void) async {
+        let last = state.withLock { $0.failures[step] }
+        if let last, MonotonicTime.now() < last.retry { return }
+        do {
+            try await body()
+            state.withLock { $0.failures[step] = nil }
+        } catch {
+            let message: String = CommandError(wrapping: error).message
+            let retry = MonotonicTime.now().advanced(milliseconds: min(everySeconds, 300) * 1000)
+            state.withLock { $0.failures[step] = (message, retry) }
+            if message != last?.message, !Task.isCancelled { warn("\(step): \(message)") }
+        }
+    }
+
+    private func warn(_ message: String) {
+        log.warning(message)
+        link?.send(.waiting("with \(message)"))
+    }
+
+    private func isOwn(_ backup: BackupName) -> Bool {
+        [maker.series, maker.series + BackupCatalog.volumesMark].contains(backup.series)
+    }
+
+    private func takeIfDue() async throws {
+        let now: WallTime = .now()
+        // Backups from the future, after the clock was set back, do not hold up new ones.
+        let newest: BackupName? = try await onThread { [self] in
+            Files.list(folder).filter { $0.hasSuffix(".backup") }.compactMap { BackupName($0) }
+                .last { isOwn($0) && $0.time <= now }
+        }
+        state.withLock { $0.newest = newest }
+        if let newest, UInt64(clamping: now.seconds - newest.time.seconds) < everySeconds { return }
+        if settings.hasVolumes, !isStoreOnly {
+            do {
+                let stored: [String] = try await LocalVolume.nodes(in: store)
+                return try await onThread { [self] in
+                    try take(maker.volumeNodes(stored: stored), mark: BackupCatalog.volumesMark)
+                }
+            } catch {
+                let message: String = CommandError(wrapping: error).message
+                warn("backups of volumes, and takes one without them: \(message)")
+            }
+        }
+        try await onThread { try self.take([], mark: "") }
+    }
+
+    private func take(_ nodes: [String], mark: String) throws {
+        guard let keyspace = replica.keyspace else { throw CommandError("the replica has no data") }
+        try Files.makeDirectories(folder)
+        // What a killed process left of this server's own files.
+        for file in Files.list(folder) where file.contains(maker.series) {
+            if file.hasSuffix(".new") || file.hasSuffix(".unchecked") {
+                Files.remove("\(folder)/\(file)")
+            }
+        }
+        let now: WallTime = .now()
+        let backup = BackupName(time: now, series: maker.series + mark)
+        var stream: SnapshotStream? = try keyspace.snapshot(
+            clusterID: replica.clusterID, createdMilliseconds: now.milliseconds)
+        guard let header = stream?.header else { return }
+        // An open stream keeps the keyspace from reusing pages, and volumes take long.
+        func next() throws -> Bytes? {
+            let frame: Bytes? = try stream?.next()
+            if frame == nil { stream = nil }
+            return frame
+        }
+        try maker.save(header, snapshot: next, volumesOf: nodes, to: "\(folder)/\(backup.text)")
+        state.withLock { $0.newest = backup }
+        log.info("backup of revision \(header.revision) taken")
+        for old in BackupName.superfluous(Files.list(folder), newest: backup, keeping: keep) {
+            Files.remove("\(folder)/\(old)")
+        }
+    }
+
+    private func upload() throws {
+        let (newest, uploaded) = state.withLock { ($0.newest, $0.uploaded) }
+        guard let remote = settings.remote, let newest, newest != uploaded else { return }
+        let file: String = "\(folder)/\(newest.text)"
+        let needed: UInt64 = try BackupReader(file).progress.total
+        let reserved: UInt64 = FileSystem.bytesLeft(byBackupsIn: folder, beside: directory.path)
+        if let free = FileSystem.space(of: folder)?.freeBytes, free < needed + reserved {
+            throw CommandError("\(folder) has no room for the encrypted copy")
+        }
+        let copy: BackupRemote = try remote.upload(file, as: newest, to: settings.recipients)
+        log.info("backup copied to \(copy)")
+        state.withLock { $0.uploaded = newest }
+        let names: [String] = try remote.retain(keep, newest: newest)
+        state.withLock { $0.remoteNames = names.filter { BackupName($0).map(isOwn) ?? false } }
+    }
+
+    /// The keys of a store without Kubernetes all belong to its user.
+    private func publish() async throws {
+        guard !isStoreOnly else { return }
+        let (names, published) = state.withLock { ($0.remoteNames, $0.published) }
+        let entries: [BackupCatalog.Entry] =
+            try await onThread { [self] in
+                try BackupCatalog.local(directory, snapshotFolder: snapshotFolder)
+            } + (settings.remote.map { BackupCatalog.remote($0, names, server: name) } ?? [])
+        guard entries != published else { return }
+        try await BackupCatalog.publish(entries, of: name, in: store)
+        state.withLock { $0.published = entries }
+    }
+}

@@ -1,0 +1,191 @@
+package import Backup
+import Basics
+import Glibc
+import Host
+import Keyspace
+import Raft
+import ReplicaCore
+package import Settings
+import Supervisor
+import WriteAheadLog
+
+/// Makes a new cluster of one surviving replica, in the same data directory.
+package struct ClusterRecovery {
+    package struct Outcome {
+        package var recovered: Recovery.Recovered
+        package var survivor: Int
+        package var layout: ClusterLayout
+        /// The folder to which the old replicas were moved.
+        package var aside: String
+        package var revision: Int64
+        package var isLocalCluster: Bool
+    }
+
+    private let dataDir: String
+    /// Nil for the most up to date.
+    package var replica: Int?
+    /// Nil keeps the number.
+    package var replicas: Int?
+    package var committedOnly: Bool = false
+    package var bumpRevision: Int64 = 0
+
+    package init(dataDir: String) { self.dataDir = dataDir }
+
+    package func run() throws -> Outcome {
+        let directory = DataDirectory(dataDir)
+        let old = try directory.readLayout()
+        let lock = try DirectoryLock(path: directory.lockPath)
+        defer { lock.release() }
+        let survivor = try chooseSurvivor(directory, old)
+        let scratch = directory.path + "/recovering"
+        Files.remove(scratch)
+        defer { Files.remove(scratch) }
+        try Files.ensureDirectory(scratch, mode: 0o700)
+        let recovered = try Recovery(
+            replica: directory.replicaPath(survivor), committedOnly: committedOnly
+        ).run(scratch: scratch)
+        let snapshot = try bumped(recovered, scratch)
+        let layout = try newLayout(old, survivor)
+        let staging = DataDirectory(scratch + "/cluster")
+        try Files.ensureDirectory(staging.path, mode: 0o700)
+        try ClusterSeed.lay(snapshot: snapshot.path, into: staging, layout: layout)
+        let aside = try putInPlace(staging, directory, old, layout)
+        return Outcome(
+            recovered: recovered, survivor: survivor, layout: layout, aside: aside,
+            revision: snapshot.revision, isLocalCluster: isLocalCluster(layout))
+    }
+
+    private func bumped(
+        _ recovered: Recovery.Recovered, _ scratch: String
+    ) throws -> (path: String, revision: Int64) {
+        guard bumpRevision > 0 else { return (recovered.path, recovered.header.revision) }
+        var restore = Restore(source: recovered.path, archives: [], goal: .snapshot)
+        restore.bumpRevision = bumpRevision
+        restore.marksCompacted = true
+        let folder = scratch + "/bumped"
+        try Files.ensureDirectory(folder, mode: 0o700)
+        let prepared = try restore.prepare(scratch: folder)
+        return (prepared.path, prepared.header.revision)
+    }
+
+    /// The replica whose log goes furthest.
+    private func chooseSurvivor(
+        _ directory: DataDirectory, _ layout: ClusterLayout
+    ) throws -> Int {
+        if let replica {
+            _ = try layout.replica(replica)
+            return replica
+        }
+        if directory.isJoinedHost { return 1 }
+        var best: (term: UInt64, index: UInt64, number: Int)?
+        var whole = 0
+        var notes: [String] = []
+        var members = layout.replicas.count
+        for replica in layout.replicas {
+            let path = directory.replicaPath(replica.number)
+            guard !Files.exists(ReplicaDirectory(path).removal) else {
+                members -= 1
+                continue
+            }
+            guard Files.exists(path + "/member"), Files.isDirectory(path + "/log") else { continue }
+            do {
+                let newest = try ReplicaDirectory(path).snapshotIndexes().last ?? 0
+                let log = try ReplicaLog.scan(path + "/log", behind: newest)
+                let last = log.entries.last
+                let (term, index) = (last?.term ?? log.mark.term, last?.index ?? log.mark.index)
+                whole += 1
+                if best.map({ ($0.term, $0.index) < (term, index) }) ?? true {
+                    best = (term, index, replica.number)
+                }
+            } catch {
+                notes.append("\(replica.name): \(error)")
+            }
+        }
+        guard let best else {
+            throw CommandError(
+                (["no replica's folder in \(directory.path) can be read"] + notes)
+                    .joined(separator: "; "))
+        }
+        guard whole <= members / 2 else {
+            throw CommandError(
+                "\(whole) of \(members) replicas are here, a majority: `martlet up`"
+                    + " starts the cluster without loss; --replica N recovers from one all the same"
+            )
+        }
+        return best.number
+    }
+
+    private func isLocalCluster(_ layout: ClusterLayout) -> Bool {
+        layout.holdsAllReplicas && !DataDirectory(dataDir).isJoinedHost
+    }
+
+    private func newLayout(
+        _ old: ClusterLayout, _ survivor: Int
+    ) throws(CommandError) -> ClusterLayout {
+        guard isLocalCluster(old) else { return try memberAlone(old, survivor) }
+        let count = replicas ?? old.replicas.count
+        let hosts = old.replicas.prefix(count).map(\.host)
+        var shape = ClusterShape(
+            replicaCount: count, hosts: hosts.count == count ? hosts : [],
+            nodeCount: old.nodes.count, isStoreOnly: old.isStoreOnly, isPlaintext: old.isPlaintext)
+        if let first = old.replicas.first {
+            shape.storePort = first.storePort
+            shape.apiPort = first.apiPort
+        }
+        var random = SystemRandomNumberGenerator()
+        return ClusterLayout.new(shape, random: &random)
+    }
+
+    /// A member that etcd's flags describe goes on alone, under its name and at its addresses, so
+    /// that it starts with the flags that it always had.
+    private func memberAlone(
+        _ old: ClusterLayout, _ survivor: Int
+    ) throws(CommandError) -> ClusterLayout {
+        guard replicas ?? 1 == 1 else {
+            throw CommandError("a member that etcd's flags describe goes on alone: --replicas 1")
+        }
+        var member = try old.replica(survivor)
+        member.number = 1
+        member.memberID = .random(in: 1 ... .max)
+        var layout = old
+        layout.clusterID = .random(in: 1 ... .max)
+        layout.replicas = [member]
+        return layout
+    }
+
+    /// Sets the old folders aside and moves the new ones in; the layout comes last.
+    private func putInPlace(
+        _ staging: DataDirectory, _ directory: DataDirectory, _ old: ClusterLayout,
+        _ new: ClusterLayout
+    ) throws -> String {
+        var aside = directory.path + "/before-recover"
+        var number = 1
+        while Files.exists(aside) {
+            number += 1
+            aside = directory.path + "/before-recover-\(number)"
+        }
+        try Files.ensureDirectory(aside, mode: 0o700)
+        try Files.save(aside + "/cluster.json", try Files.load(directory.layoutPath), mode: 0o600)
+        for replica in old.replicas where Files.exists(directory.replicaPath(replica.number)) {
+            try move(directory.replicaPath(replica.number), aside + "/" + replica.name)
+        }
+        // Scheduled snapshots of the old cluster; the new one's folder is to be its own.
+        let snapshots = directory.path + "/snapshots"
+        if Files.exists(snapshots) { try move(snapshots, aside + "/snapshots") }
+        for replica in new.replicas {
+            try move(
+                staging.replicaPath(replica.number), directory.replicaPath(replica.number))
+        }
+        var bootstrapped = new
+        bootstrapped.isBootstrapped = true
+        bootstrapped.isRestored = true
+        try directory.write(bootstrapped)
+        return aside
+    }
+
+    private func move(_ from: String, _ to: String) throws(CommandError) {
+        guard unsafe rename(from, to) == 0 else {
+            throw Files.failure("cannot move \(from) to", to)
+        }
+    }
+}

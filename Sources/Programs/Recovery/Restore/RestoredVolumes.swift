@@ -1,0 +1,156 @@
+import Backup
+import Basics
+import Glibc
+package import HTTP
+import Host
+import Logging
+import NIOCore
+import NIOPosix
+import Objects
+package import Settings
+import Supervisor
+
+/// Returns the volumes in a backup to the hosts that have lost theirs.
+///
+/// A restored server keeps them until their node connects. The node takes those that it lacks, and
+/// the rest are set aside, so that they can never stand in for data that is lost later.
+package enum RestoredVolumes {
+    /// Alone it names all of the caller's volumes; followed by a name, one.
+    private static let prefix: String = "/martlet/backup/restored-volumes/"
+
+    static func folder(of node: String, in directory: DataDirectory) -> String {
+        "\(directory.path)/restored-volumes/\(node)"
+    }
+
+    private static func isName(_ text: String) -> Bool { NameRules.dnsSubdomain(text).isEmpty }
+
+    /// In a server, before the API. A node's certificate opens its own volumes only.
+    package struct Offer: HTTPHandler {
+        private let directory: DataDirectory
+        private let next: any HTTPHandler
+
+        package init(_ directory: DataDirectory, next: any HTTPHandler) {
+            self.directory = directory
+            self.next = next
+        }
+
+        package func handle(
+            _ head: HTTPRequestHead, _ stream: any HTTPServerStream
+        ) -> any HTTPRequestReceiver {
+            guard head.path.hasPrefix(prefix), let peer = head.peer,
+                peer.organizations.contains("system:nodes"),
+                peer.commonName.hasPrefix("system:node:")
+            else { return next.handle(head, stream) }
+            let node = String(peer.commonName.dropFirst("system:node:".count))
+            let volume = String(head.path.dropFirst(prefix.count))
+            return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
+                guard isName(node), volume.isEmpty || isName(volume) else {
+                    return VolumeStream.fail(writer, 400, "invalid name")
+                }
+                let folder: String = RestoredVolumes.folder(of: node, in: directory)
+                switch (head.method, volume.isEmpty) {
+                case ("GET", false): await VolumeStream.send(folder, volume: volume, to: writer)
+                case ("GET", true):
+                    let names: String = Files.list(folder).filter(isName).joined(separator: "\n")
+                    writer.respond(status: 200, body: Bytes(names.utf8))
+                case ("DELETE", _):
+                    do {
+                        try await onThread { try Self.withdraw(volume, from: folder) }
+                        writer.respond(status: 200)
+                    } catch {
+                        VolumeStream.fail(writer, 500, "\(error)")
+                    }
+                default: writer.respond(status: 405)
+                }
+            }.handle(head, stream)
+        }
+
+        /// The rename comes first, so that a half-removed volume is never offered.
+        private static func withdraw(_ volume: String, from folder: String) throws {
+            guard volume.isEmpty else {
+                try Files.rename("\(folder)/\(volume)", to: "\(folder)/.\(volume)")
+                return Files.remove("\(folder)/.\(volume)")
+            }
+            guard unsafe rmdir(folder) != 0, errno != ENOENT else { return }
+            try Files.rename(folder, to: folder + "_unused")
+        }
+    }
+
+    /// In an agent: takes what one server has for this node. Tries until that has succeeded or the
+    /// task is cancelled.
+    package static func fetch(
+        into directory: DataDirectory, node: String, from server: GRPCChannel.Endpoint,
+        tls: TLSClientOptions
+    ) async {
+        let storage: String = directory.storagePath(node)
+        while !Task.isCancelled {
+            do {
+                guard let listed = try await call("GET", "", server, tls), !listed.isEmpty else {
+                    return
+                }
+                for name in listed.split(separator: "\n").map(String.init)
+                where isName(name) && isLost(name, in: storage) {
+                    try await onThread { try download(name, into: storage, server, tls) }
+                    Logger.process.info("took the volume \(name) from the restored backup")
+                    _ = try await call("DELETE", name, server, tls)
+                }
+                _ = try await call("DELETE", "", server, tls)
+                return
+            } catch {
+                if !Task.isCancelled { Logger.process.warning("restored volumes: \(error)") }
+                try? await Task.sleep(for: .seconds(10))
+            }
+        }
+    }
+
+    /// A volume in the trash is newer than the backup's, and comes back by itself.
+    private static func isLost(_ name: String, in storage: String) -> Bool {
+        let trash: String = storage + "/.trash"
+        return !([storage] + Files.list(trash).map { "\(trash)/\($0)" }).contains {
+            Files.exists("\($0)/\(name)")
+        }
+    }
+
+    private static let downloading: Locked<Void> = Locked(())
+
+    /// The volume appears whole or not at all.
+    private static func download(
+        _ name: String, into storage: String, _ server: GRPCChannel.Endpoint,
+        _ tls: TLSClientOptions
+    ) throws {
+        // The download of an earlier connection may still be ending.
+        try downloading.withLock { _ in
+            guard isLost(name, in: storage) else { return }
+            let staging: String = storage + "/.restoring"
+            Files.remove(staging)
+            defer { Files.remove(staging) }
+            try Files.makeDirectories(staging)
+            try VolumeArchive.unpack(
+                into: staging,
+                try VolumeStream.open(prefix + name, at: server, tls: tls, describing: name))
+            try HostProgram.run("sync", ["--file-system", staging])
+            try Files.rename("\(staging)/\(name)", to: "\(storage)/\(name)")
+            try Files.sync(directory: storage)
+        }
+    }
+
+    /// Nil from a server of 0.2, which does not know the path.
+    private static func call(
+        _ method: String, _ volume: String, _ server: GRPCChannel.Endpoint, _ tls: TLSClientOptions
+    ) async throws -> String? {
+        let connection: HTTPClientConnection = try await HTTPClientConnection.connect(
+            host: server.host, port: server.port, tls: tls,
+            group: MultiThreadedEventLoopGroup.singleton)
+        let timer = connection.eventLoop.scheduleTask(in: .minutes(10)) { connection.close() }
+        defer {
+            timer.cancel()
+            connection.close()
+        }
+        let response: HTTPClientResponse = try await connection.request(
+            HTTPClientRequest(method: method, target: prefix + volume), body: [],
+            bodyBytesMax: 16 << 20)
+        let text = String(decoding: response.body, as: UTF8.self)
+        guard response.status < 500 else { throw CommandError(text) }
+        return response.status == 200 ? text : nil
+    }
+}

@@ -1,0 +1,138 @@
+import Basics
+import Documents
+import Host
+import Joining
+import Keyspace
+import Kinds
+import Objects
+import ReplicaCore
+package import Settings
+import Store
+import Supervisor
+
+/// What the objects in a restored store tell about the data directory that they came from.
+package struct StoredCluster {
+    /// `containerRuntimeVersion` by node name.
+    private var runtimes: [String: String] = [:]
+    private var serviceRange: IPNetwork?
+    private var ipv6ServiceRange: IPNetwork?
+    /// The lowest IPv6 range of a node.
+    private var ipv6PodRange: IPNetwork?
+    private var hasSealedSecrets: Bool = false
+    private var volumes: [LocalVolume] = []
+    private var isKubernetes: Bool = false
+
+    /// - Parameter keyspace: the folder of one that is not open.
+    init(keyspace: String) throws {
+        let inspector = try KeyspaceInspector(directory: keyspace)
+        func each(_ kind: ResourceKind, _ visit: (StoredValue) -> Void) throws {
+            _ = try inspector.values(kind.prefix(), revision: 0) { found in
+                if let stored = try? StoredValue(found.value) { visit(stored) }
+            }.get()
+        }
+        try each(.namespace) { _ in isKubernetes = true }
+        try each(.secret) { if $0.isSealed { hasSealedSecrets = true } }
+        try each(.persistentVolume) { if let volume = LocalVolume($0) { volumes.append(volume) } }
+        try each(.node) { stored in
+            guard let json = try? stored.decode(),
+                let name = json.path("metadata", "name")?.stringValue
+            else { return }
+            runtimes[name] =
+                json.path("status", "nodeInfo", "containerRuntimeVersion")?.stringValue ?? ""
+            let second: JSON? = json.path("spec", "podCIDRs")?.elements.dropFirst().first
+            let found: [IPNetwork?] = [ipv6PodRange, IPNetwork(second?.stringValue ?? "")]
+            ipv6PodRange = found.compactMap { $0 }.min { $0.base < $1.base }
+        }
+        try each(.serviceCIDR) { stored in
+            guard let json = try? stored.decode(), json.path("metadata", "name") == "kubernetes"
+            else { return }
+            let ranges: [JSON] = json.path("spec", "cidrs")?.elements ?? []
+            serviceRange = ranges.first?.stringValue.flatMap(NetworkOptions.serviceRange)
+            ipv6ServiceRange = ranges.last?.stringValue.flatMap(IPv6Ranges.serviceRange)
+        }
+    }
+
+    /// Completes a directory whose replicas were just seeded from a snapshot; returns notes.
+    package static func adopt(seeded directory: DataDirectory) throws -> [String] {
+        let stored = try StoredCluster(
+            keyspace: ReplicaDirectory(directory.replicaPath(1)).keyspace)
+        if let count = stored.localNodeCount {
+            var layout: ClusterLayout = try directory.readLayout()
+            layout.nodes = (1...count).map { "node-\($0)" }
+            try directory.write(layout)
+        }
+        return try stored.complete(directory)
+    }
+
+    /// N, for a name `node-N` that `martlet up` gives.
+    static func localNumber(ofNode name: String) -> Int? {
+        (1...64).first { name == "node-\($0)" }
+    }
+
+    var localNodeCount: Int? { runtimes.keys.compactMap(Self.localNumber).max() }
+
+    /// Writes the settings that the directory lacks and the objects tell. Returns notes on those,
+    /// and on what is still missing.
+    func complete(_ directory: DataDirectory) throws -> [String] {
+        guard isKubernetes else { return [] }
+        let own: String? = try HostSettings.read(directory)?.identity.name
+        var notes: [String] = try adoptRuntime(directory, own: own)
+        if let serviceRange, !Files.exists(NetworkSettings.path(in: directory)), own == nil {
+            var network = NetworkSettings()
+            network.serviceRange = serviceRange
+            if let service = ipv6ServiceRange, let node = ipv6PodRange,
+                let cluster = IPv6Ranges.clusterRange("\(node.base)/56")
+            {
+                network.ipv6 = IPv6Ranges(service: service, cluster: cluster)
+            }
+            try network.write(to: directory)
+        }
+        var lacks: [String] = [
+            ("api-ca.key", "the CAs (old kubeconfigs stop working)"),
+            ("service-account.key", "pki/service-account.key (old tokens are invalid)"),
+        ].filter { !Files.exists("\(directory.pkiPath)/\($0.0)") }.map(\.1)
+        if hasSealedSecrets, !SharedKeys(directory).hasSecretsKey {
+            lacks.append("pki/secrets.keys (no server starts until you put it back)")
+        }
+        if !lacks.isEmpty { notes.append("a snapshot lacks " + lacks.joined(separator: ", ")) }
+        let absent: [LocalVolume] = volumes.filter { volume in
+            (own ?? volume.node) == volume.node
+                && !Files.exists("\(directory.storagePath(volume.node))/\(volume.name)")
+        }
+        if let shared = absent.first(where: { Files.exists($0.path) }) {
+            notes.append(
+                "pods will use volumes outside the new data directory, such as \(shared.path);"
+                    + " do not run the old cluster at the same time")
+        }
+        let missing: [String] = absent.filter { !Files.exists($0.path) }.map(\.claim).sorted()
+        if !missing.isEmpty {
+            notes.append(
+                "the data of \(counted(missing.count, "local volume")) is missing"
+                    + " (\(missing.prefix(10).joined(separator: ", "))); move the old contents of"
+                    + " \(own == nil ? "node-N" : "node")/storage to the same place in the new"
+                    + " data directory")
+        }
+        return notes
+    }
+
+    private func adoptRuntime(_ directory: DataDirectory, own: String?) throws -> [String] {
+        guard !Files.exists(directory.path + "/runtime.json") else { return [] }
+        let known: [String: String] = runtimes.filter { !$0.value.isEmpty }
+        let version: String? = own.flatMap { known[$0] } ?? known.min { $0.key < $1.key }?.value
+        var settings = RuntimeSettings()
+        switch version?.prefix(while: { $0 != ":" }) {
+        case "martlet"?: return []
+        case nil where own == nil: return []
+        case "containerd"?, nil: settings.kind = .containerd
+        default: settings.kind = .cri
+        }
+        try settings.write(to: directory)
+        return [
+            settings.kind == .cri
+                ? "the nodes ran on another runtime: pass --runtime cri and"
+                    + " --container-runtime-endpoint"
+                : "the runtime is containerd; registry mirrors and a runtime socket of your own"
+                    + " are not in a snapshot"
+        ]
+    }
+}

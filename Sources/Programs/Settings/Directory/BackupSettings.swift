@@ -1,0 +1,63 @@
+import Basics
+import Documents
+package import Host
+
+/// The backup schedule, remembered in `DATA-DIR/backup.json`. Nil means the default.
+package struct BackupSettings: Codable, Sendable, Equatable {
+    /// What the flags ask for. Nil or empty keeps what is remembered.
+    package struct Request: Sendable, Equatable {
+        package var everySeconds: UInt64?
+        package var keep: Int?
+        package var folder: String?
+        package var hasVolumes: Bool?
+        /// `none` forgets the remote and the recipients.
+        package var remote: String?
+        package var recipients: [String] = []
+
+        package init() {}
+
+        package var isEmpty: Bool { self == Request() }
+    }
+
+    private static let formatVersion: Int64 = 1
+
+    private var format: Int64 = BackupSettings.formatVersion
+    /// 0 turns the schedule off.
+    package var everySeconds: UInt64?
+    package var keep: Int?
+    package var folder: String?
+    package var hasVolumes: Bool = false
+    package var remoteText: String?
+    package var recipients: [String] = []
+
+    private enum CodingKeys: String, CodingKey {
+        case format, everySeconds, keep, folder, recipients
+        case hasVolumes = "volumes"
+        case remoteText = "remote"
+    }
+
+    /// Whether any flag has ever asked for backups.
+    package var isGiven: Bool { self != BackupSettings() }
+
+    package func folder(in directory: DataDirectory) -> String {
+        folder ?? directory.path + "/backups"
+    }
+
+    package static func read(_ directory: DataDirectory) throws(CommandError) -> BackupSettings {
+        let path: String = directory.path + "/backup.json"
+        guard Files.exists(path) else { return BackupSettings() }
+        let bytes: Bytes = try Files.load(path)
+        if let format = (try? JSON.parse(bytes))?["format"]?.intValue, format > formatVersion {
+            throw CommandError(
+                "\(path): format \(format) is newer than this martlet understands",
+                exitCode: FatalExit.foreignDirectory.rawValue)
+        }
+        do { return try JoinCoding.decode(bytes) } catch { throw CommandError("\(path): \(error)") }
+    }
+
+    package func write(to directory: DataDirectory) throws {
+        guard try Self.read(directory) != self else { return }
+        let bytes: Bytes = try JoinCoding.encode(self) + [0x0a]
+        try Files.save(directory.path + "/backup.json", bytes, mode: 0o600)
+    }
+}

@@ -1,0 +1,215 @@
+import Basics
+package import Documents
+package import Host
+
+/// What `DATA-DIR/cluster.json` says: who belongs to the cluster, at which addresses and ports.
+package struct ClusterLayout: Sendable, Hashable {
+    package struct Replica: Sendable, Hashable {
+        /// 1-based, as in `replica-1`.
+        package var number: Int
+        package var memberID: UInt64
+        /// IPv4 address that all ports of the replica listen on.
+        package var host = Self.loopback
+        package var storePort: Int
+        package var apiPort: Int
+        package var name: String
+        package var peerPort: Int
+        /// What clients are told, where etcd's flags say it; else it follows from host and port.
+        package var clientURLs: [String] = []
+
+        package static let loopback = "127.0.0.1"
+
+        /// As `martlet up` lays replicas out.
+        package init(
+            number: Int, memberID: UInt64, host: String = Self.loopback, storePort: Int,
+            apiPort: Int
+        ) {
+            self.number = number
+            self.memberID = memberID
+            self.host = host
+            self.storePort = storePort
+            self.apiPort = apiPort
+            name = "replica-\(number)"
+            peerPort = storePort + 1
+        }
+    }
+
+    static let formatVersion: Int64 = 1
+
+    package var clusterID: UInt64
+    package var replicas: [Replica]
+    package var nodes: [String]
+    package var isStoreOnly: Bool
+    package var isPlaintext: Bool
+    /// Where the state lies, if the servers have no replicas.
+    package var externalStore: ExternalStore?
+    /// Set once every replica has answered: from then on an empty replica directory has lost
+    /// data, and its replica must not vote.
+    package var isBootstrapped: Bool
+    /// Whether the store began with the contents of another one.
+    package var isRestored: Bool = false
+
+    /// A new cluster; `random` makes the ids.
+    package static func new(
+        _ shape: ClusterShape, random: inout some RandomNumberGenerator
+    ) -> ClusterLayout {
+        var layout = ClusterLayout(
+            clusterID: UInt64.random(in: 1 ... .max, using: &random), replicas: [], nodes: [],
+            isStoreOnly: shape.isStoreOnly, isPlaintext: shape.isPlaintext,
+            isBootstrapped: false)
+        for number in 1...shape.replicaCount {
+            layout.replicas.append(
+                Replica(
+                    number: number, memberID: UInt64.random(in: 1 ... .max, using: &random),
+                    storePort: 0, apiPort: 0))
+        }
+        layout.apply(shape)
+        return layout
+    }
+
+    /// Takes over what may change between two runs: addresses, ports, nodes and modes.
+    package mutating func apply(_ shape: ClusterShape) {
+        for index in replicas.indices {
+            replicas[index].host = shape.host(index)
+            replicas[index].storePort = shape.storePort + 10 * index
+            replicas[index].peerPort = replicas[index].storePort + 1
+            replicas[index].apiPort = shape.apiPort + index
+        }
+        nodes = (0..<shape.nodeCount).map { "node-\($0 + 1)" }
+        isStoreOnly = shape.isStoreOnly
+        isPlaintext = shape.isPlaintext
+        externalStore = shape.externalStore
+    }
+
+    /// Whether `martlet up` laid it out, with every replica's folder beside it. Members that etcd's
+    /// flags describe have a data directory each.
+    package var holdsAllReplicas: Bool { replicas.allSatisfy { $0.storePort != 0 } }
+
+    package var storeEndpoints: [String] {
+        replicas.flatMap { $0.clientURLs.isEmpty ? [url(of: $0)] : $0.clientURLs }
+    }
+
+    private func url(of replica: Replica) -> String {
+        (isPlaintext ? "http" : "https") + "://\(replica.host):\(replica.storePort)"
+    }
+
+    package func replica(_ number: Int) throws(CommandError) -> Replica {
+        guard let found = replicas.first(where: { $0.number == number }) else {
+            throw CommandError("there is no replica \(number): the cluster has \(replicas.count)")
+        }
+        return found
+    }
+
+    package init(
+        clusterID: UInt64, replicas: [Replica], nodes: [String], isStoreOnly: Bool,
+        isPlaintext: Bool, externalStore: ExternalStore? = nil, isBootstrapped: Bool
+    ) {
+        self.clusterID = clusterID
+        self.replicas = replicas
+        self.nodes = nodes
+        self.isStoreOnly = isStoreOnly
+        self.isPlaintext = isPlaintext
+        self.externalStore = externalStore
+        self.isBootstrapped = isBootstrapped
+    }
+}
+
+/// What the flags of `martlet up` ask for.
+package struct ClusterShape: Sendable, Hashable {
+    package var replicaCount = 3
+    /// One address a replica; none: loopback.
+    package var hosts: [String] = []
+    package var nodeCount = 1
+    package var storePort = 2379
+    package var apiPort = 6443
+    package var isStoreOnly = false
+    package var isPlaintext = false
+    package var externalStore: ExternalStore?
+
+    package func host(_ index: Int) -> String {
+        hosts.isEmpty ? ClusterLayout.Replica.loopback : hosts[index]
+    }
+
+    package init(
+        replicaCount: Int = 3, hosts: [String] = [], nodeCount: Int = 1, storePort: Int = 2379,
+        apiPort: Int = 6443, isStoreOnly: Bool = false, isPlaintext: Bool = false,
+        externalStore: ExternalStore? = nil
+    ) {
+        self.replicaCount = replicaCount
+        self.hosts = hosts
+        self.nodeCount = nodeCount
+        self.storePort = storePort
+        self.apiPort = apiPort
+        self.isStoreOnly = isStoreOnly
+        self.isPlaintext = isPlaintext
+        self.externalStore = externalStore
+    }
+}
+
+extension ClusterLayout {
+    package var json: JSON {
+        var members: [JSON] = []
+        for replica in replicas {
+            members.append([
+                "name": .string(replica.name), "id": .string(hexadecimal(replica.memberID)),
+                "host": .string(replica.host),
+                "storePort": .integer(Int64(replica.storePort)),
+                "peerPort": .integer(Int64(replica.peerPort)),
+                "apiPort": .integer(Int64(replica.apiPort)),
+                "clientURLs": .array(replica.clientURLs.map { .string($0) }),
+            ])
+        }
+        var json: JSON = [
+            "format": .integer(Self.formatVersion), "clusterID": .string(hexadecimal(clusterID)),
+            "members": .array(members), "nodes": .array(nodes.map { .string($0) }),
+            "storeOnly": .bool(isStoreOnly), "plaintext": .bool(isPlaintext),
+            "bootstrapped": .bool(isBootstrapped),
+        ]
+        if isRestored { json["restored"] = true }
+        if let externalStore { json["externalStore"] = externalStore.json }
+        return json
+    }
+
+    package init(json: JSON, path: String) throws(CommandError) {
+        func fail(_ field: String) -> CommandError { CommandError("\(path): bad \(field)") }
+        guard let format = json["format"]?.intValue else { throw fail("format") }
+        guard format <= Self.formatVersion else {
+            throw CommandError(
+                "\(path): format \(format) is newer than this martlet understands"
+                    + " (\(Self.formatVersion))",
+                exitCode: FatalExit.foreignDirectory.rawValue)
+        }
+        guard let cluster = json["clusterID"]?.stringValue, let id = UInt64(cluster, radix: 16)
+        else { throw fail("clusterID") }
+        guard let members = json["members"]?.arrayValue, !members.isEmpty else {
+            throw fail("members")
+        }
+        clusterID = id
+        replicas = []
+        for (index, member) in members.enumerated() {
+            guard let text = member["id"]?.stringValue, let id = UInt64(text, radix: 16),
+                let store = member["storePort"]?.intValue, let api = member["apiPort"]?.intValue
+            else { throw fail("members[\(index)]") }
+            var replica = Replica(
+                number: index + 1, memberID: id,
+                host: member["host"]?.stringValue ?? Replica.loopback, storePort: Int(store),
+                apiPort: Int(api))
+            if let name = member["name"]?.stringValue { replica.name = name }
+            if let port = member["peerPort"]?.intValue { replica.peerPort = Int(port) }
+            replica.clientURLs = (member["clientURLs"]?.arrayValue ?? []).compactMap(\.stringValue)
+            replicas.append(replica)
+        }
+        nodes = (json["nodes"]?.arrayValue ?? []).compactMap { $0.stringValue }
+        isStoreOnly = json["storeOnly"]?.boolValue ?? false
+        isPlaintext = json["plaintext"]?.boolValue ?? false
+        isBootstrapped = json["bootstrapped"]?.boolValue ?? false
+        isRestored = json["restored"]?.boolValue ?? false
+        externalStore = json["externalStore"].flatMap { ExternalStore(json: $0) }
+    }
+}
+
+/// Sixteen lower-case digits.
+package func hexadecimal(_ value: UInt64) -> String {
+    let digits = String(value, radix: 16)
+    return String(repeating: "0", count: 16 - digits.count) + digits
+}

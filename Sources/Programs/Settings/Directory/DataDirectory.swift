@@ -1,0 +1,97 @@
+import Basics
+import Documents
+package import Host
+
+/// The folder that holds a cluster: names of what is in it, and the layout file.
+package struct DataDirectory: Sendable, Hashable {
+    /// Names the network process, its folder and its certificate.
+    package static let networkName: String = "network"
+    /// Names the one process that stands for all nodes of the simulated runtime.
+    package static let simulatedNodesName: String = "simulated-nodes"
+
+    /// Absolute path without a slash at the end.
+    package let path: String
+
+    package init(_ path: String) {
+        var path = path.hasPrefix("/") ? path : currentDirectory() + "/" + path
+        while path.count > 1, path.hasSuffix("/") { path.removeLast() }
+        self.path = path
+    }
+
+    package var layoutPath: String { path + "/cluster.json" }
+    package var kubeconfigPath: String { path + "/kubeconfig" }
+    package var pkiPath: String { path + "/pki" }
+    package var lockPath: String { path + "/lock" }
+
+    package func replicaPath(_ number: Int) -> String { path + "/replica-\(number)" }
+    /// The name of a joined host is the user's choice, and could be that of another folder.
+    package func nodePath(_ name: String) -> String { path + "/" + (isJoinedHost ? "node" : name) }
+    package func pidPath(_ name: String) -> String { path + "/\(name).pid" }
+
+    package var hasLayout: Bool { Files.exists(layoutPath) }
+
+    package func readLayout() throws(CommandError) -> ClusterLayout {
+        guard hasLayout || Files.isHidden(layoutPath) else {
+            throw CommandError("\(path) holds no cluster: there is no cluster.json")
+        }
+        let bytes = try Files.load(layoutPath)
+        let json: JSON
+        do {
+            json = try JSON.parse(bytes)
+        } catch {
+            throw CommandError("\(layoutPath): \(error)")
+        }
+        return try ClusterLayout(json: json, path: layoutPath)
+    }
+
+    package func write(_ layout: ClusterLayout) throws(CommandError) {
+        try Files.save(layoutPath, layout.json.bytes() + [0x0a], mode: 0o600)
+    }
+
+    /// The layout for a run of `martlet up`: of the cluster that is there, or of a new one.
+    package func layout(for shape: ClusterShape) throws(CommandError) -> ClusterLayout {
+        try Files.ensureDirectory(path, mode: 0o700)
+        guard hasLayout else {
+            if let stray = try Files.names(path).first(where: { $0.hasPrefix("replica-") }) {
+                throw CommandError(
+                    "\(path) has \(stray) but no cluster.json: not a directory of this cluster",
+                    exitCode: FatalExit.foreignDirectory.rawValue)
+            }
+            var random = SystemRandomNumberGenerator()
+            let layout = ClusterLayout.new(shape, random: &random)
+            try write(layout)
+            return layout
+        }
+        var layout = try readLayout()
+        guard layout.holdsAllReplicas else {
+            throw CommandError(
+                "\(path) is the folder of a member that etcd's flags describe: start it with"
+                    + " `martlet server` and those flags")
+        }
+        guard layout.replicas.count == shape.replicaCount else {
+            throw CommandError(
+                "\(path) holds a cluster of \(counted(layout.replicas.count, "replica")), not of"
+                    + " \(shape.replicaCount): start it without --replicas")
+        }
+        try check(layout.externalStore, against: shape.externalStore)
+        layout.apply(shape)
+        try write(layout)
+        return layout
+    }
+
+    /// Where the state lies does not change by a flag that is forgotten, or given too many.
+    package func check(
+        _ external: ExternalStore?, against asked: ExternalStore?
+    ) throws(CommandError) {
+        if let external, asked == nil {
+            throw CommandError(
+                "\(path) holds a cluster with its state in the etcd at \(external.text):"
+                    + " start it with --store-endpoints")
+        }
+        if external == nil, asked != nil {
+            throw CommandError(
+                "\(path) holds a cluster with replicas of its own: --store-endpoints needs"
+                    + " another --data-dir")
+        }
+    }
+}

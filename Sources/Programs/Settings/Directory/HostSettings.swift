@@ -1,0 +1,91 @@
+package import Basics
+import Documents
+package import Host
+package import PluginSettings
+
+/// `DATA-DIR/host.json`: what makes a directory one host of several. A join writes it last.
+package struct HostSettings: Codable, Sendable {
+    private static let formatVersion: Int64 = 1
+    /// Pods reach the API through this port of their own host.
+    package static let relayPort: UInt16 = 6444
+
+    private var format: Int64 = HostSettings.formatVersion
+    package var identity: HostIdentity
+    package var podNetwork: PodNetworkMode = .vxlan
+    /// The node's second address in a dual-stack cluster, if the host has one.
+    package var ipv6Address: IPAddress?
+    /// Of the interface that has the node's address.
+    package var mtu: Int64 = 1_500
+    /// That interface, whose address the host follows.
+    package var interface: String?
+    package var apiPort: UInt16 = 6443
+    package var tlsNames: [String] = []
+    /// The value of `--server`, which is tried after the known servers.
+    package var server: ServerAddress?
+    /// The components that the servers had turned off when an agent last asked.
+    package var disabled: [String] = []
+    package var cniConfiguration: String = "/etc/cni/net.d"
+    package var cniPlugins: String = "/opt/cni/bin"
+
+    package init(_ identity: HostIdentity) { self.identity = identity }
+
+    package var podMTU: Int64 {
+        max(mtu, 576) - (podNetwork == .vxlan ? NetworkConstants.vxlanOverheadBytes : 0)
+    }
+
+    package var nodeNetwork: NodeNetwork {
+        var network = NodeNetwork()
+        network.address = identity.address
+        network.ipv6Address = ipv6Address
+        network.mtu = podMTU
+        if podNetwork == .cni { network.cni = (cniConfiguration, cniPlugins) }
+        return network
+    }
+
+    /// Nil on an agent.
+    package var ownServer: ServerAddress? {
+        guard identity.role == .server else { return nil }
+        return ServerAddress(name: identity.name, host: "\(identity.address)", port: apiPort)
+    }
+
+    /// Nil for a directory of `martlet up`.
+    package static func read(_ directory: DataDirectory) throws(CommandError) -> HostSettings? {
+        guard directory.isJoinedHost else { return nil }
+        let bytes: Bytes = try Files.load(directory.hostPath)
+        if let format = (try? JSON.parse(bytes))?["format"]?.intValue, format > formatVersion {
+            throw CommandError(
+                "\(directory.hostPath): format \(format) is newer than this martlet understands",
+                exitCode: FatalExit.foreignDirectory.rawValue)
+        }
+        do {
+            return try JoinCoding.decode(bytes) as HostSettings
+        } catch {
+            throw CommandError("\(directory.hostPath): \(error)")
+        }
+    }
+
+    package func write(to directory: DataDirectory) throws {
+        try Files.save(directory.hostPath, try JoinCoding.encode(self) + [0x0a], mode: 0o600)
+        try Files.syncFolder(of: directory.hostPath)
+    }
+}
+
+extension DataDirectory {
+    /// Where a joined host keeps its data unless it is told otherwise.
+    package static let hostDefault: String = "/var/lib/martlet"
+
+    package var hostPath: String { path + "/host.json" }
+    package var isJoinedHost: Bool { Files.exists(hostPath) }
+
+    /// Writes files that a server has sent into `pki`.
+    package func install(_ files: [String: Bytes]) throws(CommandError) {
+        try Files.ensureDirectory(pkiPath, mode: 0o700)
+        for (name, content) in files {
+            guard !name.utf8.contains(UInt8(ascii: "/")) else {
+                throw CommandError("the server sent a file with the invalid name \(name)")
+            }
+            try Files.save("\(pkiPath)/\(name)", content, mode: 0o600)
+        }
+        try Files.syncFolder(of: pkiPath + "/.")
+    }
+}

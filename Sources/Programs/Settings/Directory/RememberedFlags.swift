@@ -1,0 +1,90 @@
+import Basics
+import Documents
+package import Host
+
+/// `DATA-DIR/flags.json`: the flags of the last `martlet up`, which `martlet start` passes again.
+package struct RememberedFlags: Sendable {
+    private static let formatVersion: Int64 = 1
+    /// These hold for one start, or have a file of their own, as do the `--backup` flags.
+    private static let omitted: Set<String> = [
+        "data-dir", "restore", "to-time", "without-volumes", "no-backup-volumes", "replicas",
+        "nodes", "runtime", "container-runtime-endpoint", "registry-mirror", "service-cidr",
+        "cluster-cidr", "proxy-mode", "secrets-encryption", "write-cni-config",
+    ]
+    /// How the names of the flags end whose value is a path.
+    private static let pathEndings: [String] = [
+        "config", "manifests", "plugin", "-dir", "-file", "-path", "-cacert", "-cert", "-key",
+    ]
+
+    /// Each is `--NAME` or `--NAME=VALUE`.
+    package private(set) var flags: [String] = []
+
+    /// From the arguments of `martlet up`. Paths are made absolute.
+    package init(arguments: [String], workingDirectory: String) {
+        for flag in Self.joined(arguments) {
+            let name: String = Self.name(of: flag)
+            guard !Self.omitted.contains(name), !name.hasPrefix("backup-") else { continue }
+            let value: Substring = flag.drop { $0 != "=" }.dropFirst()
+            let isRelative: Bool =
+                Self.pathEndings.contains(where: name.hasSuffix) && value.first ?? "/" != "/"
+            flags.append(isRelative ? "--\(name)=\(workingDirectory)/\(value)" : flag)
+        }
+    }
+
+    /// None for a directory without the file.
+    package init(_ directory: DataDirectory) throws(CommandError) {
+        let path: String = Self.path(in: directory)
+        guard Files.exists(path) else { return }
+        let json: JSON? = try? JSON.parse(try Files.load(path))
+        guard json?["format"]?.intValue == Self.formatVersion else {
+            throw CommandError("\(path) is damaged or newer than this martlet; delete it")
+        }
+        flags = json?["flags"]?.elements.compactMap(\.stringValue) ?? []
+    }
+
+    /// The names of the flags among these arguments, without dashes.
+    package static func names(in arguments: [String]) -> Set<String> {
+        Set(joined(arguments).map(name(of:)))
+    }
+
+    package func flags(except names: Set<String>) -> [String] {
+        flags.filter { !names.contains(Self.name(of: $0)) }
+    }
+
+    /// Names the flags that the directory last ran with, and that are not among these.
+    package func note(after directory: DataDirectory) -> String? {
+        let dropped: [String] =
+            (try? RememberedFlags(directory))?.flags(except: Self.names(in: flags)) ?? []
+        guard !dropped.isEmpty else { return nil }
+        return "note: this cluster last ran with \(dropped.joined(separator: " "))"
+    }
+
+    package func write(to directory: DataDirectory) throws(CommandError) {
+        guard (try? RememberedFlags(directory))?.flags != flags else { return }
+        let json: JSON = [
+            "format": .integer(Self.formatVersion), "flags": .array(flags.map(JSON.string)),
+        ]
+        try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
+    }
+
+    private static func path(in directory: DataDirectory) -> String {
+        directory.path + "/flags.json"
+    }
+
+    /// `martlet up` has no positional arguments, so any other word is a flag's value.
+    private static func joined(_ arguments: [String]) -> [String] {
+        var flags: [String] = []
+        for word in arguments where word != "--" {
+            if word.hasPrefix("--") {
+                flags.append(word)
+            } else if let last = flags.popLast() {
+                flags.append("\(last)=\(word)")
+            }
+        }
+        return flags
+    }
+
+    private static func name(of flag: String) -> String {
+        String(flag.dropFirst(2).prefix { $0 != "=" })
+    }
+}

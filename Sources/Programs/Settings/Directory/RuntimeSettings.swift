@@ -1,0 +1,70 @@
+import Basics
+import Documents
+package import Host
+package import PluginSettings
+
+/// The nodes' container runtime, remembered in `DATA-DIR/runtime.json`.
+package struct RuntimeSettings: Sendable, Hashable {
+    package enum Kind: String, Sendable, CaseIterable {
+        case containerd, process, cri, simulated
+    }
+
+    /// What the flags ask for. A `kind` replaces all remembered settings.
+    package struct Request: Sendable {
+        package var kind: Kind?
+        package var socketPath: String?
+        package var cniFolder: String?
+        package var mirrors: [RegistryMirror] = []
+
+        package init() {}
+    }
+
+    private static let formatVersion: Int64 = 1
+
+    package var kind: Kind = .process
+    package var socketPath: String = ""
+    /// Where the agent keeps a CNI configuration for the runtime at that socket.
+    package var cniFolder: String?
+    package var mirrors: [RegistryMirror] = []
+
+    package init(
+        kind: Kind = .process, socketPath: String = "", cniFolder: String? = nil,
+        mirrors: [RegistryMirror] = []
+    ) {
+        (self.kind, self.socketPath) = (kind, socketPath)
+        (self.cniFolder, self.mirrors) = (cniFolder, mirrors)
+    }
+
+    package static func read(_ directory: DataDirectory) throws(CommandError) -> RuntimeSettings {
+        let path: String = directory.path + "/runtime.json"
+        guard Files.exists(path) else { return RuntimeSettings() }
+        let bytes: Bytes = try Files.load(path)
+        guard let json = try? JSON.parse(bytes), let format = json["format"]?.intValue else {
+            throw CommandError("\(path) is not JSON with a format number")
+        }
+        guard format <= formatVersion else {
+            throw CommandError(
+                "\(path): format \(format) is newer than this martlet understands",
+                exitCode: FatalExit.foreignDirectory.rawValue)
+        }
+        let listed: [JSON] = json["mirrors"]?.elements ?? []
+        let mirrors: [RegistryMirror] = listed.compactMap { RegistryMirror($0.stringValue ?? "") }
+        guard let kind = Kind(rawValue: json["runtime"]?.stringValue ?? ""),
+            mirrors.count == listed.count
+        else { throw CommandError("\(path): bad runtime or mirrors") }
+        return RuntimeSettings(
+            kind: kind, socketPath: json["socket"]?.stringValue ?? "",
+            cniFolder: json["cniFolder"]?.stringValue, mirrors: mirrors)
+    }
+
+    package func write(to directory: DataDirectory) throws(CommandError) {
+        guard try Self.read(directory) != self else { return }
+        var json: JSON = [
+            "format": .integer(Self.formatVersion), "runtime": .string(kind.rawValue),
+            "socket": .string(socketPath),
+            "mirrors": .array(mirrors.map { .string($0.description) }),
+        ]
+        json["cniFolder"] = cniFolder.map(JSON.string)
+        try Files.save(directory.path + "/runtime.json", json.bytes() + [0x0a], mode: 0o600)
+    }
+}

@@ -1,0 +1,50 @@
+package import Audit
+import Basics
+import Documents
+package import Host
+package import Logging
+import Objects
+package import SignIn
+import Tokens
+
+/// Settings of sign-in, the audit log and of Secret encryption.
+package struct AccessOptions: Sendable {
+    package var auditLogPath: String?
+    package var auditPolicyPath: String?
+    package var auditLogMegabytesMax: Int = 100
+    package var auditLogBackups: Int = 10
+    package var encryptsSecrets: Bool = false
+    package var signIn: SignInFlags = SignInFlags()
+
+    package init() {}
+
+    /// Nil if no flag asks for it.
+    package func openSignIn(_ log: Logger) throws(CommandError) -> SignInService? {
+        guard !signIn.isEmpty else { return nil }
+        do {
+            return try SignInService(signIn, ownIssuer: TokenClaims.issuer, log: log)
+        } catch {
+            throw CommandError(error.description)
+        }
+    }
+
+    package func openAuditLog(_ log: Logger) throws(CommandError) -> AuditLog? {
+        guard let auditLogPath else { return nil }
+        var policy = AuditPolicy()
+        if let auditPolicyPath {
+            let bytes: Bytes = try Files.loadUTF8(auditPolicyPath)
+            do {
+                policy = try AuditPolicy(try YAML.parse(bytes))
+            } catch {
+                throw CommandError("--audit-policy-file \(auditPolicyPath): \(error)")
+            }
+        }
+        do {
+            return try AuditLog(
+                path: auditLogPath, policy: policy, bytesMax: auditLogMegabytesMax << 20,
+                backups: auditLogBackups, log: log)
+        } catch {
+            throw CommandError("--audit-log-path: \(error)")
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package import Basics
+package import Host
+
+/// What the flags of a joining host ask for. Nil or empty means the remembered or default value.
+package struct HostOptions: Sendable {
+    package var role: HostRole
+    package var server: ServerAddress?
+    package var token: String?
+    package var tokenPath: String?
+    package var name: String?
+    package var address: IPAddress?
+    package var ipv6Address: IPAddress?
+    package var labels: [String: String] = [:]
+    package var taints: [NodeTaint] = []
+    package var cniConfiguration: String?
+    package var cniPlugins: String?
+    package var runtime: RuntimeSettings.Request = RuntimeSettings.Request()
+    package var kubernetes: KubernetesOptions = KubernetesOptions()
+
+    // Only servers have these.
+    package var podNetwork: PodNetworkMode?
+    package var tlsNames: [String] = []
+    package var apiPort: UInt16?
+    package var storePort: UInt16?
+    package var externalStore: ExternalStore?
+    package var manifestFolder: String?
+    package var restore: RestoreRequest?
+    package var backups: BackupSettings.Request = BackupSettings.Request()
+    /// Further flags of the server process.
+    package var serverArguments: [String] = []
+
+    package init(role: HostRole) { self.role = role }
+
+    /// Only the first start needs the token, so its file may be deleted afterwards.
+    package func readToken() throws(CommandError) -> JoinToken {
+        var text: String? = token
+        if let tokenPath { text = try Files.loadText(tokenPath) }
+        guard let text else { throw CommandError("--server needs --token or --token-file") }
+        guard let parsed = JoinToken(text) else {
+            throw CommandError(
+                "\(tokenPath ?? "--token") does not hold a valid token; pass the whole line that"
+                    + " `martlet token create` prints")
+        }
+        return parsed
+    }
+}

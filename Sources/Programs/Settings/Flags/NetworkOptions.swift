@@ -1,0 +1,54 @@
+package import Basics
+package import PluginSettings
+
+/// What the network flags ask for. Nil means the remembered value or the default.
+package struct NetworkOptions: Sendable {
+    package var serviceRange: IPNetwork?
+    package var clusterRange: IPNetwork?
+    package var ipv6ServiceRange: IPNetwork?
+    package var ipv6ClusterRange: IPNetwork?
+    package var proxyMode: ProxyMode?
+    /// Where the host has further addresses with node ports.
+    package var nodePortRanges: [IPNetwork]?
+    package var dnsUpstreams: [DNSUpstream] = []
+    package var ingressPort: Int?
+    package var ingressTLSPort: Int?
+    /// 0 turns it off.
+    package var healthPort: Int = 10_256
+
+    package init() {}
+
+    /// The ports that were asked for. Unlike the defaults, these must be free.
+    package var ingressPortFlags: [(flag: String, port: Int)] {
+        [("--ingress-port", ingressPort), ("--ingress-tls-port", ingressTLSPort)]
+            .compactMap { flag, port in port.map { (flag, $0) } }
+    }
+
+    /// Splits `V4` or `V4,V6`.
+    package static func families(of text: String) -> (ipv4: String, ipv6: String?) {
+        guard let comma = text.firstIndex(of: ",") else { return (text, nil) }
+        return (String(text[..<comma]), String(text[comma...].dropFirst()))
+    }
+
+    package static func serviceRange(_ text: String) -> IPNetwork? {
+        range(text, 12...28)
+    }
+
+    package static func clusterRange(_ text: String) -> IPNetwork? { range(text, 8...23) }
+
+    /// Parses `--nodeport-addresses`; nil if it is not valid.
+    package static func nodePortRanges(_ text: String) -> [IPNetwork]? {
+        if text == "primary" { return [] }
+        let parts: [Substring] = text.split(separator: ",", omittingEmptySubsequences: false)
+        let ranges: [IPNetwork] = parts.compactMap { IPNetwork(String($0)) }
+        return ranges.count == parts.count ? ranges : nil
+    }
+
+    private static func range(_ text: String, _ lengths: ClosedRange<Int>) -> IPNetwork? {
+        let unusable: [String] = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/3"]
+        guard let range = IPNetwork(text), !range.base.isIPv6, lengths.contains(range.prefixLength),
+            !unusable.compactMap({ IPNetwork($0) }).contains(where: range.overlaps)
+        else { return nil }
+        return range
+    }
+}

@@ -1,0 +1,17 @@
+package import Host
+import ReplicaCore
+import Store
+
+extension CommandError {
+    package init(wrapping error: any Error) {
+        switch error {
+        case let error as CommandError: self = error
+        case let error as StoreError:
+            let isDown: Bool = error.message.hasSuffix("connection refused")
+            self.init(error.message + (isDown ? "; is the cluster running?" : ""))
+        case let failure as ReplicaFailure:
+            self.init(failure.description, exitCode: failure.exitCode)
+        default: self.init("\(error)")
+        }
+    }
+}

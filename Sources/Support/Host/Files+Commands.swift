@@ -1,0 +1,64 @@
+package import Basics
+package import Glibc
+
+/// File operations whose errors are sentences for the terminal.
+extension Files {
+    package static func ensureDirectory(_ path: String, mode: mode_t) throws(CommandError) {
+        do { try makeDirectory(path, mode: mode) } catch {
+            throw failure("cannot make directory", path, code: error.code)
+        }
+    }
+
+    /// Whether something may be at the path that this user is not allowed to see.
+    package static func isHidden(_ path: String) -> Bool {
+        unsafe access(path, F_OK) != 0 && errno == EACCES
+    }
+
+    package static func names(_ path: String) throws(CommandError) -> [String] {
+        do { return try entries(path) } catch {
+            throw failure("cannot list", path, code: error.code)
+        }
+    }
+
+    package static func load(_ path: String) throws(CommandError) -> Bytes {
+        do { return try read(path, bytesMax: .max) } catch {
+            throw failure("cannot read", path, code: error.code)
+        }
+    }
+
+    /// A text file as UTF-8, whichever way it was saved.
+    package static func loadUTF8(_ path: String) throws(CommandError) -> Bytes {
+        UserFile.utf8(try load(path))
+    }
+
+    package static func loadText(_ path: String) throws(CommandError) -> String {
+        String(decoding: try loadUTF8(path), as: UTF8.self)
+    }
+
+    /// Readers see the old content or the new one, also after a power cut.
+    package static func save(_ path: String, _ content: Bytes, mode: mode_t) throws(CommandError) {
+        do { try replace(path, with: content, mode: mode, syncs: true) } catch {
+            throw failure("cannot write", error.path, code: error.code)
+        }
+    }
+
+    package static func save(_ path: String, text: String, mode: mode_t) throws(CommandError) {
+        try save(path, Bytes(text.utf8), mode: mode)
+    }
+
+    /// Makes a rename in the file's folder survive a power cut.
+    package static func syncFolder(of path: String) throws(CommandError) {
+        do { try sync(directory: folder(of: path)) } catch {
+            throw failure("cannot " + error.operation, error.path, code: error.code)
+        }
+    }
+
+    package static func failure(
+        _ what: String, _ path: String, code: Int32 = errno
+    ) -> CommandError {
+        let hint: String = code == EACCES && geteuid() != 0 ? "; try again with sudo" : ""
+        return CommandError("\(what) \(path): \(errnoText(code))\(hint)")
+    }
+}
+
+package func currentDirectory() -> String { Files.resolved(".") ?? "." }

@@ -1,0 +1,33 @@
+import Basics
+import Recovery
+import Testing
+
+@Suite struct BackupNameTests {
+    private func name(_ seconds: Int64, _ series: String = "s1-0a") -> BackupName {
+        BackupName(time: WallTime(seconds: 1_700_000_000 + seconds), series: series)
+    }
+
+    @Test func namesAreReadBack() {
+        #expect(name(0).text == "20231114T221320Z-s1-0a.backup")
+        #expect(BackupName(name(0).text) == name(0))
+        #expect(BackupName(name(0).text + ".age") == name(0))
+        for other in ["", ".backup", "my-own-file-with-a-long-name.backup", name(0).text + ".new"] {
+            #expect(BackupName(other) == nil)
+        }
+    }
+
+    @Test func retentionKeepsOtherSeriesAndTheLastMadeAfterTheClockWasSetBack() {
+        let names = [
+            name(1), name(7), name(8), name(9), name(0, "s2-0a"), name(0, "s1-0a-volumes"),
+        ]
+        let old = BackupName.superfluous(names.map(\.text) + ["notes"], newest: name(1), keeping: 2)
+        #expect(old == [name(7).text, name(8).text])
+    }
+
+    @Test func remotesAreShownWithoutCredentials() {
+        let remote = BackupRemote(":s3,endpoint='http://h:9000',secret_access_key=a/b:bucket/c")
+        #expect(remote?.appending("f").description == ":s3:bucket/c/f")
+        #expect(BackupRemote("s3:")?.appending("f").description == "s3:f")
+        for local in ["file", "./a:b", "/a:b", ""] { #expect(BackupRemote(local) == nil) }
+    }
+}
