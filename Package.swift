@@ -232,6 +232,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Sandbox": ["MartletTesting", "Planning"],
     "Scheduler": ["Scheduler"],
     "ServiceProxy": ["ServiceProxy"],
+    "Settings": ["Settings", "TestSupport"],
     "Simulator": ["Simulator"],
     "StoreJudgement": ["StoreJudgement"],
     "Streams": ["PKI", "Streams"],

@@ -36,9 +36,8 @@ struct FamilyNetwork: Sendable {
             return
         }
         isUp = true
-        let everywhere: [String] = settings.proxyMode == .iptables ? ["0.0.0.0/0", "::/0"] : []
         let ranges: [IPNetwork] =
-            process.kubernetes.network.nodePortRanges ?? everywhere.compactMap { IPNetwork($0) }
+            process.kubernetes.network.nodePortRanges ?? settings.defaultNodePortRanges
         host.nodePortRanges = ranges.filter { $0.family == topology.family }
         await startProxy(settings)
         await openForwarding(settings)

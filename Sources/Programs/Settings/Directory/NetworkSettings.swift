@@ -21,6 +21,8 @@ package struct NetworkSettings: Sendable, Hashable {
     /// A range that the user did not name is replaced when something else on the host uses it.
     package var isClusterRangeFixed: Bool = false
     package var proxyMode: ProxyMode = .nftables
+    /// A host that release 0.2 ran in iptables mode keeps its node ports on the node's address.
+    var hasPrimaryNodePorts: Bool = false
     /// Nil in an IPv4 cluster.
     package var ipv6: IPv6Ranges?
 
@@ -32,6 +34,12 @@ package struct NetworkSettings: Sendable, Hashable {
     /// As `--service-cidr` gives them.
     package var serviceCIDR: String { serviceRanges.map(\.description).joined(separator: ",") }
     package var podRanges: PodRanges { PodRanges(clusterRange, ipv6: ipv6?.cluster) }
+
+    /// The ranges in which the host's addresses have node ports without `--nodeport-addresses`.
+    package var defaultNodePortRanges: [IPNetwork] {
+        guard proxyMode == .iptables, !hasPrimaryNodePorts else { return [] }
+        return ["0.0.0.0/0", "::/0"].compactMap { IPNetwork($0) }
+    }
 
     /// `10.N.0.0/16`
     package static func privateRange(_ number: UInt8) -> IPNetwork {
@@ -99,6 +107,12 @@ package struct NetworkSettings: Sendable, Hashable {
         settings.clusterRange = try field("clusterCIDR", NetworkOptions.clusterRange)
         settings.isClusterRangeFixed = json["clusterCIDRFixed"]?.boolValue ?? false
         settings.proxyMode = try field("proxyMode", ProxyMode.init)
+        if settings.proxyMode == .iptables {
+            // Neither 0.2 nor 0.3 wrote the key, but only 0.3 made this folder.
+            let folder: String = "\(directory.path)/\(DataDirectory.networkName)/last-known"
+            settings.hasPrimaryNodePorts =
+                json["primaryNodePorts"]?.boolValue ?? !Files.exists(folder)
+        }
         if format > 1 {
             settings.ipv6 = IPv6Ranges(
                 service: try field("serviceCIDRv6", IPv6Ranges.serviceRange),
@@ -115,6 +129,7 @@ package struct NetworkSettings: Sendable, Hashable {
             "clusterCIDRFixed": .bool(isClusterRangeFixed),
             "proxyMode": .string(proxyMode.rawValue),
         ]
+        if proxyMode == .iptables { json["primaryNodePorts"] = .bool(hasPrimaryNodePorts) }
         json["serviceCIDRv6"] = ipv6.map { .string($0.service.description) }
         json["clusterCIDRv6"] = ipv6.map { .string($0.cluster.description) }
         try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
