@@ -9,7 +9,7 @@ from cluster import DUMP, MARTLET, Cluster, run, wait_for
 from network import require_isolated_root
 
 ARCHIVES = pathlib.Path(__file__).parent / "releases"
-# The volume of the 0.2 sample names a directory here.
+# The volumes of the samples name a directory here.
 FOLDER = pathlib.Path("/srv/sample")
 
 
@@ -103,3 +103,12 @@ class Release02Tests(ReleaseChecks, unittest.TestCase):
             cluster.directory + "/kubeconfig"]).out)["items"]
         self.assertEqual([(one["revision"], one["user"]) for one in changes],
                          [(175, "kubernetes-admin"), (142, "kubernetes-admin")])
+
+
+class Release03Tests(ReleaseChecks, unittest.TestCase):
+    release = "0.3"
+
+    def check_features(self, cluster):
+        row = (FOLDER / "volume.txt").read_text()
+        wait_for("the pod reads its volume", lambda: cluster.kubectl("logs", "db-0").out == row)
+        self.assertEqual(cluster.get_json("hat", "top")["spec"], {"size": 7})
