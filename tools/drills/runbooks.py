@@ -1,0 +1,18 @@
+"""The commands that the drill takes from the manual. A test checks that the pages have them."""
+
+SAVE = "martlet backup save cluster.backup --with-volumes"
+VERIFY = "martlet backup verify cluster.backup"
+RESTORE = "martlet server --cluster-init --restore cluster.backup"
+RESET = "martlet reset"
+RECOVER = "martlet store recover --force-new-cluster"
+ON_A_HOST = "--data-dir /var/lib/martlet"
+DRAIN = "kubectl drain NAME --ignore-daemonsets"
+REMOVE = "martlet node remove NAME"
+ROTATE = "martlet certificate rotate-ca"
+TOKEN = "martlet token create --role server"
+
+PAGES = {
+    "docs/runbooks/restore-cluster.md": (SAVE, VERIFY, RESTORE, RESET, ON_A_HOST),
+    "docs/runbooks/lost-quorum.md": (RECOVER,),
+    "docs/guides/hosts.md": (DRAIN, REMOVE, ROTATE, TOKEN),
+}

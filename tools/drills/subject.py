@@ -1,0 +1,166 @@
+"""A cluster under drill: how its hosts are started, and how it is checked against the ledger."""
+
+import base64
+import time
+from functools import partial
+
+from drills import runbooks, workloads
+from drills.ledger import Finding, Ledger
+from drills.manifests import ManifestFolder
+from drills.plan import Fault, Plan, is_server
+from drills.site import Host, Json, Site, require
+
+SCHEDULE_SECONDS = 8
+
+
+class Cluster:
+    def __init__(self, site: Site, plan: Plan) -> None:
+        self.site, self.hosts = site, site.hosts
+        self.ledger = Ledger()
+        self.manifests = ManifestFolder(site.shared)
+        self.backups = site.shared / "backups"
+        self.server_flags = ["--manifests", str(self.manifests.path)]
+        if plan.needs_schedule:
+            self.server_flags += ["--backup-dir", str(self.backups), "--backup-volumes",
+                                  f"--backup-every={SCHEDULE_SECONDS}s"]
+        # The hosts that are off or removed, and how each comes back: start, rejoin or join.
+        self.absent: dict[str, str] = dict.fromkeys(plan.hosts[1:], "join")
+        # Hosts with a new disk whose volume, as a command said, is in no backup.
+        self.forfeited: set[str] = set()
+        self.notes = 0
+
+    @property
+    def present(self) -> list[Host]:
+        return [host for name, host in self.hosts.items() if name not in self.absent]
+
+    @property
+    def servers(self) -> list[Host]:
+        return [host for host in self.present if is_server(host.name)]
+
+    def get(self, path: str) -> Json | None:
+        return self.send("GET", path)
+
+    def send(self, method: str, path: str, body: Json | None = None) -> Json | None:
+        answers: list[Json | None] = []
+        self.site.until("the API does not answer",
+                        lambda: answers.append(self.servers[0].api(method, path, body)))
+        return answers[0]
+
+    def flags(self, host: Host) -> list[str]:
+        return self.server_flags if is_server(host.name) else []
+
+    def start(self, host: Host, words: list[str], fault: Fault | None = None) -> str:
+        """Runs a command that starts a host, and again if a fault stops it. Returns its output."""
+        words = words + self.flags(host)
+        said = host.try_start(words, fault) if fault else ""
+        host.launch(words)
+        if not host.await_start():
+            if not (fault and "--restore" in words and "start without it" in host.said):
+                raise Finding(f"`{' '.join(words[:2])}` on {host.name} fails: {host.said}")
+            return said + self.start(host, ["martlet", "server", "--cluster-init"])
+        if f"ready: {host.role} {host.name} " not in host.said:
+            raise Finding(f"{host.name} has become another host: {host.said}")
+        # What a configuration file would keep.
+        kept = ["--cluster-init"] if "--cluster-init" in words else []
+        kept = words[2:4] if "--server" in words else kept
+        host.usual = ["martlet", host.role, *kept, *self.flags(host)]
+        host.service = host.usual
+        return host.said
+
+    def resume(self, hosts: list[Host], fault: Fault | None = None) -> None:
+        """Starts the services of these hosts together, since they may need each other."""
+        if fault:
+            hosts[0].try_start(hosts[0].usual, fault)
+        for host in hosts:
+            host.service = host.usual
+            host.launch(host.usual)
+        for host in hosts:
+            self.site.until(f"{host.name} does not get ready", partial(
+                lambda one: require("ready: " in one.said, one.said), host), every=0.1)
+
+    def remove_node(self, name: str) -> None:
+        if self.get(f"/api/v1/nodes/{name}"):
+            self.servers[0].must(runbooks.REMOVE.replace("NAME", name))
+
+    def bring_back(self, name: str, fault: Fault | None = None) -> None:
+        host, way, server = self.hosts[name], self.absent[name], self.servers[0]
+        if way == "start":
+            self.resume([host], fault)
+        else:
+            self.ledger.renew(time.time(), name)
+            if way == "join":
+                self.remove_node(name)
+            token = server.must(runbooks.TOKEN.replace("server", host.role)).strip()
+            self.start(host, ["martlet", host.role, "--server", server.url, "--token", token,
+                              *(["--rejoin"] if way == "rejoin" else [])], fault)
+            self.ledger.renew(time.time(), name)
+        if is_server(name):
+            self.site.until(f"{name} does not become a voter", partial(self.require_voter, name))
+        del self.absent[name]
+
+    def require_voter(self, name: str) -> None:
+        listed = self.servers[0].run(
+            "martlet", "store", "member", "list", "--data-dir", "/var/lib/martlet", check=False)
+        require(any(name in row.split() and "false" in row for row in listed.out.splitlines()),
+                str(listed))
+
+    def found(self) -> None:
+        self.start(self.hosts["s1"], ["martlet", "server", "--cluster-init"])
+        for name in list(self.absent):
+            self.bring_back(name)
+        for name in self.hosts:
+            for path, body in workloads.objects(name):
+                self.send("POST", path, body)
+        self.add_shop()
+        self.add_shop()
+
+    def add_shop(self) -> None:
+        """A namespace from the manifest folder, with a Secret that only the store has."""
+        name = self.manifests.add()
+        root = f"/api/v1/namespaces/{name}"
+        self.site.until(f"the manifest of {name} is not applied",
+                        lambda: workloads.existing(self.servers[0], f"{root}/configmaps/settings"))
+        self.ledger.add_object(time.time(), f"{root}/configmaps/settings", name)
+        value = base64.b64encode(name.encode()).decode()
+        self.add_object(f"{root}/secrets", "password", value)
+
+    def add_object(self, collection: str, name: str, value: str) -> None:
+        self.send("POST", collection, {"metadata": {"name": name}, "data": {"value": value}})
+        self.ledger.add_object(time.time(), f"{collection}/{name}", value)
+
+    def check(self) -> None:
+        """Waits until the workloads of the present hosts run, and fails if something is lost."""
+        for host in self.present:
+            if host.name in self.forfeited:
+                host.must(f"mkdir -p {workloads.volume_path(self.servers[0], host.name)}")
+                self.forfeited.remove(host.name)
+        first: dict[str, int] = {}
+
+        def grows(name: str, times: int) -> None:
+            rows = workloads.read_rows(self.servers[0], name, self.present)
+            self.ledger.check_rows(time.time(), name, rows)
+            require(len(rows) >= first.setdefault(name, len(rows)) + times, "it adds no rows")
+
+        for times in 0, 1:
+            for host in self.present:
+                self.site.until(f"the workload on {host.name} does not run",
+                                partial(grows, host.name, times))
+        self.ledger.check_objects({
+            path: (self.get(path) or {}).get("data", {}).get("value")
+            for path in self.ledger.objects})
+        self.notes += 1
+        self.add_object(f"{workloads.DEFAULT}/configmaps", f"note-{self.notes}", str(self.notes))
+
+    def check_at_end(self) -> None:
+        """Pods that merely kept running prove too little, so every host must start a new one."""
+        for host in self.present:
+            self.send("DELETE", workloads.pod_path(host.name))
+        self.check()
+
+        def is_healthy(host: Host) -> None:
+            status = host.run("martlet", "status", check=False)
+            require(status.code == 0, status.out + status.err)
+
+        for host in self.present:
+            self.site.until(f"`martlet status` fails on {host.name}", partial(is_healthy, host),
+                            every=2)
