@@ -72,6 +72,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Basics": ["CMartlet", deque, heap, logging],
         "Host": ["Basics", "CHost", "CMartlet"],
         "Documents": ["Basics", "CYAML"],
+        "Disks": ["Host"],
         "RE2": ["CRE2"],
         "HTTP": ["Basics", "CNGHTTP2", "CZlib", nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS],
         "Streams": ["Documents", "HTTP", crypto, nioWebSocket],
@@ -84,7 +85,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Raft": ["Basics"],
         "LMDB": ["Basics", "CLMDB"],
         "WriteAheadLog": ["Raft"],
-        "Keyspace": ["CZlib", "CZstd", "Host", "LMDB", "Store"],
+        "Keyspace": ["CZlib", "CZstd", "Disks", "LMDB", "Store"],
         "ReplicaCore": ["Keyspace", "WriteAheadLog"],
         "Replica": ["HTTP", "ReplicaCore"],
         "Backup": ["Documents", "Keyspace", "WriteAheadLog"],
@@ -144,7 +145,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Dashboard": ["Backup", "Pipeline", "SignIn"],
     ],
     "Plugins/NodeAgent": [
-        "Resources": ["Host", "Kinds"],
+        "Resources": ["Disks", "Kinds"],
         "AgentCore": ["ClusterMutants", "HostState", "Resources"],
         "CRIClient": ["HTTP", protobuf],
         "PodRuntime": [
@@ -202,6 +203,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Controllers": ["Controllers", "Scheduler", "TestSupport"],
     "CustomSchemas": ["CustomSchemas"],
     "Dashboard": ["Dashboard", "TestSupport"],
+    "Disks": ["TestSupport"],
     "Documents": ["Documents"],
     "EtcdAPI": ["EtcdAPI", "RemoteStore", "TestSupport"],
     "EtcdMessages": ["EtcdMessages", "Keyspace"],

@@ -102,7 +102,7 @@ import Testing
         #expect(try folder.setAsidePredecessor(of: History.cluster) == nil)
         let aside = try #require(try folder.setAsidePredecessor(of: 2))
         #expect(TemporaryDirectory.entries(aside) == before)
-        _ = try folder.save(history.keyspace, clusterID: 2, leaving: 0)
+        _ = try folder.save(history.keyspace, clusterID: 2, room: nil)
         #expect(try folder.setAsidePredecessor(of: History.cluster) == nil)
     }
 }

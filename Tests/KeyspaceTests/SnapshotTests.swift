@@ -1,4 +1,5 @@
 import Basics
+import Disks
 import Glibc
 import Keyspace
 import TestSupport
@@ -91,11 +92,18 @@ import Testing
 
     @Test func `A file that would take what is left to others is given up`() throws {
         let stream = try fixture.keyspace.snapshot(clusterID: 5)
+        let host = TemporaryDirectory()
+        try host.makeDirectory("node")
+        var node = NodeDisks(directory: host.path + "/node")
+        node.node.bytes = [Threshold(amount: .max)]
+        try node.save()
+        let room = try DiskClaim(.backup, in: host.path, host: host.path)
+        defer { host.remove() }
         let error = #expect(throws: KeyspaceError.self) {
-            try SnapshotFile.save(stream, to: file, leaving: .max)
+            try SnapshotFile.save(stream, to: file, room: room)
         }
         #expect(error?.code == .noSpace)
-        #expect(error?.message.contains(file) == true)
+        #expect(error?.message.contains(host.path) == true)
         for path in [file, file + ".1.new"] { #expect(unsafe access(path, F_OK) != 0) }
     }
 

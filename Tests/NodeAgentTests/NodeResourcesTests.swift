@@ -1,4 +1,5 @@
 import Basics
+import Disks
 import Documents
 import Host
 import Kinds
@@ -38,6 +39,17 @@ import Views
         node.fileSystem.bytes.available = 900 << 20
         _ = monitor.observe(node, now: at(1))
         #expect(monitor.conditions == ["DiskPressure"])
+    }
+
+    @Test func theDisksBudgetGetsTheHardAndSoftThresholds() throws {
+        #expect(
+            NodeSettings().disks(directory: "/n", imageDirectory: "/n") == .init(directory: "/n"))
+        let disks = try NodeSettings(arguments: [
+            "eviction-hard=nodefs.available<1Ki,imagefs.inodesFree<7",
+            "eviction-soft=nodefs.available<20%", "eviction-soft-grace-period=nodefs.available=1m",
+        ]).disks(directory: "/n", imageDirectory: "/i")
+        #expect(disks.node == .init(bytes: [.init(amount: 1_024), .init(percent: 20)], files: []))
+        #expect(disks.images == .init(bytes: [], files: [.init(amount: 7)]))
     }
 
     @Test func softThresholdsWaitAndConditionsLinger() throws {

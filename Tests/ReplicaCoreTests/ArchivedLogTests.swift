@@ -1,4 +1,5 @@
 import Basics
+import Disks
 import Keyspace
 import ReplicaCore
 import Testing

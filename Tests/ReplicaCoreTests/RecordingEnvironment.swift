@@ -1,3 +1,4 @@
+import Disks
 import Keyspace
 import Raft
 import ReplicaCore

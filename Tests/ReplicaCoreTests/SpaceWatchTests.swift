@@ -1,4 +1,5 @@
 import Basics
+import Disks
 import Glibc
 import Keyspace
 import ReplicaCore

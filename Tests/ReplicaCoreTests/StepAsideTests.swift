@@ -1,4 +1,5 @@
 import Basics
+import Disks
 import Keyspace
 import Raft
 import ReplicaCore
@@ -77,6 +78,52 @@ import Testing
         try wait(fixture, freeBytes: 100 << 20)
         try fixture.follow([alarm(3)])
         #expect(fixture.environment.status.alarms.map(\.memberID) == [1, 3])
+    }
+
+    /// Member 2 sends one entry of a megabyte, and has committed many more.
+    private func sendBacklog(_ fixture: CoreFixture, freeBytes: UInt64) throws {
+        fixture.environment.disk = DiskSpace(freeBytes: freeBytes, totalBytes: 8 << 30)
+        let last = try #require(fixture.core.raft).lastIndex
+        let value = Bytes(repeating: 1, count: 1 << 20)
+        let large = Command.transaction(
+            TransactionRequest(success: [.put(PutRequest(key: [1], value: value))]))
+        let entry = Entry(term: 1, index: last + 1, payload: large.encode())
+        try fixture.step([
+            fixture.message(.append(prevIndex: last, prevTerm: 1, entries: [entry], commit: 1_000))
+        ])
+    }
+
+    @Test func `A follower without an alarm steps aside from a backlog that is too large`() throws {
+        let fixture = try CoreFixture()
+        defer { fixture.end() }
+        try fixture.follow([put])
+        try sendBacklog(fixture, freeBytes: 140 << 20)
+        #expect(fixture.environment.status.appliedIndex == 2)
+        try sendBacklog(fixture, freeBytes: 129 << 20)
+        try wait(fixture, freeBytes: 129 << 20)
+        let status = fixture.environment.status
+        #expect(status.appliedIndex == 2 && status.leaderID == 0 && status.writeRefusal == .noSpace)
+        #expect(
+            fixture.environment.requests.contains {
+                if case .propose(let payload) = $0.body {
+                    payload == alarm(1).encode()
+                } else {
+                    false
+                }
+            })
+        try wait(fixture, freeBytes: 4 << 30)
+        try sendBacklog(fixture, freeBytes: 4 << 30)
+        #expect(fixture.environment.status.appliedIndex == 3)
+    }
+
+    @Test func `A follower that is needed takes its backlog while that fits`() throws {
+        let fixture = try CoreFixture()
+        defer { fixture.end() }
+        try fixture.follow([alarm(3)])
+        try sendBacklog(fixture, freeBytes: 10 << 20)
+        try sendBacklog(fixture, freeBytes: 3 << 20)
+        let status = fixture.environment.status
+        #expect(status.appliedIndex == 2 && status.leaderID == 2)
     }
 
     @Test func `A full follower stays if the others are full too`() throws {

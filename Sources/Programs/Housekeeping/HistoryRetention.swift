@@ -1,6 +1,6 @@
 import Basics
+package import Disks
 package import Documents
-package import ReplicaCore
 package import Store
 
 /// Decides how much history to compact. Age is the server's running time, so neither a clock that
@@ -63,7 +63,6 @@ package struct HistoryRetention: Sendable {
         if status.quotaBytes > 0, status.fileBytesInUse > status.quotaBytes / 4 * 3 { return true }
         guard let disk else { return false }
         let reusable = UInt64(clamping: status.fileBytes - status.fileBytesInUse)
-        let reserve: UInt64 = SpaceLimits(totalBytes: disk.totalBytes).reserve
-        return disk.freeBytes.saturatingAdd(reusable) < 3 * reserve
+        return SpaceLimits(totalBytes: disk.totalBytes).isTight(disk, reusable: reusable)
     }
 }

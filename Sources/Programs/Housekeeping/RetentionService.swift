@@ -1,9 +1,8 @@
 import Basics
+import Disks
 import Documents
-import Glibc
 import Host
 package import Logging
-import ReplicaCore
 package import Store
 import Supervisor
 
@@ -36,7 +35,7 @@ package struct RetentionService: Sendable {
                 let now: MonotonicTime = .now()
                 let isUnderPressure: Bool =
                     status.writeRefusal == .noSpace
-                    || HistoryRetention.isUnderPressure(status, disk: diskSpace())
+                    || HistoryRetention.isUnderPressure(status, disk: try? DiskSpace(at: directory))
                 if isUnderPressure, !wasUnderPressure {
                     log.warning("space is low: compacting history before its retention ends")
                 }
@@ -64,14 +63,5 @@ package struct RetentionService: Sendable {
                 log.warning("compacting to \(revision) failed: \(error)")
             }
         }
-    }
-
-    private func diskSpace() -> DiskSpace? {
-        var space: statvfs = statvfs()
-        guard unsafe statvfs(directory, &space) == 0 else { return nil }
-        let block = UInt64(space.f_frsize)
-        return DiskSpace(
-            freeBytes: block.saturatingMultiply(UInt64(space.f_bavail)),
-            totalBytes: block.saturatingMultiply(UInt64(space.f_blocks)))
     }
 }

@@ -1,4 +1,5 @@
 package import Basics
+import Disks
 import EtcdAPI
 import Glibc
 import Host
@@ -22,6 +23,7 @@ package final class SnapshotSpool: Sendable {
         var path: String
         var descriptor: Int32
         var lastUse: MonotonicTime
+        var room: DiskClaim
     }
 
     private struct State {
@@ -32,10 +34,12 @@ package final class SnapshotSpool: Sendable {
     }
 
     private let folder: String
+    private let host: String
     private let state = Locked(State())
 
     package init(folder: String) {
         self.folder = folder
+        host = HostDisks.directory(ofReplica: Files.folder(of: folder))
     }
 
     /// Takes as long as writing the file takes.
@@ -54,12 +58,14 @@ package final class SnapshotSpool: Sendable {
         let token = UInt64.random(in: 1 ... .max)
         let path = "\(folder)/save-\(hexadecimal(token)).spool"
         do {
-            let revision = try write(keyspace, form, clusterID: clusterID, to: path)
+            let room = try DiskClaim(.temporaryCopy, in: folder, host: host)
+            let revision = try write(keyspace, form, clusterID: clusterID, to: path, room)
             let descriptor = unsafe Glibc.open(path, O_RDONLY | O_CLOEXEC)
             guard descriptor >= 0 else { return .failure(failure(path)) }
             let bytes = lseek(descriptor, 0, SEEK_END)
             let isWatched = state.withLock { state in
-                state.files[token] = Spooled(path: path, descriptor: descriptor, lastUse: .now())
+                state.files[token] = Spooled(
+                    path: path, descriptor: descriptor, lastUse: .now(), room: room)
                 defer { state.isWatched = true }
                 return state.isWatched
             }
@@ -67,6 +73,8 @@ package final class SnapshotSpool: Sendable {
             return .success(
                 OpenedSnapshot(token: token, bytes: UInt64(bytes), revision: revision))
         } catch let error as KeyspaceError where error.code == .noSpace {
+            return .failure(StoreError(.overloaded, "martlet: no room for a snapshot: \(error)"))
+        } catch let error as DiskShortage {
             return .failure(StoreError(.overloaded, "martlet: no room for a snapshot: \(error)"))
         } catch {
             return .failure(StoreError(.corrupt, "cannot make a snapshot: \(error)"))
@@ -86,31 +94,28 @@ package final class SnapshotSpool: Sendable {
 
     /// Answers the revision that the file has.
     private func write(
-        _ keyspace: Keyspace, _ form: SnapshotForm, clusterID: UInt64, to path: String
+        _ keyspace: Keyspace, _ form: SnapshotForm, clusterID: UInt64, to path: String,
+        _ room: DiskClaim
     ) throws -> Int64 {
         let stream = try keyspace.snapshot(
             clusterID: clusterID,
             createdMilliseconds: UInt64(WallTime.now().microseconds / 1000))
-        let leaving = FileSystem.bytesLeft(byBackupsIn: folder, beside: folder)
+        defer { room.settle() }
         switch form {
-        case .martlet: return try SnapshotFile.save(stream, to: path, leaving: leaving).revision
+        case .martlet: return try SnapshotFile.save(stream, to: path, room: room).revision
         case .etcdDatabase:
             let own = path + ".own"
-            defer { unsafe unlink(own) }
-            let header = try SnapshotFile.save(stream, to: own, leaving: leaving)
-            try expectRoom(for: keyspace, leaving: leaving)
+            let ownRoom = try DiskClaim(.temporaryCopy, in: folder, host: host)
+            defer {
+                unsafe unlink(own)
+                ownRoom.release()
+            }
+            let header = try SnapshotFile.save(stream, to: own, room: ownRoom)
+            // A database of etcd is not compressed.
+            try room.take(UInt64(clamping: keyspace.fileUsage().bytesInUse))
             try EtcdDatabase.write(snapshot: own, to: path)
             return header.revision
         }
-    }
-
-    /// A database of etcd is not compressed.
-    private func expectRoom(for keyspace: Keyspace, leaving: UInt64) throws(KeyspaceError) {
-        let needed = UInt64(max(0, keyspace.fileUsage().bytesInUse)) + leaving
-        guard let free = FileSystem.space(of: folder)?.freeBytes, free < needed else { return }
-        throw KeyspaceError(
-            .noSpace,
-            "\(folder): \(free >> 20) MiB are left on its file system, \(needed >> 20) MiB needed")
     }
 
     package func read(_ token: UInt64, offset: UInt64, count: Int) -> Result<Bytes, StoreError> {
@@ -146,6 +151,7 @@ package final class SnapshotSpool: Sendable {
     private static func remove(_ file: Spooled) {
         Glibc.close(file.descriptor)
         unsafe unlink(file.path)
+        file.room.release()
     }
 
     private func failure(_ path: String) -> StoreError {

@@ -1,4 +1,5 @@
 import Basics
+public import Disks
 import Keyspace
 public import Raft
 
@@ -55,9 +56,9 @@ public struct ArchiveFile: Sendable, Hashable {
 
     /// Writes entries, which follow one another, whole and synced or not at all.
     ///
-    /// - Parameter leaving: bytes of the file system that are for others.
+    /// - Parameter room: is asked before each write.
     public static func write(
-        _ entries: ArraySlice<Entry>, clusterID: UInt64, folder: String, leaving: UInt64 = 0
+        _ entries: ArraySlice<Entry>, clusterID: UInt64, folder: String, room: DiskClaim? = nil
     ) throws(BackupError) {
         guard let first = entries.first, let last = entries.last else { return }
         let name = "\(digits(first.index))-\(digits(last.index)).entries"
@@ -70,7 +71,7 @@ public struct ArchiveFile: Sendable, Hashable {
         var isBegun = false
         var isEnded = false
         try keyspace { () throws(KeyspaceError) in
-            try ChunkedFile.save(folder + "/" + name, leaving: leaving) {
+            try ChunkedFile.save(folder + "/" + name, room: room) {
                 () throws(KeyspaceError) -> Bytes? in
                 if !isBegun {
                     isBegun = true

@@ -1,4 +1,5 @@
 public import Basics
+public import Disks
 import Keyspace
 
 extension BackupFile {
@@ -8,10 +9,10 @@ extension BackupFile {
     /// Writes a backup whole and synced, or leaves `path` as it was. Holds one piece at a time.
     ///
     /// - Parameters:
-    ///   - leaving: bytes of the file system that are for others.
+    ///   - room: is asked before each write.
     ///   - open: is called when a member's turn has come.
     public static func save(
-        _ header: Header, members: [Member], to path: String, leaving: UInt64 = 0,
+        _ header: Header, members: [Member], to path: String, room: DiskClaim? = nil,
         open: (Member) throws -> Source
     ) throws(BackupError) {
         for member in members where Member(name: member.name) == nil {
@@ -32,7 +33,7 @@ extension BackupFile {
         }
 
         try keyspace { () throws(KeyspaceError) in
-            try ChunkedFile.save(path, leaving: leaving) { () throws(KeyspaceError) in
+            try ChunkedFile.save(path, room: room) { () throws(KeyspaceError) in
                 if let frame = first.take() { return frame }
                 if isEnded { return nil }
                 let next: Bytes?

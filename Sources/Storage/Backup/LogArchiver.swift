@@ -1,3 +1,4 @@
+public import Disks
 import Raft
 import WriteAheadLog
 
@@ -18,19 +19,19 @@ public struct LogArchiver: Sendable {
     private let folder: String
     private let clusterID: UInt64
     private let windowBytes: Int
-    private let leaving: UInt64
+    private let room: DiskClaim?
 
     /// - Parameter windowBytes: payload of one file, and so of what is in memory at a time; about.
-    /// - Parameter leaving: bytes of the folder's file system that are for others.
+    /// - Parameter room: is asked before each write.
     public init(
         log: String, folder: String, clusterID: UInt64, windowBytes: Int = 32 << 20,
-        leaving: UInt64 = 0
+        room: DiskClaim? = nil
     ) {
         self.log = log
         self.folder = folder
         self.clusterID = clusterID
         self.windowBytes = windowBytes
-        self.leaving = leaving
+        self.room = room
     }
 
     /// Archives the entries up to `applied` that are not archived yet.
@@ -49,7 +50,7 @@ public struct LogArchiver: Sendable {
             guard first.index == done + 1 || first.index <= snapshots.upperBound + 1 else {
                 return .gap(after: done, before: first.index)
             }
-            try ArchiveFile.write(entries, clusterID: clusterID, folder: folder, leaving: leaving)
+            try ArchiveFile.write(entries, clusterID: clusterID, folder: folder, room: room)
             begin = begin ?? first.index
             done = last.index
         }

@@ -1,4 +1,5 @@
 import Basics
+public import Disks
 public import Keyspace
 
 /// A folder of snapshots taken by the clock, and of archives of the log.
@@ -68,9 +69,9 @@ public struct SnapshotFolder: Sendable {
 
     /// Named by time and revision.
     ///
-    /// - Parameter leaving: bytes of the file system that are for others.
+    /// - Parameter room: is asked before each write.
     public func save(
-        _ keyspace: Keyspace, clusterID: UInt64, leaving: UInt64
+        _ keyspace: Keyspace, clusterID: UInt64, room: DiskClaim?
     ) throws(BackupError) -> SnapshotHeader {
         let now = WallTime.nowMilliseconds()
         let time = WallTime(milliseconds: now).rfc3339.filter { $0 != "-" && $0 != ":" }
@@ -79,7 +80,7 @@ public struct SnapshotFolder: Sendable {
             let stream = try keyspace.snapshot(clusterID: clusterID, createdMilliseconds: now)
             return try SnapshotFile.save(
                 stream, to: "\(folder)/\(time)-revision-\(stream.header.revision).snapshot",
-                leaving: leaving)
+                room: room)
         }
     }
 

@@ -1,4 +1,5 @@
 import Basics
+import Disks
 import Glibc
 import Host
 
@@ -62,6 +63,12 @@ extension Files {
         _ operation: String, _ path: String, _ code: Int32 = errno
     ) -> KeyspaceError {
         KeyspaceError(FileError(operation: operation, path: path, code: code))
+    }
+}
+
+extension DiskClaim {
+    func take(forKeyspace count: Int) throws(KeyspaceError) {
+        do { try take(UInt64(count)) } catch { throw KeyspaceError(.noSpace, error.description) }
     }
 }
 

@@ -49,19 +49,6 @@ final class OutputFile {
         }
     }
 
-    /// An error if the file system would have less left than is for others.
-    func expectRoom(for count: Int, leaving others: UInt64) throws(KeyspaceError) {
-        var status = statvfs()
-        guard unsafe fstatvfs(descriptor, &status) == 0 else { return }
-        let free = UInt64(status.f_bavail) * UInt64(status.f_frsize)
-        guard free >= UInt64(count), free - UInt64(count) >= others else {
-            throw KeyspaceError(
-                .noSpace,
-                "write \(path): \(free >> 20) MiB are left on its file system, of which"
-                    + " \(others >> 20) MiB are not for backups")
-        }
-    }
-
     func sync() throws(KeyspaceError) {
         guard fsync(descriptor) == 0 else { throw Files.failure("sync", path) }
     }

@@ -1,3 +1,4 @@
+import Disks
 import Keyspace
 import ReplicaCore
 
@@ -21,16 +22,15 @@ extension Replica {
         guard before.bytes - before.bytesInUse > max(256 << 10, before.bytes / 100) else {
             return .success(())
         }
-        if let disk = FileSystem.space(of: directory.path) {
-            let limits = SpaceLimits(totalBytes: disk.totalBytes)
-            let needed = UInt64(clamping: before.bytesInUse) + 2 * limits.lastBytes
-            guard disk.freeBytes >= needed else {
-                let message: String =
-                    "martlet: defragmenting needs \(needed >> 20 + 1) MiB on the file system of "
-                    + "\(directory.path), and \(disk.freeBytes >> 20) MiB are free"
-                return .failure(StoreError(.noSpace, message))
-            }
+        let room: DiskClaim
+        do throws(DiskShortage) {
+            let reusable = UInt64(clamping: before.bytes - before.bytesInUse)
+            room = try DiskClaim(.defragment(reusable: reusable), replica: directory.path)
+            try room.take(UInt64(clamping: before.bytesInUse))
+        } catch {
+            return .failure(StoreError(.noSpace, "martlet: not defragmented: \(error)"))
         }
+        defer { room.release() }
         do {
             try keyspace.defragment(in: directory.keyspaceInMaking)
         } catch {

@@ -1,4 +1,5 @@
 public import Basics
+import Disks
 import Glibc
 import Keyspace
 import ReplicaCore
@@ -57,6 +58,6 @@ extension Replica: MetricSource {
     }
 
     private var freeBytes: UInt64 {
-        FileSystem.space(of: configuration.directory)?.freeBytes ?? 0
+        (try? DiskSpace(at: configuration.directory))?.freeBytes ?? 0
     }
 }

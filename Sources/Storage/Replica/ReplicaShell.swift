@@ -1,4 +1,5 @@
 import Basics
+import Disks
 import Keyspace
 import Raft
 import ReplicaCore
@@ -101,10 +102,7 @@ final class ReplicaShell: ReplicaEnvironment {
         let began = MonotonicTime.now()
         _ = OSThread.start("snapshot-save", .background) {
             do throws(KeyspaceError) {
-                let stream = try keyspace.snapshot(clusterID: clusterID)
-                let path = directory.snapshot(index: stream.header.index)
-                let saved = try SnapshotFile.save(
-                    stream, to: path, leaving: FileSystem.bytesBesideSnapshot(of: directory.path))
+                let saved = try directory.saveSnapshot(of: keyspace, clusterID: clusterID)
                 metrics.snapshotSave.observe(from: began, to: .now())
                 inbox.sendAlways(.snapshotSaved(.success(saved)))
             } catch {
@@ -164,7 +162,7 @@ final class ReplicaShell: ReplicaEnvironment {
 
     func hasDirectory() -> Bool { FileSystem.exists(directory.identity) }
 
-    func diskSpace() -> DiskSpace? { FileSystem.space(of: directory.path) }
+    func diskSpace() -> DiskSpace? { try? DiskSpace(at: directory.path) }
 
     func join(as memberID: UInt64) throws(ReplicaFailure) {
         try directory.write(

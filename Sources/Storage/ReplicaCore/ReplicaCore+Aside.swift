@@ -25,6 +25,14 @@ extension ReplicaCore {
             }
     }
 
+    /// Whether the other voters can take all writes without this replica.
+    private var isSpare: Bool {
+        !cluster.isOutOfSpace
+            && cluster.membership.isQuorum { voter in
+                voter != memberID && !hasSpaceAlarm(voter) && environment.isUp(voter)
+            }
+    }
+
     /// Whether writes that need room are refused. A follower leaves it to the leader to know which
     /// members are connected.
     var refusesGrowth: Bool {
@@ -34,7 +42,7 @@ extension ReplicaCore {
 
     /// Why this replica's clients cannot write, as far as alarms are the reason.
     var writeRefusal: StoreError? {
-        guard !cluster.alarms.isEmpty else { return nil }
+        guard !cluster.alarms.isEmpty || space.isAside else { return nil }
         if cluster.isCorrupt { return .corrupt }
         return space.isAside || !isQuorumWithSpaceUp ? .noSpace : nil
     }
@@ -46,18 +54,15 @@ extension ReplicaCore {
     func considerSteppingAside(isCritical: Bool, hasRoom: Bool, canCatchUp: Bool) {
         let areWritesStopped: Bool = space.isProbeRefused && canCatchUp
         space.isProbeRefused = false
-        guard hasSpaceAlarm(memberID) else {
-            space.asideFrom = now.advanced(milliseconds: Self.patienceMilliseconds)
-            space.isAside = false
-            return
-        }
-        let isSpare: Bool = isQuorumWithSpaceUp
+        guard hasSpaceAlarm(memberID) || space.isAside else { return }
         if space.isAside {
             guard hasRoom || !isSpare || areWritesStopped else {
                 return remindOfAlarm(probes: canCatchUp)
             }
             space.isAside = false
             space.asideFrom = now.advanced(milliseconds: Self.reminderMilliseconds)
+            space.behindUntil = now.advanced(milliseconds: SpaceWatch.behindMilliseconds)
+            if !hasRoom { space.neededUntil = space.asideFrom }
             settings.notice(
                 hasRoom
                     ? "there is space again: catching up"
@@ -65,13 +70,32 @@ extension ReplicaCore {
         } else if isSpare, isCritical, !hasRoom, space.asideFrom <= now {
             guard raft?.role != .leader else { return handOverForSpace() }
             guard snapshots.installing == nil else { return }
-            space.isAside = true
-            space.remindAt = now.advanced(milliseconds: Self.reminderMilliseconds)
-            settings.notice("stepped aside for lack of space; the other replicas take the writes")
-            waiting.failAll(.leaderChanged)
-            asked.failAll(.leaderChanged)
-            reads.failAll(.noLeader)
+            stepAside(remindsAt: now.advanced(milliseconds: Self.reminderMilliseconds))
         }
+    }
+
+    /// While the replica has no alarm.
+    func postponeSteppingAside() {
+        space.asideFrom = now.advanced(milliseconds: Self.patienceMilliseconds)
+    }
+
+    /// Steps aside without waiting for the alarm, and has the others raise it. False if the replica
+    /// cannot be spared.
+    func stepAsideFromBacklog() -> Bool {
+        guard isSpare, isStateKnown, raft?.role == .follower, snapshots.installing == nil,
+            space.neededUntil <= now
+        else { return false }
+        stepAside(remindsAt: now)
+        return true
+    }
+
+    private func stepAside(remindsAt time: MonotonicTime) {
+        space.isAside = true
+        space.remindAt = time
+        settings.notice("stepped aside for lack of space; the other replicas take the writes")
+        waiting.failAll(.leaderChanged)
+        asked.failAll(.leaderChanged)
+        reads.failAll(.noLeader)
     }
 
     private func handOverForSpace() {

@@ -1,9 +1,13 @@
 import Basics
+import Disks
 import Keyspace
 import Raft
 
 /// What a replica does about a disk that fills up.
 struct SpaceWatch {
+    /// How long a follower counts as behind after the last sign of it.
+    static let behindMilliseconds: UInt64 = 1_000
+
     /// A change of the alarm is on its way.
     let isAsked = Locked(false)
     /// The log keeps nothing that only an archive needs.
@@ -16,6 +20,13 @@ struct SpaceWatch {
     var remindAt = MonotonicTime(nanoseconds: 0)
     /// Another member has said that writes are refused.
     var isProbeRefused = false
+    /// Until then the replica, back for the others' sake, does not step aside from its backlog.
+    var neededUntil = MonotonicTime(nanoseconds: 0)
+    /// Until then the leader is taken to have committed more than it has sent.
+    var behindUntil = MonotonicTime(nanoseconds: 0)
+    /// The parts of a backlog that were taken and may not be applied yet, by their last entries.
+    var backlog: [(index: UInt64, bytes: UInt64)] = []
+    var isBacklogRefused = false
 }
 
 /// The space alarm: raised through the log by the member that runs out of space, and cleared by it
@@ -33,8 +44,8 @@ extension ReplicaCore {
         let isRaised = cluster.alarms.contains(
             ClusterAlarm(memberID: memberID, kind: .noSpace))
         space.isLow = disk.freeBytes < limits.enough
-        if !isRaised { considerSteppingAside(isCritical: false, hasRoom: true, canCatchUp: true) }
-        guard isRaised || space.isLow || limits.quota > 0 else { return }
+        if !isRaised { postponeSteppingAside() }
+        guard isRaised || space.isLow || space.isAside || limits.quota > 0 else { return }
         let usage = keyspace.fileUsage()
         let used = UInt64(max(0, usage.bytesInUse))
         let reusable = UInt64(max(0, usage.bytes - usage.bytesInUse))
@@ -47,7 +58,10 @@ extension ReplicaCore {
             hasRoom: limits.isEnough(disk, reusable: reusable) && !isMapShort,
             canCatchUp: disk.freeBytes > limits.lastBytes && !isMapShort)
         if isDiskShort { shrinkLog(limits, disk, used: used) }
-        let isEnough = limits.isEnough(disk, reusable: reusable) && limits.isWithinQuota(used)
+        // What is left after catching up decides whether the alarm ends.
+        let isEnough =
+            limits.isEnough(disk, reusable: reusable) && limits.isWithinQuota(used)
+            && space.behindUntil <= now
         if isShort != isRaised, isShort || isEnough {
             let why =
                 isDiskShort

@@ -1,4 +1,5 @@
 public import Basics
+import Disks
 import Keyspace
 public import Raft
 import WriteAheadLog
@@ -233,7 +234,9 @@ public final class ReplicaCore {
         case .messages where space.isAside: break
         case .messages(let messages):
             heardAtTick = ticks
-            for message in messages where message.to == memberID { raft?.step(message) }
+            for message in messages where message.to == memberID && admits(message) {
+                raft?.step(message)
+            }
             if let index = raft?.forgottenIndex { throw .forgot(index, settings.directory) }
         case .peerRequests(let peer, let requests, let share):
             answer(requests, from: peer, share)

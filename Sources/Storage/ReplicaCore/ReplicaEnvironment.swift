@@ -1,3 +1,4 @@
+public import Disks
 public import Keyspace
 public import Raft
 

@@ -1,4 +1,5 @@
 import Basics
+public import Disks
 public import Documents
 import Objects
 
@@ -8,12 +9,9 @@ public struct NodeSettings: Sendable {
         public let description: String
     }
 
-    /// A disk's default is capped, so that a large, mostly used disk is not under pressure.
     var hardThresholds: [PressureSignal: Threshold] = [
         .memory: Threshold(amount: 100 << 20), .processIDs: Threshold(amount: 100),
-        .nodeBytes: Threshold(amount: 1 << 30, percent: 5),
-        .imageBytes: Threshold(amount: 1 << 30, percent: 5),
-        .nodeInodes: Threshold(amount: 10_000, percent: 5),
+        .nodeBytes: .diskBytes, .imageBytes: .diskBytes, .nodeInodes: .diskFiles,
     ]
     var softThresholds: [PressureSignal: Threshold] = [:]
     var softMilliseconds: [PressureSignal: UInt64] = [:]
@@ -154,6 +152,18 @@ public struct NodeSettings: Sendable {
             throw expected("a duration such as 1m30s", text)
         }
         return UInt64(min(duration.wholeMilliseconds, 1 << 40))
+    }
+
+    /// The node's part in the budgets of its file systems.
+    public func disks(directory: String, imageDirectory: String) -> NodeDisks {
+        func all(_ signal: PressureSignal) -> [Threshold] {
+            [hardThresholds[signal], softThresholds[signal]].compactMap { $0 }
+        }
+        var disks = NodeDisks(directory: directory)
+        disks.imageDirectory = imageDirectory
+        disks.node = NodeDisks.Thresholds(bytes: all(.nodeBytes), files: all(.nodeInodes))
+        disks.images = NodeDisks.Thresholds(bytes: all(.imageBytes), files: all(.imageInodes))
+        return disks
     }
 
     /// The settings as a KubeletConfiguration, with the thresholds that apply to this node.

@@ -54,7 +54,9 @@ struct BackupCommand: ParsableCommand {
                 let name = BackupName(
                     time: WallTime(milliseconds: header.createdMilliseconds),
                     series: maker.series + "-manual")
-                print("copied to \(try target.upload(file, as: name, to: copy.recipients))")
+                let sent: BackupRemote = try target.upload(
+                    file, as: name, to: copy.recipients, host: place.directory.path)
+                print("copied to \(sent)")
             }
         }
 

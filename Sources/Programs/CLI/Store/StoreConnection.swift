@@ -41,10 +41,13 @@ struct StoreConnection {
     let endpoints: [GRPCChannel.Endpoint]
     let tls: TLSClientOptions?
     let group: MultiThreadedEventLoopGroup
+    /// The data directory, if the store was found through it.
+    let directory: DataDirectory?
     private let token: String?
 
     init(_ options: StoreConnectionOptions) async throws(CommandError) {
         let external = try Self.external(options)
+        directory = options.directory
         endpoints = try external.addresses()
         guard !endpoints.isEmpty else { throw CommandError("--endpoints is empty") }
         tls = try external.tls(.client)

@@ -1,5 +1,6 @@
 package import Backup
 import Basics
+import Disks
 import Glibc
 import Host
 package import Keyspace
@@ -66,15 +67,13 @@ package struct BackupMaker: Sendable {
             settings.map { .setting($0) } + keys.map { .key($0) } + [.snapshot]
             + nodes.map { .volumes(node: $0) }
         let unchecked: String = path + ".unchecked"
+        let room = try DiskClaim(.backup, in: Files.folder(of: path), host: directory.path)
+        defer { room.release() }
         defer { Files.remove(unchecked) }
         var progress = ProgressBar()
         var done: UInt64 = 0
         defer { progress.finish() }
-        try BackupFile.save(
-            own, members: members, to: unchecked,
-            leaving: FileSystem.bytesLeft(
-                byBackupsIn: Files.folder(of: path), beside: directory.path)
-        ) { member in
+        try BackupFile.save(own, members: members, to: unchecked, room: room) { member in
             let source: BackupFile.Source = try open(member, snapshot: snapshot)
             return {
                 let piece: Bytes? = try source()

@@ -1,4 +1,6 @@
+import Backup
 import Basics
+import Disks
 import Glibc
 import Host
 import Settings
@@ -64,13 +66,21 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
     /// its name only when it is whole. Returns the copy.
     @discardableResult
     package func upload(
-        _ file: String, as name: BackupName, to recipients: [String]
+        _ file: String, as name: BackupName, to recipients: [String], host: String?
     ) throws -> BackupRemote {
         let sealed: String = file + ".age.new"
+        let room = try DiskClaim(.temporaryCopy, in: Files.folder(of: file), host: host)
+        defer { room.release() }
         defer { Files.remove(sealed) }
-        try BackupEncryption.encrypt(file, for: recipients, to: sealed)
+        try room.take(try BackupReader(file).progress.total)
+        try room.givingUp(sealed) {
+            try BackupEncryption.encrypt(file, for: recipients, to: sealed)
+        }
+        room.settle()
         let (part, copy) = (appending(name.series + ".part"), appending(name.text + Self.suffix))
-        try rclone(["copyto", "--ignore-times"], [DataDirectory(sealed).path, part.text])
+        try room.givingUp(sealed) {
+            _ = try rclone(["copyto", "--ignore-times"], [DataDirectory(sealed).path, part.text])
+        }
         try rclone(["moveto"], [part.text, copy.text])
         return copy
     }

@@ -168,12 +168,8 @@ package final class BackupSchedule: Sendable {
         let (newest, uploaded) = state.withLock { ($0.newest, $0.uploaded) }
         guard let remote = settings.remote, let newest, newest != uploaded else { return }
         let file: String = "\(folder)/\(newest.text)"
-        let needed: UInt64 = try BackupReader(file).progress.total
-        let reserved: UInt64 = FileSystem.bytesLeft(byBackupsIn: folder, beside: directory.path)
-        if let free = FileSystem.space(of: folder)?.freeBytes, free < needed + reserved {
-            throw CommandError("\(folder) has no room for the encrypted copy")
-        }
-        let copy: BackupRemote = try remote.upload(file, as: newest, to: settings.recipients)
+        let copy: BackupRemote = try remote.upload(
+            file, as: newest, to: settings.recipients, host: directory.path)
         log.info("backup copied to \(copy)")
         state.withLock { $0.uploaded = newest }
         let names: [String] = try remote.retain(keep, newest: newest)

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Disks
 import Host
 import Keyspace
 package import Logging
@@ -127,8 +128,7 @@ package final class SnapshotSchedule: Sendable {
         guard let oldest = snapshots.first, let newest = snapshots.last else { return }
         let archiver = LogArchiver(
             log: logPath, folder: options.folder, clusterID: replica.clusterID,
-            leaving: FileSystem.bytesLeft(
-                byBackupsIn: options.folder, isArchive: true, beside: logPath))
+            room: try room(for: .archive))
         let outcome = try archiver.catchUp(
             applied: keyspace.appliedIndex,
             snapshots: min(oldest.index, hold.withLock { $0.begin })...newest.index)
@@ -144,6 +144,13 @@ package final class SnapshotSchedule: Sendable {
                         + " a snapshot bridges them")
             }
             try take(keyspace, folder)
+        }
+    }
+
+    private func room(for work: DiskWork) throws(BackupError) -> DiskClaim {
+        let host: String = HostDisks.directory(ofReplica: Files.folder(of: logPath))
+        do { return try DiskClaim(work, in: options.folder, host: host) } catch {
+            throw BackupError(error.description)
         }
     }
 
@@ -175,8 +182,7 @@ package final class SnapshotSchedule: Sendable {
             // Whoever wants fewer from now on makes room by it.
             try folder.retain(options.keep)
             let header = try folder.save(
-                keyspace, clusterID: replica.clusterID,
-                leaving: FileSystem.bytesLeft(byBackupsIn: options.folder, beside: logPath))
+                keyspace, clusterID: replica.clusterID, room: try room(for: .backup))
             log.info("snapshot of revision \(header.revision) taken")
             try folder.retain(options.keep)
             failure.withLock { $0 = nil }

@@ -1,4 +1,5 @@
 public import Basics
+public import Disks
 import Host
 
 /// A kind of chunked file, and the numbers that all kinds share;
@@ -32,16 +33,16 @@ public struct ChunkedFile: Sendable {
 
     /// Writes frames to a temporary file beside `path`, syncs it and moves it into place.
     ///
-    /// - Parameter leaving: bytes of the file system that are for others. The file is given up
-    ///   before it takes them.
+    /// - Parameter room: is asked for each frame. The file is given up when it refuses.
     public static func save(
-        _ path: String, leaving: UInt64 = 0, _ next: () throws(KeyspaceError) -> Bytes?
+        _ path: String, room: DiskClaim? = nil, _ next: () throws(KeyspaceError) -> Bytes?
     ) throws(KeyspaceError) {
         try Files.write(to: path) { file throws(KeyspaceError) in
             while let frame = try next() {
-                if leaving > 0 { try file.expectRoom(for: frame.count, leaving: leaving) }
+                try room?.take(forKeyspace: frame.count)
                 try file.write(frame)
             }
+            room?.settle()
         }
     }
 

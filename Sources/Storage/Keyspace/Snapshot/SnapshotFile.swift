@@ -1,4 +1,5 @@
 public import Basics
+public import Disks
 import Glibc
 import Host
 
@@ -6,12 +7,12 @@ import Host
 public enum SnapshotFile {
     /// Writes the stream to a temporary file beside `path`, syncs it and moves it into place.
     ///
-    /// - Parameter leaving: bytes of the file system that are for others.
+    /// - Parameter room: is asked before each write.
     @discardableResult
     public static func save(
-        _ stream: SnapshotStream, to path: String, leaving: UInt64 = 0
+        _ stream: SnapshotStream, to path: String, room: DiskClaim? = nil
     ) throws(KeyspaceError) -> SnapshotHeader {
-        try ChunkedFile.save(path, leaving: leaving) { () throws(KeyspaceError) in
+        try ChunkedFile.save(path, room: room) { () throws(KeyspaceError) in
             try stream.next()
         }
         return stream.header
@@ -76,12 +77,12 @@ public enum SnapshotFile {
     /// `directory` is absent or empty before, unless `replacing`, which takes the place of a
     /// keyspace that is not open. Blobs but `membership` and `auth` are not restored; `membership`
     /// replaces the one of the snapshot, for a new cluster. `options` are those that it will be
-    /// opened with.
+    /// opened with. `room` is asked before each write.
     @discardableResult
     public static func restore(
         _ path: String, into directory: String, replacing: Bool = false,
         membership: Bytes? = nil, options: Keyspace.Options = Keyspace.Options(),
-        isSynced: Bool = true
+        isSynced: Bool = true, room: DiskClaim? = nil
     ) throws(KeyspaceError) -> SnapshotHeader {
         let reader = try SnapshotReader(path)
         if !replacing, Files.exists(directory) { try Files.makeEmptyDirectory(directory) }
@@ -91,7 +92,7 @@ public enum SnapshotFile {
         do throws(KeyspaceError) {
             try SnapshotLoader.load(
                 reader, into: temporary, membership: membership ?? reader.header.membership,
-                options: options, isSynced: isSynced)
+                options: options, isSynced: isSynced, room: room)
             if isSynced { try BootMark.markClean(directory: temporary) }
         } catch {
             try? Files.removeKeyspace(temporary)

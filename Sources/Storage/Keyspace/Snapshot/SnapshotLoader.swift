@@ -1,4 +1,5 @@
 import Basics
+import Disks
 import Host
 import LMDB
 
@@ -12,7 +13,7 @@ struct SnapshotLoader {
 
     static func load(
         _ reader: SnapshotReader, into directory: String, membership: Bytes,
-        options: Keyspace.Options, isSynced: Bool
+        options: Keyspace.Options, isSynced: Bool, room: DiskClaim?
     ) throws(KeyspaceError) {
         var options = options
         let environment = try lmdb { () throws(LMDBError) in
@@ -23,6 +24,7 @@ struct SnapshotLoader {
         let chunks = SnapshotReadAhead(reader)
         defer { chunks.close() }
         while let entries = try chunks.next() {
+            try room?.take(forKeyspace: entries.reduce(0) { $0 + $1.key.count + $1.value.count })
             try change(environment, tables, reader.stored) { applier throws(KeyspaceError) in
                 for entry in entries { try loader.add(entry, applier) }
             }

@@ -49,6 +49,7 @@ final class SnapshotReceiver: @unchecked Sendable {
             }
             return nil
         } catch {
+            if intake.isOutOfRoom { notice("the snapshot of \(name) is refused: \(error)") }
             throw PeerProtocolError("\(error)")
         }
     }

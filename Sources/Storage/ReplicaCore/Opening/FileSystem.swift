@@ -14,43 +14,6 @@ public enum FileSystem {
         unsafe access(path, F_OK) == 0
     }
 
-    /// nil if it cannot be said.
-    public static func space(of path: String) -> DiskSpace? {
-        var status = statvfs()
-        guard unsafe statvfs(path, &status) == 0 else { return nil }
-        let block = UInt64(status.f_frsize)
-        return DiskSpace(
-            freeBytes: UInt64(status.f_bavail) * block, totalBytes: UInt64(status.f_blocks) * block)
-    }
-
-    /// What a replica with its directory on the file system of `path` leaves free of it.
-    static func limits(of path: String) -> SpaceLimits {
-        SpaceLimits(totalBytes: space(of: path)?.totalBytes ?? 0)
-    }
-
-    /// What a snapshot of the replica in `path` leaves free for its log and keyspace.
-    public static func bytesBesideSnapshot(of path: String) -> UInt64 {
-        space(of: path).map { SpaceLimits(totalBytes: $0.totalBytes).besideSnapshot($0) } ?? 0
-    }
-
-    /// What backups in `folder` leave free of its file system: more if the replica in `directory`
-    /// is on the same one. Subvolumes are devices of their own, but of one size.
-    public static func bytesLeft(
-        byBackupsIn folder: String, isArchive: Bool = false, beside directory: String
-    ) -> UInt64 {
-        let limits = limits(of: folder)
-        let isShared =
-            device(of: folder) == device(of: directory)
-            || space(of: folder)?.totalBytes == space(of: directory)?.totalBytes
-        guard isShared else { return limits.lastBytes }
-        return isArchive ? limits.besideArchive : limits.besideBackups
-    }
-
-    private static func device(of path: String) -> dev_t? {
-        var status = stat()
-        return unsafe stat(path, &status) == 0 ? status.st_dev : nil
-    }
-
     public static func makeDirectory(_ path: String) throws(ReplicaFailure) {
         if unsafe mkdir(path, 0o700) == 0 || errno == EEXIST { return }
         throw failure("cannot make", path)

@@ -1,4 +1,5 @@
 import Basics
+public import Disks
 public import Keyspace
 
 /// Two members that take each other for the leader may send a snapshot of the same entry.
@@ -6,10 +7,24 @@ private let inPreparation = Locked<Set<String>>([])
 
 /// The keyspace of a directory, changed as a whole.
 extension ReplicaDirectory {
+    /// Writes one of the replica's own snapshot files, unless that would take the disk's last
+    /// bytes.
+    public func saveSnapshot(
+        of keyspace: Keyspace, clusterID: UInt64
+    ) throws(KeyspaceError) -> SnapshotHeader {
+        let room: DiskClaim
+        do throws(DiskShortage) { room = try DiskClaim(.logSnapshot, replica: path) } catch {
+            throw KeyspaceError(.noSpace, error.description)
+        }
+        defer { room.release() }
+        let stream = try keyspace.snapshot(clusterID: clusterID)
+        return try SnapshotFile.save(stream, to: snapshot(index: stream.header.index), room: room)
+    }
+
     /// Makes a keyspace of a snapshot file beside the one in use: takes its time, on a thread of
     /// its own, and disturbs nobody. One that is there already is whole, and of the same state.
     public func prepareKeyspace(
-        bySnapshot file: String, index: UInt64, options: Keyspace.Options
+        bySnapshot file: String, index: UInt64, options: Keyspace.Options, room: DiskClaim? = nil
     ) throws(ReplicaFailure) {
         let prepared = keyspacePrepared(index: index)
         if FileSystem.exists(prepared) { return }
@@ -18,7 +33,7 @@ extension ReplicaDirectory {
         }
         defer { inPreparation.withLock { _ = $0.remove(prepared) } }
         do {
-            try SnapshotFile.restore(file, into: prepared, options: options)
+            try SnapshotFile.restore(file, into: prepared, options: options, room: room)
         } catch {
             throw ReplicaFailure(wrapping: error)
         }

@@ -1,4 +1,5 @@
 import Basics
+import Disks
 public import Keyspace
 public import Raft
 public import WriteAheadLog
@@ -149,7 +150,7 @@ public struct ReplicaOpening {
     ) throws -> (log: WriteAheadLog, recovered: RecoveredLog) {
         var options = WriteAheadLog.Options()
         options.segmentBytes = settings.logSegmentBytes
-        if let disk = FileSystem.space(of: directory.log) {
+        if let disk = try? DiskSpace(at: directory.log) {
             let limits = SpaceLimits(totalBytes: disk.totalBytes)
             options.segmentBytes = min(options.segmentBytes, limits.logSegment)
         }

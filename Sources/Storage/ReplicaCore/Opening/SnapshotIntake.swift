@@ -1,4 +1,5 @@
 public import Basics
+import Disks
 import Glibc
 public import Keyspace
 
@@ -12,12 +13,18 @@ public final class SnapshotIntake {
     public private(set) var resumePoint = SnapshotResumePoint.nothing
     private let directory: ReplicaDirectory
     private let path: String
+    private let room: DiskClaim
     private var descriptor: Int32
     private var hasBegun = false
 
     public init(_ directory: ReplicaDirectory, from peer: UInt64) throws(ReplicaFailure) {
         self.directory = directory
         path = directory.incoming(from: peer)
+        do throws(DiskShortage) {
+            room = try DiskClaim(.catchingUp, replica: directory.path)
+        } catch {
+            throw ReplicaFailure(nil, error.description)
+        }
         descriptor = unsafe open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         // A connection that nobody has noticed to be dead may still write there: it keeps that
         // file, which loses its name.
@@ -38,6 +45,9 @@ public final class SnapshotIntake {
         interrupt()
     }
 
+    /// Whether the transfer was given up because the disk has no room for it.
+    public var isOutOfRoom: Bool { room.wasRefused }
+
     /// Where the sender goes on: at most where this file ends, and only with the same snapshot.
     public func begin(_ point: SnapshotResumePoint) throws(ReplicaFailure) {
         let isResumed =
@@ -54,6 +64,9 @@ public final class SnapshotIntake {
     public func append(_ bytes: Bytes) throws(ReplicaFailure) {
         guard hasBegun else { throw ReplicaFailure(nil, "a snapshot's chunk before its begin") }
         do throws(ReplicaFailure) {
+            do throws(DiskShortage) { try room.take(UInt64(bytes.count)) } catch {
+                throw ReplicaFailure(nil, error.description)
+            }
             try FileSystem.write(bytes, to: descriptor, path)
         } catch {
             discard()
@@ -77,6 +90,8 @@ public final class SnapshotIntake {
     public func finish(
         options: Keyspace.Options = Keyspace.Options()
     ) throws(ReplicaFailure) -> (path: String, header: SnapshotHeader) {
+        var added: String?
+        defer { room.release() }
         do throws(ReplicaFailure) {
             guard hasBegun else { throw ReplicaFailure(nil, "a snapshot's end before its begin") }
             let header: SnapshotHeader
@@ -87,6 +102,7 @@ public final class SnapshotIntake {
             }
             try FileSystem.sync(descriptor, path)
             let place = directory.snapshot(index: header.index)
+            if !FileSystem.exists(place) { added = place }
             try FileSystem.rename(path, place)
             interrupt()
             // Parts of other snapshots, from members that led before.
@@ -96,9 +112,11 @@ public final class SnapshotIntake {
             }
             try FileSystem.syncDirectory(directory.snapshots)
             try directory.prepareKeyspace(
-                bySnapshot: place, index: header.index, options: options)
+                bySnapshot: place, index: header.index, options: options, room: room)
             return (place, header)
         } catch {
+            // Each further attempt would leave another file on a disk that is nearly full.
+            if room.wasRefused, let added { unsafe unlink(added) }
             discard()
             throw error
         }

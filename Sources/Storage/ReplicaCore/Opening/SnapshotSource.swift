@@ -1,3 +1,4 @@
+import Disks
 public import Keyspace
 
 /// The file that a replica sends as a snapshot: one of its own snapshot files, which outlives a
@@ -17,11 +18,8 @@ public enum SnapshotSource {
         }
         try checkSpace(for: keyspace, in: directory)
         do throws(KeyspaceError) {
-            let stream = try keyspace.snapshot(clusterID: clusterID)
-            let path = directory.snapshot(index: stream.header.index)
-            try SnapshotFile.save(
-                stream, to: path, leaving: FileSystem.bytesBesideSnapshot(of: directory.path))
-            return path
+            let header = try directory.saveSnapshot(of: keyspace, clusterID: clusterID)
+            return directory.snapshot(index: header.index)
         } catch {
             throw ReplicaFailure(error)
         }
@@ -31,7 +29,7 @@ public enum SnapshotSource {
     private static func checkSpace(
         for keyspace: Keyspace, in directory: ReplicaDirectory
     ) throws(ReplicaFailure) {
-        guard let disk = FileSystem.space(of: directory.path) else { return }
+        guard let disk = try? DiskSpace(at: directory.path) else { return }
         let used = UInt64(max(0, keyspace.fileUsage().bytesInUse))
         guard SpaceLimits(totalBytes: disk.totalBytes).fitsSnapshot(disk, of: used) else {
             throw .noSpace(directory.snapshots)

@@ -46,12 +46,24 @@ extension NodeAgent {
     /// Keeps the pressure conditions. A shortage costs garbage first, then one pod at a time.
     func relievePressure() async {
         var monitor = PressureMonitor(configuration.settings)
+        var disks = DiskWatcher(configuration, runtime, sampler)
+        var wereVolumesShort: Bool = false
+        await disks.saveThresholds()
         await periodically {
-            var node: NodeUsage = try await sampler.supplies()
+            await disks.saveThresholds()
+            var reading: DiskWatcher.Reading = try await disks.read()
             // A shortage that the trash can end sets no condition.
-            if monitor.isDiskShort(node), await reclaimer.emptyTrash() {
-                node = try await sampler.supplies()
+            if reading.isVolumeDiskShort, await reclaimer.emptyTrash() {
+                reading = try await disks.read()
             }
+            // An eviction frees nothing on a disk that has only volumes.
+            let areVolumesShort: Bool = reading.isVolumeDiskShort && !reading.holdsVolumes
+            if areVolumesShort, !wereVolumesShort {
+                events.warnAboutNode(
+                    "FreeDiskSpaceFailed", "The disk of \(storage.directory) is nearly full")
+            }
+            wereVolumesShort = areVolumesShort
+            let node: NodeUsage = reading.node
             let shortage: Shortage? = monitor.observe(node, now: .now())
             let conditions: Set<String> = monitor.conditions
             for condition in conditions.subtracting(nodeState.value.pressures) {
@@ -60,14 +72,16 @@ extension NodeAgent {
             nodeState.update { $0.pressures = conditions }
             let lacksDisk: Bool = shortage?.signal.isDisk ?? false
             if lacksDisk { await removeDeadContainers() }
+            let imagesHelp: Bool =
+                lacksDisk && (reading.holdsImages || shortage?.signal.isOfImages == true)
             let hasCollected: Bool = await collectImages(
-                disk: node.imageFileSystem.bytes, isUnderPressure: lacksDisk)
+                disk: node.imageFileSystem.bytes, isUnderPressure: imagesHelp)
             // The runtime frees an image's space a little later.
-            guard let shortage, !(lacksDisk && hasCollected) else { return }
+            guard let shortage, !(imagesHelp && hasCollected) else { return }
             var usage: NodeUsage = try await sampler.sample(activePods, includesIdle: lacksDisk)
             if lacksDisk { usage = try await sampler.withDisks(usage) }
             // A pod may have ended meanwhile.
-            let latest: NodeUsage = try await sampler.supplies()
+            let latest: NodeUsage = try await disks.read().node
             guard monitor.observe(latest, now: .now())?.signal == shortage.signal,
                 let uid = Eviction.victim(for: shortage.signal, among: usage.pods)?.uid
             else { return }

@@ -1,4 +1,5 @@
 public import Basics
+import Disks
 
 /// Chooses unused images to remove from a filling disk. Pure.
 public struct ImageCollection: Sendable {

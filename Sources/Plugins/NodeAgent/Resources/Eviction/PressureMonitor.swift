@@ -1,4 +1,5 @@
 public import Basics
+import Disks
 
 /// A resource of which the node can run short, in the order in which shortages are handled.
 public enum PressureSignal: String, Sendable, CaseIterable {
@@ -10,6 +11,8 @@ public enum PressureSignal: String, Sendable, CaseIterable {
     case processIDs = "pid.available"
 
     public var isDisk: Bool { self != .memory && self != .processIDs }
+
+    public var isOfImages: Bool { self == .imageBytes || self == .imageInodes }
 
     var condition: String {
         if isDisk { return "DiskPressure" }
@@ -37,15 +40,8 @@ public enum PressureSignal: String, Sendable, CaseIterable {
     }
 }
 
-/// An amount, a share of the capacity, or the smaller of the two.
-struct Threshold: Sendable {
-    var amount: Int64?
-    var percent: Double?
-
-    func value(for supply: Supply) -> Int64 {
-        let share: Int64? = percent.map { Int64(saturating: Double(supply.capacity) * $0 / 100) }
-        return min(amount ?? .max, share ?? .max)
-    }
+extension Threshold {
+    func value(for supply: Supply) -> Int64 { value(capacity: supply.capacity) }
 
     func isCrossed(by supply: Supply) -> Bool {
         supply.capacity > 0 && supply.available < value(for: supply)
@@ -77,13 +73,6 @@ public struct PressureMonitor: Sendable {
 
     /// The Node's pressure conditions that are true.
     public var conditions: Set<String> { Set(lastCrossed.keys) }
-
-    /// Whether a hard or soft threshold of a disk is crossed, for however short a time.
-    public func isDiskShort(_ node: NodeUsage) -> Bool {
-        [settings.hardThresholds, settings.softThresholds].joined().contains { signal, threshold in
-            signal.isDisk && threshold.isCrossed(by: signal.supply(of: node))
-        }
-    }
 
     public mutating func observe(_ node: NodeUsage, now: MonotonicTime) -> Shortage? {
         let transition: UInt64 = settings.transitionMilliseconds

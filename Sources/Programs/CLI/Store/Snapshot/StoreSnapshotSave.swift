@@ -1,12 +1,14 @@
 import ArgumentParser
 import Backup
 import Basics
+import Disks
 import EtcdAPI
 import Glibc
 import HTTP
 import Host
 import Keyspace
 import Recovery
+import Settings
 import Supervisor
 
 struct StoreSnapshotSave: AsyncParsableCommand {
@@ -152,6 +154,16 @@ struct SnapshotDownload {
     ) async throws(CommandError) -> String? {
         var offset = start
         var failures = 0
+        let room: DiskClaim
+        do throws(DiskShortage) {
+            room = try DiskClaim(
+                .download, in: Files.folder(of: path), host: connection.directory?.path)
+            try room.take(opened.bytes.saturatingSubtract(start))
+        } catch {
+            await close(opened, channel)
+            throw CommandError(error.description)
+        }
+        defer { room.release() }
         while offset < opened.bytes {
             var request = ByteWriter(reserving: 20)
             request.writeLittleEndian(opened.token)
@@ -171,10 +183,15 @@ struct SnapshotDownload {
                 try? await Task.sleep(for: .milliseconds(Self.pauseMilliseconds))
             }
         }
+        await close(opened, channel)
+        return nil
+    }
+
+    /// The replica deletes its copy.
+    private func close(_ opened: SnapshotResumeNote, _ channel: GRPCChannel) async {
         var token = ByteWriter(reserving: 8)
         token.writeLittleEndian(opened.token)
         _ = await call(channel, AdminService.closeSnapshotPath, token.bytes, seconds: 2)
-        return nil
     }
 
     private func write(_ bytes: Bytes, at offset: UInt64) throws(CommandError) {

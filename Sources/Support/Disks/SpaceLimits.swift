@@ -1,3 +1,5 @@
+import Basics
+
 /// How much of its file system a replica leaves free, and how much its log may take of it. Bytes.
 public struct SpaceLimits: Sendable, Hashable {
     /// Below this the space alarm is raised: enough for the log to take what makes room again.
@@ -31,17 +33,13 @@ public struct SpaceLimits: Sendable, Hashable {
     /// No file but the log and the keyspace takes these: who cannot write to either ends.
     public var lastBytes: UInt64 { bareMin / 4 }
 
-    /// What an archive leaves free beside replicas, whatever these have free within themselves:
-    /// with less the alarm, once it came, would stay.
-    var besideArchive: UInt64 { enough }
-    /// Snapshots for backup stop before that, so that the archive can go on.
-    var besideBackups: UInt64 { 2 * reserve }
-
     private static func reserve(of bytes: UInt64) -> UInt64 { min(256 << 20, bytes / 8) }
 
+    /// Whether the alarm is due.
+    ///
     /// - Parameter reusable: what the keyspace file has free within itself. Pages that a reader
     ///   still holds count too, though they cannot be used yet: `bareMin` makes up for them.
-    func isShort(_ space: DiskSpace, reusable: UInt64) -> Bool {
+    public func isShort(_ space: DiskSpace, reusable: UInt64) -> Bool {
         space.freeBytes < bareMin || space.freeBytes + reusable < reserve
     }
 
@@ -55,26 +53,47 @@ public struct SpaceLimits: Sendable, Hashable {
             ? space.freeBytes > 0 : space.freeBytes >= used / 2 + lastBytes
     }
 
-    /// What a snapshot leaves free, beyond which it is given up.
-    public func besideSnapshot(_ space: DiskSpace) -> UInt64 { min(lastBytes, space.freeBytes / 2) }
-
-    func isOverQuota(_ used: UInt64) -> Bool { quota > 0 && used >= quota }
+    /// Whether the keyspace has reached its quota.
+    public func isOverQuota(_ used: UInt64) -> Bool { quota > 0 && used >= quota }
 
     /// Well within it, or the alarm would come and go.
-    func isWithinQuota(_ used: UInt64) -> Bool { quota == 0 || used < quota - quota / 10 }
+    public func isWithinQuota(_ used: UInt64) -> Bool { quota == 0 || used < quota - quota / 10 }
 
-    func isEnough(_ space: DiskSpace, reusable: UInt64) -> Bool {
+    /// Whether there is as much space as clears the alarm.
+    public func isEnough(_ space: DiskSpace, reusable: UInt64) -> Bool {
         space.freeBytes >= bareMin + bareMin / 4 && space.freeBytes + reusable >= enough
     }
-}
 
-/// Of the file system that a replica's directory is on.
-public struct DiskSpace: Sendable, Hashable {
-    public var freeBytes: UInt64
-    public var totalBytes: UInt64
+    /// Whether history is compacted early: well before the alarm would be due.
+    public func isTight(_ space: DiskSpace, reusable: UInt64) -> Bool {
+        space.freeBytes.saturatingAdd(reusable) < 3 * reserve
+    }
 
-    public init(freeBytes: UInt64, totalBytes: UInt64) {
-        self.freeBytes = freeBytes
-        self.totalBytes = totalBytes
+    /// What a follower that is behind does with the next entries.
+    public enum BacklogVerdict: Sendable, Hashable {
+        case take
+        /// They may fit, but that shows only when the earlier ones are written.
+        case wait
+        /// They would leave less than `bareMin`. If they fit, they leave the last bytes, or half
+        /// of what is free.
+        case short(fits: Bool)
+    }
+
+    /// Each entry is written twice: to the log and to the keyspace.
+    ///
+    /// - Parameters:
+    ///   - unwritten: bytes of entries that were taken and are not applied yet.
+    ///   - used: bytes that the keyspace holds. A snapshot of them may begin at any time, and
+    ///     leaves only the last bytes.
+    public func verdict(
+        onBacklog bytes: UInt64, unwritten: UInt64, _ space: DiskSpace, used: UInt64
+    ) -> BacklogVerdict {
+        guard space.totalBytes > 0 else { return .take }
+        let cost: UInt64 = bytes.saturatingAdd(unwritten).saturatingMultiply(2)
+        let snapshot: UInt64 = unwritten == 0 || cost <= lastBytes ? 0 : used
+        if space.freeBytes >= cost.saturatingAdd(snapshot).saturatingAdd(bareMin) { return .take }
+        guard unwritten == 0 else { return .wait }
+        return .short(
+            fits: space.freeBytes >= cost.saturatingAdd(min(lastBytes, space.freeBytes / 2)))
     }
 }

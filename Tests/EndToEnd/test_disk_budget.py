@@ -1,0 +1,104 @@
+"""Backups, the trash and a replica that catches up share a disk without harming each other."""
+
+import os
+import pathlib
+import tempfile
+import unittest
+
+from cluster import MARTLET, Cluster, run, wait_for
+from test_volumes import VolumeTools
+
+
+def free(path):
+    disk = os.statvfs(path)
+    return disk.f_bavail * disk.f_frsize
+
+
+def leave(folder, megabytes):
+    """Fills the folder's file system but for so much."""
+    filler = pathlib.Path(folder, "filler")
+    filler.unlink(missing_ok=True)
+    run(["fallocate", "-l", str(free(folder) - (megabytes << 20)), str(filler)])
+    return filler
+
+
+@unittest.skipUnless(os.geteuid() == 0, "needs root to mount small file systems")
+class DiskBudget(VolumeTools, unittest.TestCase):
+    def mount(self, folder, megabytes):
+        os.makedirs(folder, exist_ok=True)
+        run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m,mode=700", "tmpfs", str(folder)])
+        self.addCleanup(run, ["umount", "-l", str(folder)])
+
+    def trash(self, claim):
+        volume, path = self.fill(claim)
+        self.cluster.kubectl("delete", "pvc", claim)
+        self.gone(volume)
+        self.assertEqual(len(self.trashed(path)), 1)
+        return path
+
+    def test_backups_and_the_trash_follow_the_users_threshold(self):
+        scratch = tempfile.mkdtemp(prefix="martlet-budget-")
+        self.addCleanup(os.rmdir, scratch)
+        self.mount(scratch, 400)
+        storage = pathlib.Path(scratch, "data/node-1/storage")
+        self.mount(storage, 100)
+        self.cluster = cluster = Cluster(directory=scratch + "/data", replicas=1, flags=[
+            "--kubelet-arg=eviction-hard=nodefs.available<50%",
+            "--kubelet-arg=housekeeping-interval=100ms"])
+        self.addCleanup(cluster.close)
+        cluster.up()
+        _, kept = self.fill("kept")
+        (kept / "bulk").write_bytes(os.urandom(40 << 20))
+        old = self.trash("old")
+
+        def save(folder, *flags):
+            return run([MARTLET, "backup", "save", f"{folder}/saved", *flags,
+                        "--data-dir", cluster.directory], check=False)
+
+        def pressures():
+            return cluster.kubectl("get", "events", "--all-namespaces", "--output=name",
+                                   "--field-selector=reason=EvictionThresholdMet").out
+
+        filler = leave(scratch, 230)
+        for folder in scratch, storage:
+            refused = save(folder, "--with-volumes")
+            self.assertEqual(refused.code, 1, refused)
+            self.assertIn("not for backups (eviction threshold)", refused.err)
+        self.assertEqual(save(scratch).code, 0)
+        self.assertEqual((len(self.trashed(old)), pressures()), (1, ""))
+
+        # The trash would free nothing on the other disk, and a backup can still leave the host.
+        leave(scratch, 150)
+        wait_for("disk pressure", pressures)
+        with tempfile.TemporaryDirectory() as elsewhere:
+            self.assertEqual(save(elsewhere).code, 0)
+        self.assertEqual(len(self.trashed(old)), 1)
+        filler.unlink()
+
+        leave(storage, 40)
+        wait_for("an empty trash", lambda: not self.trashed(old))
+
+    def test_a_replica_catches_up_only_as_far_as_it_has_room(self):
+        self.cluster = cluster = Cluster(nodes=0, flags=["--store-only"])
+        self.addCleanup(cluster.close)
+        cluster.up()
+        cluster.stop()
+        folder = f"{cluster.directory}/replica-3"
+        os.rename(folder, folder + ".old")
+        self.mount(folder, 128)
+        run(["cp", "-aT", folder + ".old", folder])
+        cluster.up()
+        process, log = cluster.pid("replica-3"), pathlib.Path(folder, "server.log")
+        filler = leave(folder, 4)
+        wait_for("it steps aside", lambda: "stepped aside" in log.read_text())
+        for number in range(30):
+            wait_for("a put", lambda key=f"big/{number}": cluster.etcdctl(
+                "put", key, input=os.urandom(500_000).hex(), check=False).code == 0)
+        os.truncate(filler, filler.stat().st_size - (26 << 20))
+        wait_for("it steps aside again", lambda: log.read_text().count("stepped aside") > 1)
+        self.assertIn("NOSPACE", cluster.etcdctl("alarm", "list").out)
+        filler.unlink()
+        wait_for("it catches up", lambda: cluster.etcdctl(
+            "get", "big/29", "--keys-only", number=3, check=False).out.strip() == "big/29")
+        wait_for("the end of the alarm", lambda: not cluster.etcdctl("alarm", "list").out)
+        self.assertEqual(cluster.pid("replica-3"), process)
