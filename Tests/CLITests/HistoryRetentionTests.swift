@@ -1,5 +1,6 @@
 import Disks
 import Documents
+import Housekeeping
 import ReplicaCore
 import Server
 import Store

@@ -1,3 +1,4 @@
+import ClusterView
 import Controllers
 import Documents
 import Kinds

@@ -111,4 +111,4 @@ class Release03Tests(ReleaseChecks, unittest.TestCase):
     def check_features(self, cluster):
         row = (FOLDER / "volume.txt").read_text()
         wait_for("the pod reads its volume", lambda: cluster.kubectl("logs", "db-0").out == row)
-        self.assertEqual(cluster.get_json("hat", "top")["spec"], {"size": 7})
+        self.assertEqual(cluster.get_json("hat", "top")["spec"], {"replicas": 7})
