@@ -1,0 +1,42 @@
+"""The commands, flags, defaults, routes, ports and declarations of a release stay as they were."""
+
+import pathlib
+import unittest
+
+import promises
+
+RECORDS = sorted((pathlib.Path(__file__).parent / "releases").glob("*.txt"))
+COMMAND_KINDS = {"command", "option", "flag", "positional", "default", "value"}
+
+
+class PromiseTests(unittest.TestCase):
+    maxDiff = None
+
+    def check(self, present, kinds):
+        self.assertTrue(RECORDS)
+        for record in RECORDS:
+            recorded = set(record.read_text().splitlines())
+            self.assertLessEqual(kinds, {line.split()[0] for line in recorded})
+            self.assertEqual(promises.broken(recorded, present, kinds), [], record.stem)
+
+    def test_commands_flags_and_defaults(self):
+        self.check(promises.commands(), COMMAND_KINDS)
+
+    def test_routes_and_listening_addresses(self):
+        self.check(promises.running(RECORDS[-1].read_text().splitlines()),
+                   {"route", "listens"})
+
+    def test_supported_declarations(self):
+        self.check(promises.declarations(), {"declares"})
+
+    def test_the_comparison_allows_only_what_old_programs_cannot_notice(self):
+        recorded = {"command m up", "option m up --nodes", "required m up --nodes",
+                    "listens up tcp 127.0.0.1:6443"}
+        grown = {"command m up", "option m up --nodes", "listens up tcp 127.0.0.1:6443",
+                 "flag m up --new", "command m list", "required m list OPERAND"}
+        kinds = COMMAND_KINDS | {"listens"}
+        self.assertEqual(promises.broken(recorded, grown, kinds), [])
+        changed = {"command m up", "required m up --name", "listens up tcp 0.0.0.0:6443"}
+        self.assertEqual(promises.broken(recorded, changed, kinds), [
+            "gone: listens up tcp 127.0.0.1:6443", "gone: option m up --nodes",
+            "new: listens up tcp 0.0.0.0:6443", "new: required m up --name"])
