@@ -264,7 +264,7 @@ class CRIO(FakeRuntime, unittest.TestCase):
 
 
 class WrittenNetwork(unittest.TestCase):
-    def test_pods_of_a_separate_containerd_reach_dns_and_the_api(self):
+    def test_pods_of_a_separate_containerd_reach_the_api_and_outlast_a_restore(self):
         require_containerd()
         lan = Lan()
         self.addCleanup(lan.close)
@@ -279,3 +279,13 @@ class WrittenNetwork(unittest.TestCase):
         wait_for("the end",
                  lambda: host.get("pod", "client")["status"]["phase"] in ("Succeeded", "Failed"))
         self.assertEqual(host.kubectl("logs", "client").out, "reached\n")
+
+        # A restored cluster has the same pods, whose stopped sandboxes still hold their names.
+        host.create("Pod", "kept", {"terminationGracePeriodSeconds": 1, "containers": [
+            container("exec sleep 9999", image=BUSYBOX)]})
+        wait_for("the pod", lambda: host.kubectl("exec", "kept", "--", "true"))
+        host.run("martlet", "backup", "save", "saved.backup")
+        host.stop()
+        host.data.rename(host.home / "old")
+        host.start("up", "--data-dir=/var/lib/martlet", "--restore=saved.backup").ready()
+        wait_for("the restored pod", lambda: host.kubectl("exec", "kept", "--", "true"))

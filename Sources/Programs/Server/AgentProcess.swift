@@ -52,6 +52,7 @@ package struct AgentProcess {
         let channel: GRPCChannel = try servers.channel(tls, group, isAgent: true)
         let store = RemoteStore(channel: channel)
         let network: NetworkSettings = try NetworkSettings.read(directory)
+        keepRuntimeID()
         let runtime: any ContainerRuntime = try await makeRuntime(
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
             network.nodeNetwork(ofNode: node, joined), group)
@@ -107,18 +108,31 @@ package struct AgentProcess {
                 : .containerd(mirrors: settings.mirrors)
             return try await CRIRuntime(
                 backend, directory: directory.nodePath(node), nodeName: node,
-                clusterID: hexadecimal(layout.clusterID),
-                podRange: podRange, node: network, group: group, log: log)
+                clusterID: try runtimeID, podRange: podRange, node: network, group: group, log: log)
         }
         let program = try executablePath()
         let folder = program.prefix(upTo: program.lastIndex(of: "/") ?? program.startIndex)
         var configuration = ProcessRuntime.Configuration(
             directory: directory.nodePath(node), nodeName: node,
-            clusterID: hexadecimal(layout.clusterID), shimPath: folder + "/martlet-shim",
+            clusterID: try runtimeID, shimPath: folder + "/martlet-shim",
             hiddenPaths: [directory.path])
         configuration.podRange = podRange
         configuration.node = network
         return try await ProcessRuntime(configuration, group: group)
+    }
+
+    private var runtimeID: String {
+        get throws { try RuntimeIdentity.of(node, in: directory, layout) }
+    }
+
+    /// A full disk must not keep the agent from starting. A recovery records the id as well.
+    private func keepRuntimeID() {
+        do {
+            try Files.makeDirectories(directory.nodePath(node))
+            try RuntimeIdentity.keep(node, in: directory, layout)
+        } catch {
+            log.warning("\(error)")
+        }
     }
 
     /// Whether a container waits for the network process. An agent that was started by hand does
@@ -168,9 +182,9 @@ package struct AgentProcess {
     }
 
     private func rotateContainerdLog(_ host: RuntimeHost) async {
-        let path: String = ContainerdFiles(
-            nodeDirectory: directory.nodePath(node), clusterID: hexadecimal(layout.clusterID)
-        ).log
+        guard let id = try? runtimeID else { return }
+        let path: String = ContainerdFiles(nodeDirectory: directory.nodePath(node), clusterID: id)
+            .log
         repeat {
             try? await host.blocking { LogRotation().rotateIfFull(path) }
         } while (try? await Task.sleep(for: .milliseconds(LogRotation.intervalMilliseconds))) != nil

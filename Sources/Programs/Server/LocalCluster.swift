@@ -42,6 +42,7 @@ package struct LocalCluster {
         try Files.ensureDirectory(directory.path, mode: 0o700)
         let lock = try DirectoryLock(path: directory.lockPath)
         defer { lock.release() }
+        try ReplicaExchange(directory).requireFinished()
         let restored: ClusterRestore? = try ClusterRestore.begin(
             restore, in: directory, isJoined: false)
         if let restored { try finish(restored) }

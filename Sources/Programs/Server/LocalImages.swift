@@ -40,7 +40,7 @@ package enum LocalImages {
             return try layout.nodes.map { node in
                 let store: ImageStore? = ImageStore(
                     nodeDirectory: directory.nodePath(node),
-                    clusterID: hexadecimal(layout.clusterID), group: group)
+                    clusterID: try RuntimeIdentity.of(node, in: directory, layout), group: group)
                 guard let store else {
                     throw CommandError("the containerd of \(node) is not running; run `martlet up`")
                 }

@@ -33,6 +33,9 @@ public struct CRIMapping: Sendable {
         return labels
     }
 
+    /// Selects a pod's sandboxes, whichever node has made them.
+    static func selector(ofAnyNode uid: String) -> [String: String] { [uidLabel: uid] }
+
     private func labels(_ sandbox: SandboxConfiguration) -> [String: String] {
         var labels: [String: String] = selector(pod: sandbox.uid)
         labels["io.kubernetes.pod.name"] = sandbox.name

@@ -44,8 +44,7 @@ extension CRIRuntime {
         let started: PodSandbox
         do throws(CRIError) {
             // An earlier call may have succeeded although its response was lost.
-            let selector: [String: String] = mapping.selector(pod: configuration.uid)
-            let earlier: [CRIPodSandbox] = try await client.sandboxes(labels: selector)
+            let earlier: [CRIPodSandbox] = try await earlierSandboxes(of: configuration.uid)
             if let ready = earlier.first(where: { $0.state == .sandboxReady }),
                 case let found = try await remember(ready.id, ready.metadata, isReady: true),
                 found.isReady
@@ -64,6 +63,23 @@ extension CRIRuntime {
             throw RuntimeError("CreatePodSandboxError", "the runtime gave the pod no address")
         }
         return started
+    }
+
+    /// This node's sandboxes of a pod. The cluster from which this one was restored may have left
+    /// others, which reserve the pod's names in the runtime. Those are removed unless they run.
+    private func earlierSandboxes(of uid: String) async throws(CRIError) -> [CRIPodSandbox] {
+        let all = try await client.sandboxes(labels: CRIMapping.selector(ofAnyNode: uid))
+        guard !all.isEmpty else { return [] }
+        let own: [CRIPodSandbox] = try await client.sandboxes(labels: mapping.selector(pod: uid))
+        for other in all where !own.contains(where: { $0.id == other.id }) {
+            guard other.state != .sandboxReady else {
+                log.warning("pod \(uid) still runs for another cluster; stop or reset that one")
+                continue
+            }
+            try await client.stopSandbox(other.id)
+            try await client.removeSandbox(other.id)
+        }
+        return own
     }
 
     /// Stops dead sandboxes. One stays for as long as a container's last state is recorded in it.

@@ -57,7 +57,8 @@ public final class CRIRuntime: ContainerRuntime {
     let expectsOwnRange: Bool
     let daemon: Containerd?
 
-    /// Connects to the runtime and adopts what an earlier agent left in it.
+    /// Connects to the runtime and adopts what an earlier agent with the same `clusterID` and
+    /// `nodeName` left in it. The id must therefore outlast a recovery of the store.
     public init(
         _ backend: Backend, directory: String, nodeName: String, clusterID: String,
         podRange: IPNetwork?, node: NodeNetwork = NodeNetwork(), group: any EventLoopGroup,

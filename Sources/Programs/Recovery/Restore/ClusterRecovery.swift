@@ -21,21 +21,30 @@ package struct ClusterRecovery {
         package var isLocalCluster: Bool
     }
 
+    /// The other hosts run on, and must list again if they have seen revisions that are lost.
+    private static let joinedRevisionGap: Int64 = 1_000_000_000
+
     private let dataDir: String
     /// Nil for the most up to date.
     package var replica: Int?
     /// Nil keeps the number.
     package var replicas: Int?
     package var committedOnly: Bool = false
-    package var bumpRevision: Int64 = 0
+    /// Nil for none, except on a joined host.
+    package var bumpRevision: Int64?
 
     package init(dataDir: String) { self.dataDir = dataDir }
 
+    /// The nodes keep their pods and volumes. After a failure or a kill it can be run again.
     package func run() throws -> Outcome {
         let directory = DataDirectory(dataDir)
         let old = try directory.readLayout()
+        guard try HostSettings.read(directory)?.identity.role != .agent else {
+            throw CommandError("\(directory.path) belongs to an agent; run this on a server")
+        }
         let lock = try DirectoryLock(path: directory.lockPath)
         defer { lock.release() }
+        try ReplicaExchange(directory).undoInterrupted()
         let survivor = try chooseSurvivor(directory, old)
         let scratch = directory.path + "/recovering"
         Files.remove(scratch)
@@ -49,7 +58,9 @@ package struct ClusterRecovery {
         let staging = DataDirectory(scratch + "/cluster")
         try Files.ensureDirectory(staging.path, mode: 0o700)
         try ClusterSeed.lay(snapshot: snapshot.path, into: staging, layout: layout)
-        let aside = try putInPlace(staging, directory, old, layout)
+        try RuntimeIdentity.keep(in: directory, old)
+        let aside: String = try ReplicaExchange(directory)
+            .run(from: staging, old: old, new: try staging.readLayout())
         return Outcome(
             recovered: recovered, survivor: survivor, layout: layout, aside: aside,
             revision: snapshot.revision, isLocalCluster: isLocalCluster(layout))
@@ -58,6 +69,8 @@ package struct ClusterRecovery {
     private func bumped(
         _ recovered: Recovery.Recovered, _ scratch: String
     ) throws -> (path: String, revision: Int64) {
+        let bumpRevision: Int64 =
+            bumpRevision ?? (DataDirectory(dataDir).isJoinedHost ? Self.joinedRevisionGap : 0)
         guard bumpRevision > 0 else { return (recovered.path, recovered.header.revision) }
         var restore = Restore(source: recovered.path, archives: [], goal: .snapshot)
         restore.bumpRevision = bumpRevision
@@ -151,41 +164,5 @@ package struct ClusterRecovery {
         layout.clusterID = .random(in: 1 ... .max)
         layout.replicas = [member]
         return layout
-    }
-
-    /// Sets the old folders aside and moves the new ones in; the layout comes last.
-    private func putInPlace(
-        _ staging: DataDirectory, _ directory: DataDirectory, _ old: ClusterLayout,
-        _ new: ClusterLayout
-    ) throws -> String {
-        var aside = directory.path + "/before-recover"
-        var number = 1
-        while Files.exists(aside) {
-            number += 1
-            aside = directory.path + "/before-recover-\(number)"
-        }
-        try Files.ensureDirectory(aside, mode: 0o700)
-        try Files.save(aside + "/cluster.json", try Files.load(directory.layoutPath), mode: 0o600)
-        for replica in old.replicas where Files.exists(directory.replicaPath(replica.number)) {
-            try move(directory.replicaPath(replica.number), aside + "/" + replica.name)
-        }
-        // Scheduled snapshots of the old cluster; the new one's folder is to be its own.
-        let snapshots = directory.path + "/snapshots"
-        if Files.exists(snapshots) { try move(snapshots, aside + "/snapshots") }
-        for replica in new.replicas {
-            try move(
-                staging.replicaPath(replica.number), directory.replicaPath(replica.number))
-        }
-        var bootstrapped = new
-        bootstrapped.isBootstrapped = true
-        bootstrapped.isRestored = true
-        try directory.write(bootstrapped)
-        return aside
-    }
-
-    private func move(_ from: String, _ to: String) throws(CommandError) {
-        guard unsafe rename(from, to) == 0 else {
-            throw Files.failure("cannot move \(from) to", to)
-        }
     }
 }

@@ -23,14 +23,15 @@ struct StoreRecover: ParsableCommand {
     var replicas: Int?
     @Flag(help: "Drop entries that are not known to be committed.")
     var committedOnly = false
-    @Option(help: "Add this to the revision to avoid reuse.")
-    var bumpRevision: Int64 = 0
+    @Option(
+        help: "Add this to the revision to avoid reuse (default: 0; a billion on a joined host).")
+    var bumpRevision: Int64?
 
     func validate() throws {
         if let replicas, ![1, 3, 5].contains(replicas) {
             throw ValidationError("--replicas is 1, 3 or 5, not \(replicas)")
         }
-        guard bumpRevision >= 0, bumpRevision <= 1 << 40 else {
+        guard (0...1 << 40).contains(bumpRevision ?? 0) else {
             throw ValidationError("--bump-revision is 0 to \(1 << 40)")
         }
     }
@@ -43,6 +44,9 @@ struct StoreRecover: ParsableCommand {
             throw ExitCode(error.exitCode)
         } catch let error as BackupError {
             reportError(CommandError(error.message))
+            throw ExitCode(1)
+        } catch {
+            reportError(CommandError(wrapping: error))
             throw ExitCode(1)
         }
     }
@@ -73,10 +77,13 @@ struct StoreRecover: ParsableCommand {
         }
         print("  writes that never reached replica-\(survivor): lost, also if acknowledged")
         print("the old folders are in \(outcome.aside)")
-        let next =
+        var next =
             outcome.isLocalCluster
             ? "martlet up --data-dir \(dataDir)"
             : "start \(layout.replicas[0].name) with its flags, and add others as to any cluster"
+        if DataDirectory(dataDir).isJoinedHost {
+            next = "start this server; each other one needs `martlet node remove` or --rejoin"
+        }
         print(
             "recovered revision \(outcome.revision) for"
                 + " \(counted(layout.replicas.count, "replica"));"
