@@ -33,10 +33,20 @@ package struct JoinedHost {
             say("the node stays NotReady until \(folder) holds a CNI configuration")
         }
         try RuntimeSettings.read(directory).lowerOOMScore()
-        try supervise(setup.host, manifests)
+        do {
+            try supervise(setup.host, manifests)
+        } catch let error as CommandError
+            where error.message.contains("was removed from") && !error.message.contains("--rejoin")
+        {
+            // The replica may learn of a removal before the agent does.
+            throw CommandError(
+                "this server was removed from the cluster; \(options.role.rejoinAdvice)",
+                exitCode: error.exitCode)
+        }
     }
 
     private func prepare() async throws -> HostSetup {
+        try ReplicaExchange(directory).requireFinished()
         let restore: ClusterRestore? = try ClusterRestore.begin(
             options.restore, in: directory, isJoined: true)
         do {

@@ -11,10 +11,11 @@ struct AgentCommand: AsyncParsableCommand {
         commandName: "agent", abstract: "Run the agent of one node.",
         discussion: """
             With --server and a token, this host joins a cluster and runs pods, the Service proxy, \
-            DNS and ingress. On one machine, `martlet up` starts the agents for you.
+            DNS and ingress. On a host that has joined, `martlet agent` alone starts it. On one \
+            machine, `martlet up` starts the agents for you.
             """)
 
-    @Option(help: "Data directory. By default /var/lib/martlet with --server, else .martlet.")
+    @Option(help: "Data directory. By default /var/lib/martlet on a joined host, else .martlet.")
     var dataDir: String?
 
     @Option(help: "Run only this agent of a prepared data directory. By default node-1.")
@@ -39,7 +40,8 @@ struct AgentCommand: AsyncParsableCommand {
         if let config, node == nil, dataDir == nil, join.given == nil, !home.isJoinedHost {
             throw ValidationError("\(config) must set server, and token or token-file")
         }
-        if join.given != nil || (node == nil && (dataDir ?? config) != nil && home.isJoinedHost) {
+        let meansHome: Bool = (dataDir ?? config) != nil || BareCommand().meansAgent
+        if join.given != nil || (node == nil && meansHome && home.isJoinedHost) {
             if let flag = join.given, join.server == nil, !home.isJoinedHost {
                 throw ValidationError("\(flag) needs --server")
             }

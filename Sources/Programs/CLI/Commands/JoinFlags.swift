@@ -18,6 +18,9 @@ struct JoinFlags: ParsableArguments {
     @Option(help: "File that holds the token.")
     var tokenFile: String?
 
+    @Flag(help: "Join again with a new token after a removal or a restore. Local volumes stay.")
+    var rejoin: Bool = false
+
     @Option(help: "Name of the node. By default the host name.")
     var nodeName: String?
 
@@ -44,6 +47,7 @@ struct JoinFlags: ParsableArguments {
     var given: String? {
         let flags: KeyValuePairs<String, String?> = [
             "--server": server, "--token": token, "--token-file": tokenFile,
+            "--rejoin": rejoin ? "" : nil,
             "--node-name": nodeName, "--node-ip": nodeIp, "--node-label": nodeLabel.first,
             "--node-taint": nodeTaint.first, "--cni-conf-dir": cniConfDir,
             "--cni-bin-dir": cniBinDir, "--runtime": runtime.runtime,
@@ -68,6 +72,8 @@ struct JoinFlags: ParsableArguments {
         guard token == nil || tokenFile == nil else {
             throw ValidationError("pass --token or --token-file, not both")
         }
+        guard !rejoin || server != nil else { throw ValidationError("--rejoin needs --server") }
+        options.rejoins = rejoin
         options.token = token
         if token == nil, let variable = unsafe getenv("MARTLET_TOKEN") {
             options.token = unsafe String(cString: variable)

@@ -12,7 +12,8 @@ struct NodeCommand: ParsableCommand {
             abstract: "Remove a server or an agent from the cluster.",
             discussion: """
                 Removes its store replica and its Node, revokes its node certificates, and frees \
-                its name and pod range. Drain it first, and run `martlet reset` on it afterwards.
+                its name and pod range. Drain it first, and run `martlet reset` on it afterwards. \
+                With --rejoin it can come back with its volumes.
                 """)
 
         @OptionGroup var directory: ServerDirectoryFlags

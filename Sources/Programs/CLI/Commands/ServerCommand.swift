@@ -15,7 +15,7 @@ struct ServerCommand: AsyncParsableCommand {
         commandName: "server", abstract: "Run one server of a cluster.",
         discussion: """
             --cluster-init starts a cluster of several hosts, and --server joins one. Such a \
-            server is also a node.
+            server is also a node. On a host that has joined, `martlet server` alone starts it.
 
             `martlet up` creates the data directory and starts the servers for you. With \
             --store-endpoints instead of --replica, this runs a control plane on an external etcd. \
@@ -104,7 +104,10 @@ struct ServerCommand: AsyncParsableCommand {
 
     private var runsHost: Bool {
         let isConfigured: Bool = kubernetes.process.config != nil
-        let path: String? = dataDir ?? (isConfigured ? DataDirectory.hostDefault : nil)
+        let isBare: Bool =
+            external.store == nil
+            && BareCommand().meansServer(etcdFlags: etcdFlags, environment: Self.environment())
+        let path: String? = dataDir ?? (isConfigured || isBare ? DataDirectory.hostDefault : nil)
         let isJoined: Bool = path.map { DataDirectory($0).isJoinedHost } ?? false
         return replica == nil && (join.given != nil || isJoined)
     }

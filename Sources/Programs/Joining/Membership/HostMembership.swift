@@ -69,7 +69,15 @@ package actor HostMembership {
             if request.isSettled == true { isRotationReported = true }
             lastFailure = ""
             return true
-        } catch let error as APIError where [409, 410].contains(error.code) {
+        } catch let error as APIError where error.code == 410 {
+            // A server of 0.3 would advise deleting the volumes.
+            let (name, advice): (String, String) = (
+                host.identity.name, host.identity.role.rejoinAdvice
+            )
+            end(
+                "\(name) was removed from the cluster; \(advice)",
+                code: FatalExit.foreignDirectory.rawValue)
+        } catch let error as APIError where error.code == 409 {
             end(error.message, code: FatalExit.foreignDirectory.rawValue)
         } catch {
             if "\(error)" != lastFailure, !Task.isCancelled {
@@ -96,11 +104,27 @@ package actor HostMembership {
             client.patienceMilliseconds = 0
             let successors: [Successor] = (try? await client.ask(.successors, true)) ?? []
             let tls = TLSClientOptions(authorityPEM: Successor.extend(trusted, by: successors))
-            return try await JoinClient(servers: order, tls: tls).ask(.register, request)
+            do {
+                return try await JoinClient(servers: order, tls: tls).ask(.register, request)
+            } catch let error as APIError where error.code >= 500 {
+                try await servers.requireKnownAuthority(tls.authorityPEM)
+                throw error
+            }
+        } catch let error as APIError where error.code == 401 {
+            throw CommandError("\(error.message); \(host.identity.role.rejoinAdvice)")
         }
     }
 
     private func accept(_ response: JoinResponse) throws {
+        let layout: ClusterLayout = try directory.readLayout()
+        if host.identity.role == .server, !layout.isRestored, layout.externalStore == nil,
+            response.cluster.clusterID != hexadecimal(layout.clusterID)
+        {
+            link?.send(
+                .waiting(
+                    "in vain: the cluster was recovered or restored without this server;"
+                        + " \(HostRole.server.rejoinAdvice)"))
+        }
         let newest: Int = try Authorities.newest(in: directory).serial
         if var authorities = response.authorities, authorities.serial > newest {
             for (name, content) in response.files {

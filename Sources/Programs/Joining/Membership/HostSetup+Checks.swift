@@ -49,10 +49,10 @@ extension HostSetup {
         let old: HostIdentity = host.identity
         guard old.role == options.role, old.name == options.name ?? old.name else {
             throw CommandError(
-                "\(directory.path) belongs to the \(old.role) \(old.name); a host keeps its role"
-                    + " and name until it is removed and reset")
+                "\(directory.path) belongs to the \(old.role) \(old.name); its volumes go with"
+                    + " its name, and another role needs `martlet node remove` and --rejoin")
         }
-        guard old.role == .server, let layout = try? directory.readLayout(),
+        guard old.role == .server, !changesRole, let layout = try? directory.readLayout(),
             layout.externalStore == nil
         else { return }
         guard old.storePort == options.storePort ?? old.storePort else {

@@ -18,6 +18,8 @@ package struct HostSetup {
     package var network: NetworkSettings
     let runtime: RuntimeSettings
     private let isNew: Bool
+    /// Whether the host joins again in the other role.
+    let changesRole: Bool
 
     /// Holds the host's secret between the first attempt to join and its success.
     private var pendingPath: String { directory.path + "/joining.json" }
@@ -27,6 +29,7 @@ package struct HostSetup {
         self.options = options
         let stored: HostSettings? = try HostSettings.read(directory)
         isNew = stored == nil
+        changesRole = options.rejoins && stored?.identity.role ?? options.role != options.role
         network = try NetworkSettings.read(directory)
         var request: RuntimeSettings.Request = options.runtime
         if isNew, request.kind == nil { request.kind = .containerd }
@@ -36,6 +39,7 @@ package struct HostSetup {
         host =
             stored
             ?? HostSettings(HostIdentity(name: name, role: options.role, address: found.address))
+        if changesRole { host.identity.role = options.role }
         if !isNew { try checkUnchanged() }
         host.identity.address = found.address
         host.identity.storePort = options.storePort ?? host.identity.storePort
@@ -61,6 +65,8 @@ package struct HostSetup {
         let layout: ClusterLayout
         if let snapshot {
             layout = try restore(snapshot)
+        } else if !isNew, options.rejoins, let rejoined = try await rejoin() {
+            layout = rejoined
         } else if !isNew {
             layout = try resume()
         } else if let server = options.server {
@@ -74,6 +80,7 @@ package struct HostSetup {
         try directory.write(layout)
         try host.write(to: directory)
         Files.remove(pendingPath)
+        Files.remove(rejoinPath)
         if options.role == .server {
             try ClusterPKI(directory, now: .now()).issueAll(for: layout, now: .now())
         }
@@ -104,6 +111,7 @@ package struct HostSetup {
         let cluster: ClusterDescription = try await client.ask(
             .describe, JoinRequest(host.identity, token: token))
         var layout: ClusterLayout = try adopt(cluster)
+        try checkRoutes()
         if let earlier = try? JoinCoding.decode(Files.load(pendingPath)) as HostIdentity,
             earlier.name == host.identity.name, earlier.role == options.role
         {
@@ -117,6 +125,17 @@ package struct HostSetup {
             Files.remove(pendingPath)
             throw error
         }
+        // The flags with which it joined must also do for later starts.
+        if options.rejoins { host.rejoinToken = token.id }
+        try install(response, from: client, cluster, into: &layout)
+        return layout
+    }
+
+    /// Takes over what a server has answered to a registration with a token.
+    mutating func install(
+        _ response: JoinResponse, from client: JoinClient, _ cluster: ClusterDescription,
+        into layout: inout ClusterLayout
+    ) throws {
         host.identity.proof = response.proof
         host.identity.podCIDR = response.podCIDR
         try directory.install(response.files)
@@ -126,10 +145,9 @@ package struct HostSetup {
         if options.role == .server, layout.externalStore == nil, !cluster.storeEndpoints.isEmpty {
             layout.externalStore = SharedKeys(directory).externalStore(cluster.storeEndpoints)
         }
-        return layout
     }
 
-    private mutating func adopt(_ cluster: ClusterDescription) throws -> ClusterLayout {
+    mutating func adopt(_ cluster: ClusterDescription) throws -> ClusterLayout {
         guard let id = UInt64(cluster.clusterID, radix: 16) else {
             throw CommandError("the server sent the invalid cluster id \(cluster.clusterID)")
         }
@@ -145,7 +163,6 @@ package struct HostSetup {
         if host.tlsNames.isEmpty { host.tlsNames = cluster.tlsNames }
         try checkEncryption(hasKey: cluster.encryptsSecrets)
         try check(hasReplica: cluster.storeEndpoints.isEmpty)
-        try checkRoutes()
         return layout(clusterID: id)
     }
 
@@ -153,13 +170,17 @@ package struct HostSetup {
         guard directory.hasLayout else {
             throw CommandError("\(directory.path) has keys but no cluster.json; pass --restore")
         }
+        guard try !Files.isPresent(rejoinPath) else {
+            throw CommandError("a --rejoin was interrupted; \(options.role.rejoinAdvice)")
+        }
         if let token = try? options.readToken(),
             !token.pins(try directory.apiTrust()),
             try !Authorities.installed(in: directory).formerPins.contains(token.authorityHash)
         {
             throw CommandError(
-                "the token pins another CA than that of the cluster in \(directory.path); to change"
-                    + " clusters, run `martlet reset --delete-data`")
+                "the token pins another CA than that of the cluster in \(directory.path); if that"
+                    + " cluster was restored or has new CAs, add --rejoin, which keeps this host's"
+                    + " volumes")
         }
         var layout: ClusterLayout = try directory.readLayout()
         if let store = options.externalStore {

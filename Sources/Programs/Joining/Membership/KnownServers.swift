@@ -85,6 +85,23 @@ package final class KnownServers: Sendable {
         }
     }
 
+    /// Throws if the first server that answers has none of the trusted CAs. Nothing verifies that
+    /// answer, so it serves only to explain why the host cannot connect.
+    package func requireKnownAuthority(_ trustedPEM: String) async throws(CommandError) {
+        var unverified = TLSClientOptions(authorityPEM: "")
+        unverified.verifiesServer = false
+        var client = JoinClient(servers: all, tls: unverified)
+        client.patienceMilliseconds = 0
+        guard let role = host?.identity.role,
+            let offered: String = try? await client.ask(.authority, true),
+            Set(CertificateFiles.certificates(in: offered))
+                .isDisjoint(with: CertificateFiles.certificates(in: trustedPEM))
+        else { return }
+        throw CommandError(
+            "the cluster has other CAs than this host, as after a restore from before a CA"
+                + " rotation; \(role.rejoinAdvice)")
+    }
+
     func save(_ listed: [ServerAddress]) throws {
         try Files.save(path, try JoinCoding.encode(listed) + [0x0a], mode: 0o600)
     }

@@ -31,9 +31,7 @@ package struct HostRegistry: Sendable {
     func register(_ host: HostIdentity) async throws -> (range: IPNetwork, isNew: Bool) {
         guard try await store.record(Self.revokedPrefix + host.id.utf8) == nil else {
             throw rejection(
-                410,
-                "\(host.name) was removed from the cluster; run `martlet reset --delete-data`"
-                    + " before it joins again")
+                410, "\(host.name) was removed from the cluster; \(host.role.rejoinAdvice)")
         }
         for attempt in 1...20 {
             let node: KeyValue? = try await store.record(nodeKey(host.name))

@@ -60,6 +60,8 @@ public struct JoinResponse: Codable, Sendable {
     /// The serial of the server's `Authorities`, and those themselves if the host's are older.
     var rotation: Int?
     var authorities: Authorities?
+    /// The store's member that stands for a server that has sent a token.
+    var memberID: String?
 }
 
 /// A token as it is stored and listed.

@@ -191,10 +191,12 @@ public final class JoinService: Sendable {
         if isNew {
             log.info("\(host.role) \(host.name) at \(host.address) joined with pods in \(range)")
         }
+        let member: Member? = isNewServer ? try await member(host.name) : nil
         return JoinResponse(
             cluster: cluster, proof: credentials.proof(of: host), podCIDR: range,
             servers: servers.isEmpty ? [own] : servers, files: files,
-            rotation: rotation.running.serial, authorities: authorities)
+            rotation: rotation.running.serial, authorities: authorities,
+            memberID: member.map { hexadecimal($0.id) })
     }
 
     /// The member is a learner until it has caught up, so a failed join cannot cost the quorum.

@@ -1,7 +1,7 @@
 import Basics
 import Objects
 import Settings
-import Store
+package import Store
 import Supervisor
 
 /// A server's side of a CA rotation.
@@ -40,6 +40,13 @@ package struct RotationService: Sendable {
         let value = Bytes("\(serial)".utf8)
         guard serial > 0, try await store.record(Self.key(host))?.value != value else { return }
         try await store.apply([.put(key: Self.key(host), value: value, lease: 0)])
+    }
+
+    /// Whether every host that has taken part in a rotation works with this step.
+    package static func isTakenByAll(_ serial: Int, in store: any Store) async throws -> Bool {
+        try await store.records(under: prefix).allSatisfy {
+            Int(String(decoding: $0.value, as: UTF8.self)) ?? 0 >= serial
+        }
     }
 
     /// The step of each of these hosts.

@@ -22,6 +22,8 @@ package struct HostSettings: Codable, Sendable {
     package var tlsNames: [String] = []
     /// The value of `--server`, which is tried after the known servers.
     package var server: ServerAddress?
+    /// The id of the token with which the host last joined again.
+    package var rejoinToken: String?
     /// The components that the servers had turned off when an agent last asked.
     package var disabled: [String] = []
     package var cniConfiguration: String = "/etc/cni/net.d"

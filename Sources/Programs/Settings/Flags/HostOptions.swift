@@ -7,6 +7,8 @@ package struct HostOptions: Sendable {
     package var server: ServerAddress?
     package var token: String?
     package var tokenPath: String?
+    /// Whether a host that has joined before takes new credentials with the token.
+    package var rejoins: Bool = false
     package var name: String?
     package var address: IPAddress?
     package var ipv6Address: IPAddress?
