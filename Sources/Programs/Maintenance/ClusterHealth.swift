@@ -7,6 +7,7 @@ import Kinds
 import NIOCore
 import NIOPosix
 import Objects
+import Recovery
 import RemoteStore
 package import Settings
 import Store
@@ -41,12 +42,20 @@ package struct ClusterHealth {
         }
         var checks: [Check] = [await check("processes") { try processes(running) }]
         if host?.identity.role == .agent {
-            checks.append(await check("node") { try await ownNode() })
+            let node: Check = await check("node") { try await ownNode() }
+            checks.append(node)
+            if node.isHealthy { checks.append(await check("sandboxes") { try await ownPods() }) }
         } else {
             checks.append(await check("store") { try await store() })
             if !layout.isStoreOnly {
                 checks.append(await check("api") { try await api() })
                 checks.append(await check("nodes") { try await nodes() })
+                if checks.contains(where: { $0.name == "api" && $0.isHealthy }) {
+                    checks.append(await check("sandboxes") { try await pods() })
+                }
+            }
+            if (try? directory.hasBackupSchedule()) != false {
+                checks.append(await check("backup schedule") { try backupSchedule() })
             }
         }
         return checks + [await check("certificates") { try certificates() }]
@@ -151,17 +160,69 @@ package struct ClusterHealth {
         return counted(nodes.count, "node") + " Ready"
     }
 
-    private func ownNode() async throws -> String {
+    private func pods() async throws -> String {
+        let client = try await AdminClient(directory, user: "kubernetes-admin")
+        defer { client.connection.close() }
+        func each(_ resource: String, _ selector: String, _ visit: (JSON) -> Void) async throws {
+            var next: String = ""
+            repeat {
+                let page: JSON? = try await client.call(
+                    "GET",
+                    "/api/v1/\(resource)?limit=500&fieldSelector=\(selector)&continue=\(next)")
+                for item in page?["items"]?.elements ?? [] { visit(item) }
+                let token: String = page?.path("metadata", "continue")?.stringValue ?? ""
+                next = token.utf8.map { "%" + Bytes([$0]).hex }.joined()
+            } while !next.isEmpty
+        }
+        var events: [JSON] = []
+        try await each("events", "reason%3DFailedCreatePodSandBox") { events.append($0) }
+        let stuck = StuckPods(failureEvents: events, now: .now())
+        var problems: [String] = []
+        try await each("pods", "status.phase!%3DSucceeded,status.phase!%3DFailed") {
+            if let problem = stuck.problem($0) { problems.append(problem) }
+        }
+        try require(none: problems)
+        return "no pod is stuck"
+    }
+
+    /// An agent cannot list events, so only the time that a pod has waited counts.
+    private func ownPods() async throws -> String {
+        let channel: GRPCChannel = try gateChannel()
+        defer { channel.close() }
+        let found: [KeyValue] = try await RemoteStore(channel: channel)
+            .range(RangeRequest(ResourceKind.pod.prefix())).keyValues
+        let stuck = StuckPods(failureEvents: [], now: .now())
+        try require(
+            none: try found.compactMap { stuck.problem(try Object.decode($0, as: .pod).json) })
+        return "no pod is stuck"
+    }
+
+    private func backupSchedule() throws -> String {
+        guard try directory.hasBackupSchedule() else { return "off" }
+        try require(none: try BackupFailures(directory).all())
+        return "no backup or upload is failing"
+    }
+
+    private func gateChannel() throws -> GRPCChannel {
         let base: String = directory.pkiPath + "/node"
         let tls = TLSClientOptions(
             authorityPEM: try directory.apiTrust(),
             certificate: try CertificateFiles.shown(certificate: base + ".crt", key: base + ".key"))
-        let channel: GRPCChannel = try KnownServers(directory).channel(
-            tls, MultiThreadedEventLoopGroup.singleton)
+        return try KnownServers(directory).channel(tls, MultiThreadedEventLoopGroup.singleton)
+    }
+
+    private func ownNode() async throws -> String {
+        let channel: GRPCChannel = try gateChannel()
         defer { channel.close() }
         let name: String = host?.identity.name ?? ""
-        let found: KeyValue? = try await RemoteStore(channel: channel)
-            .record(ResourceKind.node.key(namespace: "", name: name))
+        let found: KeyValue?
+        do {
+            found = try await RemoteStore(channel: channel)
+                .record(ResourceKind.node.key(namespace: "", name: name))
+        } catch {
+            try await KnownServers(directory).requireKnownAuthority(try directory.apiTrust())
+            throw error
+        }
         guard let found else { throw CommandError("\(name) is not registered") }
         try require(none: Self.problems(CoreV1.Node(try Object.decode(found, as: .node))))
         return "\(name) is Ready"

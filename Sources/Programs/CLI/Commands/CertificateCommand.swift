@@ -1,6 +1,8 @@
 import ArgumentParser
 import Basics
+import Host
 import Joining
+import Recovery
 import Settings
 import Supervisor
 
@@ -16,7 +18,8 @@ struct CertificateCommand: ParsableCommand {
             discussion: """
                 All hosts first trust the new CAs, then sign with them, then retire the old ones. \
                 At each step Martlet's processes restart, the servers one at a time. After an \
-                interruption, run it again. Certificates of the old CAs stop working.
+                interruption, run it again. Certificates of the old CAs stop working. Servers with \
+                a backup schedule take a backup at the end.
                 """)
 
         @OptionGroup var place: AnyDirectoryFlags
@@ -59,9 +62,23 @@ struct CertificateCommand: ParsableCommand {
                 try await rotation.run()
                 say(
                     rotation.lastStep == .retire
-                        ? "the CAs are replaced; take a backup, and replace copies of "
+                        ? "the CAs are replaced; replace copies of "
                             + place.directory.kubeconfigPath
                         : "stopped after the step \(stopAfter); run this again to go on")
+                if rotation.lastStep != .trust { try await backUp(rotation.timeoutSeconds) }
+            }
+        }
+
+        private func backUp(_ timeoutSeconds: UInt64) async throws {
+            let advice: String = "earlier backups have the old CAs, so run `martlet backup save`"
+            do {
+                let path: String? = try await RotationBackup(place.directory)
+                    .wait(.seconds(min(timeoutSeconds, 86_400) + 30))
+                say(path.map { "backed up with the new CAs to \($0)" } ?? advice)
+            } catch {
+                throw CommandError(
+                    "the rotation is done, but not its backup: \(CommandError(wrapping: error));"
+                        + " \(advice)")
             }
         }
     }

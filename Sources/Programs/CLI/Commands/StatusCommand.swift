@@ -7,8 +7,9 @@ struct StatusCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Say whether the cluster is healthy, and what is not.",
         discussion: """
-            Checks this host's processes and certificates, the replicas, the API and the nodes. \
-            Exits with 0 only if all are healthy.
+            Checks this host's processes and certificates, the replicas, the API, the nodes, the \
+            pods' sandboxes and this server's scheduled backups. Exits with 0 only if all are \
+            healthy.
             """)
 
     @OptionGroup var place: AnyDirectoryFlags

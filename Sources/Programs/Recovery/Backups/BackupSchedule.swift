@@ -96,11 +96,14 @@ package final class BackupSchedule: Sendable {
         do {
             try await body()
             state.withLock { $0.failures[step] = nil }
+            try? BackupFailures(directory).note(nil, of: step)
         } catch {
             let message: String = CommandError(wrapping: error).message
             let retry = MonotonicTime.now().advanced(milliseconds: min(everySeconds, 300) * 1000)
             state.withLock { $0.failures[step] = (message, retry) }
-            if message != last?.message, !Task.isCancelled { warn("\(step): \(message)") }
+            guard !Task.isCancelled else { return }
+            try? await onThread { [self] in try BackupFailures(directory).note(message, of: step) }
+            if message != last?.message { warn("\(step): \(message)") }
         }
     }
 
@@ -121,7 +124,11 @@ package final class BackupSchedule: Sendable {
                 .last { isOwn($0) && $0.time <= now }
         }
         state.withLock { $0.newest = newest }
-        if let newest, UInt64(clamping: now.seconds - newest.time.seconds) < everySeconds { return }
+        if let newest, UInt64(clamping: now.seconds - newest.time.seconds) < everySeconds,
+            try await !RotationBackup(directory).isDue(after: newest.time, now: now, in: store)
+        {
+            return
+        }
         if settings.hasVolumes, !isStoreOnly {
             do {
                 let stored: [String] = try await LocalVolume.nodes(in: store)

@@ -1,0 +1,69 @@
+package import Basics
+import Glibc
+import Host
+import Joining
+package import Settings
+import Store
+import Supervisor
+
+/// The backup that follows a CA rotation. Once the new CAs sign, hosts do not accept a cluster that
+/// is restored from an earlier backup.
+package struct RotationBackup: Sendable {
+    /// How long a server waits for the other hosts, whose restarts would cost their volumes.
+    private static let graceSeconds: Int64 = 20
+
+    private let directory: DataDirectory
+
+    package init(_ directory: DataDirectory) { self.directory = directory }
+
+    /// Whether a backup of that time has CAs that the cluster no longer signs with. Blocking.
+    package func isOutdated(_ backup: WallTime, now: WallTime) throws -> Bool {
+        guard let changed = try lastStep(), backup.seconds <= changed.time else { return false }
+        // After the clock was set back, no new backup would be late enough.
+        return changed.time <= now.seconds
+    }
+
+    /// Whether the schedule should replace its newest backup now.
+    func isDue(after newest: WallTime, now: WallTime, in store: any Store) async throws -> Bool {
+        guard try await onThread({ try isOutdated(newest, now: now) }),
+            let changed = try await onThread({ try lastStep() })
+        else { return false }
+        if now.seconds - changed.time >= Self.graceSeconds { return true }
+        return try await RotationService.isTakenByAll(changed.serial, in: store)
+    }
+
+    /// Waits for this server's schedule to take the backup, and returns its path. Nil if none is
+    /// needed or no schedule runs.
+    package func wait(_ patience: Duration) async throws -> String? {
+        guard RunningSupervisor(lockPath: directory.lockPath) != nil,
+            try directory.hasBackupSchedule(), try lastStep() != nil
+        else { return nil }
+        let folder: String = try BackupSettings.read(directory).folder(in: directory)
+        let series: String = try BackupMaker(directory).series
+        let end: ContinuousClock.Instant = .now + patience
+        repeat {
+            for file in try Files.entriesIfPresent(folder).reversed()
+            where file.hasSuffix(".backup") {
+                guard let name = BackupName(file), name.series.hasPrefix(series),
+                    name.time <= .now(), try !isOutdated(name.time, now: .now())
+                else { continue }
+                return "\(folder)/\(file)"
+            }
+            try await Task.sleep(for: .milliseconds(500))
+        } while ContinuousClock.now < end
+        let reason: String? = try BackupFailures(directory).reason("backups")
+        throw CommandError(reason ?? "it was not finished in time")
+    }
+
+    /// The installed step and when it was installed; nil while earlier backups are still accepted.
+    private func lastStep() throws -> (serial: Int, time: Int64)? {
+        var status = stat()
+        let path: String = directory.pkiPath + "/rotation.json"
+        guard unsafe stat(path, &status) == 0 else {
+            guard errno == ENOENT else { throw Files.failure("cannot read", path) }
+            return nil
+        }
+        let installed: Authorities = try Authorities.installed(in: directory)
+        return installed.step == .trust ? nil : (installed.serial, Int64(status.st_mtim.tv_sec))
+    }
+}
