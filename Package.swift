@@ -198,7 +198,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Basics": ["Basics"],
     "Bolt": ["Bolt"],
     "CEL": ["CEL"],
-    "CLI": ["CLI"],
+    "CLI": ["CLI", "TestSupport"],
     "ClusterDNS": ["ClusterDNS"],
     "Controllers": ["Controllers", "Scheduler", "TestSupport"],
     "CustomSchemas": ["CustomSchemas"],

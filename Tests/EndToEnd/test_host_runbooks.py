@@ -18,7 +18,7 @@ from test_join import PROCESS, long
 from test_runbooks import blocks
 
 PREVIOUS = os.environ.get("MARTLET_TEST_PREVIOUS")
-EXTRA_SECONDS = 600 if PREVIOUS else 0
+EXTRA_SECONDS = 900 if PREVIOUS else 300
 MOTO = os.environ.get("MARTLET_TEST_MOTO")
 CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}}
 # Adds a row at each start, and prints how many there are.
@@ -124,6 +124,127 @@ class DefaultRuntimeTests(Runbook):
         self.assertEqual([path.name for path in s1.home.glob("kept/cluster-*/*")], [old.name])
 
 
+class WorkloadsRunAfterwards(Runbook):
+    """One cluster on containerd goes through every way back. Each host has a pod with a volume."""
+
+    @classmethod
+    def setUpClass(cls):
+        require_containerd()
+        cls.lan = Lan()
+        cls.addClassCleanup(cls.lan.close)
+        cls.s1, cls.s2, cls.a1 = map(cls.lan.add, ["s1", "s2", "a1"])
+        cls.s1.start("server", "--cluster-init").ready()
+        for host in [cls.s2.join("server", cls.s1), cls.a1.join("agent", cls.s1)]:
+            host.ready()
+        for host in cls.lan.machines:
+            cls.s1.create("PersistentVolumeClaim", host.name, CLAIM)
+            cls.create_writer(host)
+
+    @classmethod
+    def create_writer(cls, host):
+        cls.s1.create("Pod", host.name, {
+            "nodeSelector": {"kubernetes.io/hostname": host.name}, "containers": [CONTAINER],
+            "terminationGracePeriodSeconds": 1,
+            "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": host.name}}]})
+
+    def until(self, what, condition):
+        try:
+            return wait_for(what, condition, seconds=90, every=0.5)
+        except AssertionError as error:
+            logs = "".join(host.logs() for host in self.lan.machines)
+            raise AssertionError(f"{error}{logs}") from None
+
+    def check_starts(self, **starts):
+        """Each pod runs, and finds a row for every time that it was started."""
+        for name, count in starts.items():
+            self.until(f"{count} rows on {name}", lambda name=name, count=count: self.s1.kubectl(
+                "exec", name, "--", "cat", "/data/rows").out == "row\n" * count)
+
+    def test_1_a_survivor_adopts_its_pods_and_the_other_server_joins_again(self):
+        self.check_starts(s1=1, s2=1, a1=1)
+        self.s2.stop()
+        self.s1.stop()
+        # Release 0.3 did not write this file.
+        (self.s1.data / "node/runtime-id.json").unlink()
+        self.paste("restore-cluster.md", 4, self.s1)
+        self.check_starts(s1=1, a1=1)
+        self.s2.join("server", self.s1, "--rejoin").ready()
+        self.until("two voters", lambda: self.s1.voters() == ["s1", "s2"])
+        # The flag may stay: a voter keeps its replica, and the token is not needed again.
+        self.s2.stop()
+        self.s2.start().ready()
+        self.s1.run("martlet", "token", "delete", self.s2.arguments[4])
+        self.s2.stop()
+        self.s2.start().ready()
+        self.assertEqual([path.name for path in self.s2.data.glob("before-*")], ["before-rejoin"])
+        self.check_starts(s2=1)
+
+    def test_2_a_removed_server_comes_back_as_an_agent_with_its_volume(self):
+        self.s1.kubectl("delete", "pod", "s2")
+        self.s1.run("martlet", "node", "remove", "s2")
+        self.assertEqual(self.s2.process.wait(timeout=60), 71)
+        self.assertIn("--rejoin", self.s2.output)
+        self.s2.join("agent", self.s1, "--rejoin").ready()
+        self.assertFalse((self.s2.data / "pki/api-ca.key").exists())
+        self.create_writer(self.s2)
+        self.check_starts(s2=2)
+
+    def test_3_an_interrupted_rejoin_of_a_removed_agent_is_repeated(self):
+        self.s1.kubectl("delete", "pod", "a1")
+        self.a1.stop()
+        self.s1.run("martlet", "node", "remove", "a1")
+        self.assertEqual(self.a1.start("agent").process.wait(timeout=60), 71)
+        self.assertIn("keep this host's volumes", self.a1.output)
+        # It fails at its last write, when the cluster already knows its new secret.
+        (self.a1.data / "host.json.new").mkdir()
+        self.assertEqual(self.a1.join("agent", self.s1, "--rejoin").process.wait(timeout=60), 1)
+        (self.a1.data / "host.json.new").rmdir()
+        self.assertIn("was interrupted", self.a1.run("martlet", "agent", check=False).err)
+        self.a1.join("agent", self.s1, "--rejoin").ready()
+        self.create_writer(self.a1)
+        self.check_starts(a1=2)
+
+    def test_4_agents_join_a_cluster_that_was_restored_from_before_a_rotation(self):
+        self.paste("restore-cluster.md", 0, self.s1)
+        said = self.s1.run("martlet", "certificate", "rotate-ca", "--pause=0", timeout=400).out
+        newest = self.s1.data / "backups" / said.split("/")[-1].strip()
+        self.assertGreater(newest.stat().st_mtime,
+                           (self.s1.data / "pki/api-ca.crt").stat().st_mtime)
+        self.s1.stop()
+        self.s1.run("martlet", "reset")
+        self.s1.data.rename(self.s1.home / "old")
+        self.paste("restore-cluster.md", 1, self.s1)
+        self.until("advice", lambda: "before a CA rotation" in self.a1.output)
+        for host in self.s2, self.a1:
+            host.stop()
+            host.join("agent", self.s1, "--rejoin").ready()
+        self.check_starts(s1=2, s2=2, a1=2)
+        for host in self.s1, self.a1:
+            self.until("health", lambda host=host: host.run("martlet", "status"))
+
+    def test_5_status_fails_for_a_stuck_sandbox_and_a_failing_upload(self):
+        def failed():
+            report = json.loads(self.s1.run("martlet", "status", "-o", "json", check=False).out)
+            return {one["name"]: one["detail"] for one in report["checks"] if not one["healthy"]}
+
+        recipient = self.s1.run("age-keygen", "-o", "backup.key").err.split()[-1]
+        (self.s1.home / ".rclone.conf").write_text("[disk]\ntype = local\n")
+        (self.s1.home / "remote").write_text("a file in the place of the folder")
+        self.s1.stop()
+        self.s1.start("server", "--backup-every=3s", f"--backup-recipient={recipient}",
+                      f"--backup-remote=disk:{self.s1.home}/remote/backups").ready()
+        self.s1.kubectl("create", "-f-", input=json.dumps({
+            "apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "handler": "absent",
+            "metadata": {"name": "absent"}}))
+        self.s1.create("Pod", "stuck", {"nodeName": "a1", "runtimeClassName": "absent",
+                                        "containers": [{"name": "main", "image": BUSYBOX}]})
+        self.until("both failures", lambda: failed().keys() == {"sandboxes", "backup schedule"})
+        self.assertIn("default/stuck on a1: Failed to create pod sandbox", failed()["sandboxes"])
+        self.s1.kubectl("delete", "pod", "stuck")
+        (self.s1.home / "remote").unlink()
+        self.until("health", lambda: not failed())
+
+
 class HostRunbookTests(Runbook):
     def setUp(self):
         self.lan = Lan()
@@ -191,16 +312,6 @@ class HostRunbookTests(Runbook):
         self.assertEqual(new.get("node", "late")["spec"]["podCIDR"], "10.244.5.0/24")
         new.wait("moved", new.pod("moved", "late"), 8080)
         self.assertEqual(new.voters(), ["s1", "s3"])
-
-    @long
-    def test_recovery_from_a_survivor(self):
-        self.s1.stop()
-        self.s2.stop()
-        self.s2.run("martlet", "reset")
-        self.s2.run("martlet", "store", "recover", "--force-new-cluster", "--data-dir",
-                    "/var/lib/martlet", "--bump-revision", "1000000")
-        self.s2.start().ready().run("martlet", "node", "remove", "s1")
-        self.check_agent(self.s2)
 
     @long
     def test_rolling_restart(self):
