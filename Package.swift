@@ -88,7 +88,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Keyspace": ["CZlib", "CZstd", "Disks", "LMDB", "Store"],
         "ReplicaCore": ["Keyspace", "WriteAheadLog"],
         "Replica": ["HTTP", "ReplicaCore"],
-        "Backup": ["Documents", "Keyspace", "WriteAheadLog"],
+        "Backup": ["CBackup", "Documents", "Keyspace", "WriteAheadLog"],
     ],
     "Etcd": [
         "Bolt": ["Basics"],
@@ -303,6 +303,7 @@ let cTargets: [Target] = [
     .target(name: "CMartlet", path: "Sources/Support/CMartlet"),
     .target(name: "CCrashGuard", path: "Sources/Support/CCrashGuard"),
     .target(name: "CHost", path: "Sources/Support/CHost"),
+    .target(name: "CBackup", path: "Sources/Support/CBackup"),
     .target(name: "CNode", path: "Sources/Support/CNode"),
     .target(name: "CRE2", path: "Sources/Support/CRE2", linkerSettings: [.linkedLibrary("re2")]),
     // Replaces calls of the C library in the one program that links it.
