@@ -40,6 +40,9 @@ final class AccessControl: Sendable {
         guard snapshot.state.isEnabled else { return snapshot.anonymous }
         let headers = context.headers
         guard let token = headers.first("token") ?? headers.first("authorization") else {
+            if let owner = options.ownerName, context.peer?.commonName == owner {
+                return snapshot.permit(Bytes("root".utf8))
+            }
             guard options.takesCertificateNames, let name = context.peer?.commonName, !name.isEmpty
             else { return snapshot.anonymous }
             return snapshot.permit(Bytes(name.utf8))

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Host
+import Joining
 import RemoteStore
 import Settings
 
@@ -14,7 +15,9 @@ struct AnyDirectoryFlags: ParsableArguments {
     }
 
     func connect() async throws -> StoreConnection {
-        try await StoreConnection(StoreConnectionOptions.parse(["--data-dir=\(directory.path)"]))
+        try await StoreConnection(
+            StoreConnectionOptions.parse(["--data-dir=\(directory.path)"]),
+            owner: try OwnerCertificate.tls(directory))
     }
 
     /// For reports, which must not wait long for a store that is down.

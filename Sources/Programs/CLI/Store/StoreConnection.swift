@@ -45,12 +45,15 @@ struct StoreConnection {
     let directory: DataDirectory?
     private let token: String?
 
-    init(_ options: StoreConnectionOptions) async throws(CommandError) {
+    /// - Parameter owner: replaces the certificate that the options name.
+    init(_ options: StoreConnectionOptions, owner: TLSClientOptions? = nil)
+        async throws(CommandError)
+    {
         let external = try Self.external(options)
         directory = options.directory
         endpoints = try external.addresses()
         guard !endpoints.isEmpty else { throw CommandError("--endpoints is empty") }
-        tls = try external.tls(.client)
+        if let owner { tls = owner } else { tls = try external.tls(.client) }
         group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         token = try await StoreLogin.token(
             options.user, GRPCChannel(endpoints: endpoints, tls: tls, group: group))

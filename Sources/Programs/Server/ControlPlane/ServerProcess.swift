@@ -131,9 +131,13 @@ package struct ServerProcess {
         _ store: LocalStore, _ running: Replica, _ admin: ReplicaAdmin,
         _ backups: BackupSchedule?, _ group: any EventLoopGroup
     ) async throws -> [HTTPServer] {
+        var auth: EtcdAuthOptions = options.auth
+        if options.clientPorts == nil, layout.holdsAllReplicas {
+            auth.ownerName = OwnerCertificate.name
+        }
         let handler = EtcdAPI.handler(
             store: store, admin: admin,
-            auth: LocalAuth(running), authOptions: options.auth, limits: options.requests,
+            auth: LocalAuth(running), authOptions: auth, limits: options.requests,
             electionMilliseconds: running.electionMilliseconds,
             progressMilliseconds: options.progressMilliseconds,
             metrics: [

@@ -1,0 +1,28 @@
+import Basics
+package import HTTP
+import Host
+import PKI
+package import Settings
+
+/// Opens a cluster's own store as root, also after `auth enable`. Whoever can issue it has the key
+/// of the store's CA, and so the data directory with the replica's files.
+package enum OwnerCertificate {
+    /// No certificate on disk has this common name.
+    package static let name: String = "martlet:data-directory-owner"
+
+    /// Nil if the store is not the directory's own, or does not use its CA.
+    package static func tls(_ directory: DataDirectory) throws -> TLSClientOptions? {
+        let layout: ClusterLayout = try directory.readLayout()
+        let base: String = directory.pkiPath + "/ca"
+        guard layout.externalStore == nil, layout.holdsAllReplicas, !layout.isPlaintext,
+            try Files.isPresent(base + ".key")
+        else { return nil }
+        let authority = try CertificateAuthority(
+            pair: try CertificateFiles.pair(certificate: base + ".crt", key: base + ".key"))
+        let pair: CertificatePair = try authority.issue(
+            CertificateRequest(commonName: name, isClient: true), now: .now())
+        return TLSClientOptions(
+            authorityPEM: try CertificateFiles.authority(base + ".crt"),
+            certificate: TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM))
+    }
+}
