@@ -76,10 +76,26 @@ function snapshotTable(snapshots) {
   );
 }
 
+/** @param {Json} store */
+function backupTable(store) {
+  if (store.backupsError) return empty('Backups cannot be listed', store.backupsError, 'store');
+  if (!store.backups) return empty('Backed up by etcd', "Use etcd's own backups.", 'store');
+  if (!store.backups.length)
+    return empty('No backups', 'Start the cluster with --backup-every 6h.', 'store');
+  return table(
+    ['Taken', 'Server', 'Claims'],
+    items(store.backups).map(one => [
+      dateTime(one.time),
+      one.server,
+      one.complete ? one.claims : `Incomplete: ${one.claims}`,
+    ]),
+  );
+}
+
 /** @param {Page} page */
 export function storePage(page) {
   const { signal } = page;
-  const [body, snapshots] = [h('div', 'stack', loading()), h('div')];
+  const [body, snapshots, backups] = [h('div', 'stack', loading()), h('div'), h('div')];
   const details = h(
     'div',
     'columns',
@@ -105,12 +121,13 @@ export function storePage(page) {
         ),
       );
     }),
-    card('Snapshots', snapshots),
+    h('div', 'stack', card('Backups', backups), card('Snapshots', snapshots)),
   );
   poll(signal, 2, () =>
     call('/dashboard/api/store', { signal }).then(
       store => {
         refresh(snapshots, snapshotTable(store.snapshots));
+        refresh(backups, backupTable(store));
         refresh(body, status(store), details);
       },
       error => codeOf(error) === 0 || refresh(body, card('', failure(error))),

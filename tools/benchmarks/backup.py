@@ -1,19 +1,32 @@
-"""Time from `martlet up --restore` to a serving API, and the memory of `backup save` by the size
-of the volumes."""
+"""Time from `martlet up --restore` to a serving API, the memory of `backup save` by the size of
+the volumes, and the pause of a writer during `backup save --consistent`."""
 
 import argparse
 import contextlib
 import json
 import os
 import pathlib
+import re
 import statistics
 import subprocess
 import tempfile
 import time
 
-from cluster import MARTLET, Cluster, run
+from cluster import MARTLET, Cluster, run, wait_for
 
 BATCH = 500
+# Fills one file, and then rewrites a page of it every 10 ms, as a lightly used database does.
+WRITER = """
+import os, random, sys, time
+size = int(sys.argv[1])
+file = os.open("/data/file", os.O_WRONLY | os.O_CREAT)
+for _ in range(size):
+    os.write(file, os.urandom(1_000_000))
+print("filled", flush=True)
+while True:
+    os.pwrite(file, os.urandom(4096), random.randrange(size * 200) * 4096)
+    time.sleep(0.01)
+"""
 
 
 def fill(cluster: Cluster, count: int) -> None:
@@ -27,7 +40,7 @@ def fill(cluster: Cluster, count: int) -> None:
 
 
 def save(cluster: Cluster, file: pathlib.Path) -> float:
-    """Returns the peak resident megabytes of the command, or of its tar if that is larger."""
+    """Returns the peak resident megabytes of the command."""
     with subprocess.Popen([MARTLET, "backup", "save", file, "--with-volumes", "--data-dir",
                            cluster.directory], stdout=subprocess.DEVNULL) as process:
         _, status, usage = os.wait4(process.pid, 0)
@@ -48,14 +61,42 @@ def restore(file: pathlib.Path, replicas: int, count: int) -> float:
     return seconds
 
 
+def pause(megabytes: int, file: pathlib.Path) -> float:
+    """Returns the seconds for which a consistent copy stopped the volume's writer."""
+    claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"},
+             "spec": {"accessModes": ["ReadWriteOnce"],
+                      "resources": {"requests": {"storage": "1Gi"}}}}
+    pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "writer"}, "spec": {
+        "terminationGracePeriodSeconds": 1,
+        "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}],
+        "containers": [{"name": "main", "image": "python",
+                        "command": ["/usr/bin/python3", "-c", WRITER, str(megabytes)],
+                        "volumeMounts": [{"name": "data", "mountPath": "/data"}]}]}}
+    with contextlib.closing(Cluster(replicas=1)) as cluster:
+        cluster.up()
+        wait_for("the pod", lambda: cluster.kubectl("apply", "-f", "-", input=json.dumps(
+            {"apiVersion": "v1", "kind": "List", "items": [claim, pod]})))
+        wait_for("the file", lambda: cluster.kubectl("logs", "writer").out, seconds=600, every=1)
+        out = run([MARTLET, "backup", "save", str(file), "--with-volumes", "--consistent",
+                   "--data-dir", cluster.directory], timeout=1800).out
+    [milliseconds] = re.findall(r"in a pause of (\d+) ms", out)
+    return int(milliseconds) / 1000
+
+
 def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="tools/bench backup", description=__doc__)
     parser.add_argument("--objects", type=int, default=10_000)
     parser.add_argument("--megabytes", type=int, nargs="+", default=[10, 100, 1000])
     parser.add_argument("--replicas", type=int, default=3)
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--pause-only", action="store_true")
     options = parser.parse_args(arguments)
     with tempfile.TemporaryDirectory(prefix="martlet-bench-") as scratch:
+        largest = max(options.megabytes)
+        paused = pause(largest, pathlib.Path(scratch, "volumes.backup"))
+        print(f"consistent copy of {largest} MB with few changes: a pause of {paused:.2f} s")
+        if options.pause_only:
+            return 0
         objects = pathlib.Path(scratch, "objects.backup")
         with contextlib.closing(Cluster(replicas=1)) as cluster:
             cluster.up()

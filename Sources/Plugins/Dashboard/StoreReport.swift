@@ -1,6 +1,6 @@
 import Backup
 import Basics
-import Documents
+public import Documents
 import Keyspace
 import Kinds
 import Objects
@@ -14,6 +14,8 @@ public struct StoreReport: Sendable {
     private let store: any Store
     private let snapshotFolder: String?
     private let probe: Probe
+    /// Gives the rows of the table of backups.
+    public var backups: @Sendable () async throws -> JSON = { [] }
 
     /// An external store has no snapshot folder.
     public init(store: any Store, snapshotFolder: String?, probe: @escaping Probe) {
@@ -54,6 +56,11 @@ public struct StoreReport: Sendable {
         json["bytes"] = .integer(own.fileBytesInUse)
         json["quotaBytes"] = .integer(own.quotaBytes)
         json["snapshots"] = snapshotFolder.map { snapshots(in: $0, clusterID: own.clusterID) }
+        if snapshotFolder != nil {
+            do { json["backups"] = try await backups() } catch {
+                json["backupsError"] = .string("\(error)")
+            }
+        }
         return json
     }
 

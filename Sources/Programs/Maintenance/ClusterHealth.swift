@@ -53,6 +53,7 @@ package struct ClusterHealth {
                 if checks.contains(where: { $0.name == "api" && $0.isHealthy }) {
                     checks.append(await check("sandboxes") { try await pods() })
                 }
+                checks += await Self.backupCheck(directory)
             }
             if (try? directory.hasBackupSchedule()) != false {
                 checks.append(await check("backup schedule") { try backupSchedule() })
@@ -122,7 +123,8 @@ package struct ClusterHealth {
 
     private func status(of store: ExternalStore) async throws -> StoreStatus {
         let channel = GRPCChannel(
-            endpoints: try store.addresses(), tls: try store.tls(),
+            endpoints: try store.addresses(),
+            tls: try OwnerCertificate.tls(directory) ?? store.tls(),
             group: MultiThreadedEventLoopGroup.singleton)
         defer { channel.close() }
         return try await RemoteStore(channel: channel, timeoutMilliseconds: 5_000).status()

@@ -42,6 +42,7 @@ package struct AgentProcess {
         async throws
     {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        await VolumeCopier.resumeWriters(directory, node: node)
         let joined: HostSettings? = try HostSettings.read(directory)
         let servers: KnownServers = try KnownServers(directory)
         let membership: HostMembership? = joined.map {
@@ -77,13 +78,15 @@ package struct AgentProcess {
         configuration.gate = GateCaller(store)
         configuration.log = log
         let agent = NodeAgent(configuration, store: store, runtime: runtime)
+        let copier = VolumeCopier(directory, node: node, runtime: runtime) { agent.currentPods }
         await withTaskGroup(of: Void.self) { tasks in
+            tasks.addTask { await copier.recover() }
             tasks.addTask { await agent.run() }
             tasks.addTask { await membership?.run { await channel.currentConnection() != nil } }
             tasks.addTask {
                 let tunnels = TunnelKeeper(node: node, store: store, tls: tls, group: group)
                 await servers.runForEach(following: channel) {
-                    await serve($0, tunnels, tls, agent)
+                    await serve($0, tunnels, tls, agent, copier)
                 }
             }
             tasks.addTask { await reportWhenReady(store, runtime) }
@@ -204,9 +207,9 @@ package struct AgentProcess {
     /// Serves one server's requests until the task is cancelled.
     private func serve(
         _ server: GRPCChannel.Endpoint, _ tunnels: TunnelKeeper, _ tls: TLSClientOptions,
-        _ agent: NodeAgent
+        _ agent: NodeAgent, _ copier: VolumeCopier
     ) async {
-        let handler = VolumeTransfer.Sender(directory, node: node, next: agent.tunnelHandler)
+        let handler = VolumeTransfer.Sender(copier, next: agent.tunnelHandler)
         await tunnels.serve(server, handler: handler) { [directory, node] in
             guard directory.isJoinedHost else { return }
             await RestoredVolumes.fetch(into: directory, node: node, from: server, tls: tls)

@@ -48,7 +48,7 @@ package struct JoinedHost {
     private func prepare() async throws -> HostSetup {
         try ReplicaExchange(directory).requireFinished()
         let restore: ClusterRestore? = try ClusterRestore.begin(
-            options.restore, in: directory, isJoined: true)
+            options.restore, in: directory, isJoined: true, name: options.name)
         do {
             try AuthorityInstaller.installPending(in: directory)
             let backups = try BackupSettings.resolve(options.backups, in: directory)

@@ -5,10 +5,18 @@ import Keyspace
 /// One file with a snapshot, keys, settings and perhaps volumes;
 /// docs/internals/formats/snapshot.md.
 public enum BackupFile {
-    static let kind = ChunkedFile(magic: "MRTLBKUP", versions: 1...1, name: "a backup")
-    /// The first byte of a chunk: it names the next member, or continues the current one.
+    static let kind = ChunkedFile(magic: "MRTLBKUP", versions: 1...2, name: "a backup")
+    /// The first byte of a chunk: it names the next member, continues the current one, or
+    /// withdraws it.
     static let nameTag: UInt8 = 1
     static let dataTag: UInt8 = 2
+    static let withdrawalTag: UInt8 = 3
+
+    /// Thrown by a volume's source, it withdraws that member and the backup goes on. A reader
+    /// throws it at the same place, and can then go on too.
+    public struct Withdrawal: Error {
+        public init() {}
+    }
 
     /// What a backup says of itself. It is read without reading the rest.
     public struct Header: Sendable, Hashable {
@@ -17,18 +25,21 @@ public enum BackupFile {
         public var createdMilliseconds: UInt64
         /// The name of the joined server that made it; empty for `martlet up`.
         public var server: String
-        /// The nodes whose volumes it holds.
+        /// The nodes whose volumes were asked for.
         public var volumeNodes: [String]
+        /// False in format 1, which has no member `claims` and holds all of those volumes.
+        public var listsClaims: Bool
 
         public init(
             clusterID: UInt64, revision: Int64, createdMilliseconds: UInt64, server: String,
-            volumeNodes: [String]
+            volumeNodes: [String], listsClaims: Bool = false
         ) {
             self.clusterID = clusterID
             self.revision = revision
             self.createdMilliseconds = createdMilliseconds
             self.server = server
             self.volumeNodes = volumeNodes
+            self.listsClaims = listsClaims
         }
     }
 
@@ -39,8 +50,12 @@ public enum BackupFile {
         case key(String)
         /// A JSON file directly in the data directory.
         case setting(String)
-        /// A tar archive of a node's local volumes.
+        /// In format 1: a tar archive of all local volumes of a node.
         case volumes(node: String)
+        /// A tar archive of one directory in a node's `storage` folder.
+        case volume(node: String, name: String)
+        /// What became of each claim, as JSON.
+        case claims
 
         public var name: String {
             switch self {
@@ -48,22 +63,28 @@ public enum BackupFile {
             case .key(let file): "pki/" + file
             case .setting(let file): "settings/" + file
             case .volumes(let node): "volumes/" + node
+            case .volume(let node, let name): "volumes/\(node)/\(name)"
+            case .claims: "claims"
             }
         }
 
-        /// Nil unless it is `snapshot`, or a known folder and one plain file name.
+        /// Nil unless it is a known name, or a known folder and plain file names.
         public init?(name: String) {
             let parts: [String] = name.utf8
                 .split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
                 .map { String(decoding: $0, as: UTF8.self) }
-            guard let last = parts.last, (1...255).contains(last.utf8.count),
-                last.utf8.first != UInt8(ascii: "."), last.utf8.allSatisfy({ $0 >= 0x20 })
-            else { return nil }
+            func isPlain(_ part: String) -> Bool {
+                (1...255).contains(part.utf8.count) && part.utf8.first != UInt8(ascii: ".")
+                    && part.utf8.allSatisfy { $0 >= 0x20 }
+            }
+            guard let last = parts.last, parts.allSatisfy(isPlain) else { return nil }
             switch (parts.count, parts[0]) {
             case (1, "snapshot"): self = .snapshot
             case (2, "pki"): self = .key(last)
             case (2, "settings") where last.hasSuffix(".json"): self = .setting(last)
             case (2, "volumes"): self = .volumes(node: last)
+            case (3, "volumes"): self = .volume(node: parts[1], name: last)
+            case (1, "claims"): self = .claims
             default: return nil
             }
         }
@@ -78,7 +99,7 @@ extension BackupFile.Header {
         let json: JSON = [
             "cluster": .string(String(clusterID, radix: 16)), "revision": .integer(revision),
             "created": .integer(Int64(clamping: createdMilliseconds)), "server": .string(server),
-            "volumes": .array(volumeNodes.map(JSON.string)),
+            "volumes": .array(volumeNodes.map(JSON.string)), "claims": .bool(listsClaims),
         ]
         return json.bytes()
     }
@@ -92,6 +113,7 @@ extension BackupFile.Header {
         else { return nil }
         self.init(
             clusterID: cluster, revision: revision, createdMilliseconds: UInt64(created),
-            server: server, volumeNodes: nodes.compactMap(\.stringValue))
+            server: server, volumeNodes: nodes.compactMap(\.stringValue),
+            listsClaims: json["claims"] == .bool(true))
     }
 }

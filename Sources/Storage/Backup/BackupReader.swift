@@ -6,6 +6,7 @@ public final class BackupReader {
     public let header: BackupFile.Header
     private let chunks: ChunkedReader
     private var seen: Set<BackupFile.Member> = []
+    private var current: BackupFile.Member?
     /// A chunk that was read ahead.
     private var pending: Bytes?
     private var isAtEnd: Bool = false
@@ -26,11 +27,11 @@ public final class BackupReader {
 
     /// Skips to the next member. Nil means that the whole file was read and is in order.
     public func nextMember() throws(BackupError) -> BackupFile.Member? {
-        while !seen.isEmpty, try nextPiece() != nil {}
+        while current != nil { _ = try nextContent() }
         guard let chunk = try nextChunk() else {
             let promised: [BackupFile.Member] =
                 [.snapshot, .setting("cluster.json")]
-                + header.volumeNodes.map { .volumes(node: $0) }
+                + (header.listsClaims ? [.claims] : header.volumeNodes.map { .volumes(node: $0) })
             if let missing = promised.first(where: { !seen.contains($0) }) {
                 throw BackupError("\(chunks.path) lacks \(missing.name)")
             }
@@ -43,13 +44,29 @@ public final class BackupReader {
             let name: String = Bytes(chunk.dropFirst().prefix(100)).readable
             throw BackupError("\(chunks.path) holds an invalid or repeated member: \(name)")
         }
+        current = member
         return member
     }
 
     /// The next checked piece of the current member; nil at its end.
-    public func nextPiece() throws(BackupError) -> Bytes? {
-        guard let chunk = try nextChunk() else { return nil }
-        if chunk.first == BackupFile.dataTag { return Bytes(chunk[1...]) }
+    ///
+    /// - Throws: `BackupFile.Withdrawal` if the pieces so far are to be dropped.
+    public func nextPiece() throws -> Bytes? {
+        guard let chunk = try nextContent() else { return nil }
+        guard chunk.first == BackupFile.dataTag else { throw BackupFile.Withdrawal() }
+        return Bytes(chunk[1...])
+    }
+
+    /// The next chunk of the current member, with its tag.
+    private func nextContent() throws(BackupError) -> Bytes? {
+        guard let member = current else { return nil }
+        let chunk: Bytes? = try nextChunk()
+        if chunk?.first == BackupFile.dataTag { return chunk }
+        current = nil
+        if case .volume = member, chunk == [BackupFile.withdrawalTag] {
+            seen.remove(member)
+            return chunk
+        }
         pending = chunk
         return nil
     }

@@ -10,14 +10,12 @@ extension BackupFile {
     ///
     /// - Parameters:
     ///   - room: is asked before each write.
+    ///   - then: gives the members after `members`, which are not known in advance; then nil.
     ///   - open: is called when a member's turn has come.
     public static func save(
         _ header: Header, members: [Member], to path: String, room: DiskClaim? = nil,
-        open: (Member) throws -> Source
+        then: () throws -> (Member, Source)? = { nil }, open: (Member) throws -> Source
     ) throws(BackupError) {
-        for member in members where Member(name: member.name) == nil {
-            throw BackupError("a backup cannot hold a file named \(member.name)")
-        }
         var writer = ChunkedWriter(kind)
         var first: Bytes? = writer.header(header.fields)
         var waiting: ArraySlice<Member> = members[...]
@@ -25,10 +23,20 @@ extension BackupFile {
         var isEnded = false
 
         func content() throws -> Bytes? {
-            if let piece = try source?() { return [dataTag] + piece }
+            do {
+                if let piece = try source?() { return [dataTag] + piece }
+            } catch is Withdrawal {
+                source = nil
+                return [withdrawalTag]
+            }
             source = nil
-            guard let member = waiting.popFirst() else { return nil }
-            source = try open(member)
+            let next: (Member, Source)? =
+                try waiting.popFirst().map { ($0, try open($0)) } ?? then()
+            guard let (member, pieces) = next else { return nil }
+            guard Member(name: member.name) == member else {
+                throw BackupError("a backup cannot hold a file named \(member.name)")
+            }
+            source = pieces
             return [nameTag] + member.name.utf8
         }
 

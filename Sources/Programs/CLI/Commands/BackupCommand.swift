@@ -19,26 +19,30 @@ struct BackupCommand: ParsableCommand {
             with `martlet up --restore` or `martlet server --cluster-init --restore`.
             """, subcommands: [Save.self, Verify.self, List.self])
 
-    fileprivate static func summary(_ header: BackupFile.Header) -> String {
-        let nodes: String = header.volumeNodes.joined(separator: ", ")
-        return "revision \(header.revision) of"
-            + " \(WallTime.text(milliseconds: header.createdMilliseconds)), "
-            + (nodes.isEmpty ? "without volumes" : "with the volumes of \(nodes)")
-    }
-
     struct Save: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Save a backup of a running or stopped cluster.",
             discussion: """
                 FILE is verified and written atomically. It is not encrypted, and gives full \
-                control of the cluster. Volumes are copied file by file after the store; they are \
-                consistent only if nothing writes to them meanwhile.
+                control of the cluster. Volumes are copied after the store, and each claim is \
+                listed as saved, changed during the copy, or missing. Exits with 3 if FILE was \
+                written but holds less of the local volumes than was asked for.
                 """)
 
         @Argument(help: "Output file.") var file: String
         @Flag(help: "Include the local volumes of all nodes.") var withVolumes: Bool = false
+        @Flag(help: "Copy each volume as of one instant, pausing its writers.")
+        var consistent: Bool = false
         @OptionGroup var place: AnyDirectoryFlags
         @OptionGroup var remote: BackupRemoteFlags
+
+        private var mode: VolumeMode { consistent ? .consistent : withVolumes ? .live : .omitted }
+
+        func validate() throws {
+            if consistent, !withVolumes {
+                throw ValidationError("--consistent needs --with-volumes")
+            }
+        }
 
         func run() async throws {
             try await reportingErrors {
@@ -47,21 +51,28 @@ struct BackupCommand: ParsableCommand {
                     remote.request.isEmpty
                     ? nil : try BackupSettings.resolve(remote.request, in: place.directory)
                 if Files.isDirectory(file) { throw CommandError("\(file) is a folder") }
-                let header: BackupFile.Header = try await save(maker)
+                let report: BackupReport = try await save(maker)
                 try? BackupCatalog.noteSaved(file, in: place.directory)
-                print("saved \(summary(header)) to \(file)")
-                guard let copy, let target = copy.remote else { return }
-                let name = BackupName(
-                    time: WallTime(milliseconds: header.createdMilliseconds),
-                    series: maker.series + "-manual")
-                let sent: BackupRemote = try target.upload(
-                    file, as: name, to: copy.recipients, host: place.directory.path)
-                print("copied to \(sent)")
+                print("saved \(report.summary) to \(file)")
+                for line in report.contents?.lines ?? [] { print(line) }
+                if let copy, let target = copy.remote {
+                    let name = BackupName(
+                        time: WallTime(milliseconds: report.header.createdMilliseconds),
+                        series: maker.series + "-manual")
+                    let sent: BackupRemote = try target.upload(
+                        file, as: name, to: copy.recipients, host: place.directory.path)
+                    print("copied to \(sent)")
+                }
+                guard !report.isComplete else { return }
+                let examples: [String] = report.contents?.summary.examples ?? []
+                throw CommandError(
+                    "\(file) is saved but incomplete: \(examples.joined(separator: "; "))",
+                    exitCode: 3)
             }
         }
 
-        private func save(_ maker: BackupMaker) async throws -> BackupFile.Header {
-            let (file, withVolumes, scratch) = (file, withVolumes, file + ".martlet-scratch")
+        private func save(_ maker: BackupMaker) async throws -> BackupReport {
+            let (file, mode, scratch) = (file, mode, file + ".martlet-scratch")
             // The lock keeps two commands off one file. A killed one may have left files.
             try Files.ensureDirectory(scratch, mode: 0o700)
             let lock = try DirectoryLock(path: scratch + "/lock", holder: "martlet backup save")
@@ -69,18 +80,18 @@ struct BackupCommand: ParsableCommand {
                 Files.remove(scratch)
                 lock.release()
             }
-            for name in Files.list(scratch) where name != "lock" {
+            for name in try Files.entries(scratch) where name != "lock" {
                 Files.remove("\(scratch)/\(name)")
             }
             let staged: String = scratch + "/backup"
-            let stopped: BackupFile.Header? = try await onThread {
-                try maker.saveStopped(withVolumes: withVolumes, to: staged, scratch: scratch)
+            let stopped: BackupReport? = try await onThread {
+                try maker.saveStopped(mode, to: staged, scratch: scratch)
             }
-            let header: BackupFile.Header =
+            let report: BackupReport =
                 if let stopped { stopped } else { try await saveRunning(maker, to: staged) }
             try Files.rename(staged, to: file)
             try Files.syncFolder(of: file)
-            return header
+            return report
         }
 
         /// One that has applied every write that was acknowledged so far.
@@ -97,7 +108,7 @@ struct BackupCommand: ParsableCommand {
 
         private func saveRunning(
             _ maker: BackupMaker, to path: String
-        ) async throws -> BackupFile.Header {
+        ) async throws -> BackupReport {
             let connection: StoreConnection = try await place.connect()
             let snapshot: String = path + ".snapshot"
             let descriptor: Int32 = unsafe open(snapshot, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
@@ -112,18 +123,14 @@ struct BackupCommand: ParsableCommand {
             do { try await download.run() } catch is SnapshotDownload.Interrupted {
                 throw CommandError("the connection to the store broke; nothing was saved")
             }
-            let nodes: [String] =
-                withVolumes
-                ? maker.volumeNodes(stored: try await LocalVolume.nodes(in: connection.store)) : []
-            return try await onThread {
-                try maker.save(snapshot: snapshot, volumesOf: nodes, to: path)
+            return try await onThread { [mode] in try maker.save(snapshot: snapshot, mode, to: path)
             }
         }
     }
 
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Check every byte of a backup.",
+            abstract: "Check every byte of a backup, and list its claims.",
             discussion: "Exits with 0 if it is valid, and with 1 if not.")
 
         @Argument(help: "Backup file.") var file: String
@@ -134,8 +141,12 @@ struct BackupCommand: ParsableCommand {
 
         func run() async throws {
             try await reportingErrors {
-                let header = try BackupMaker.verify(file, identity: backupIdentity)
-                print("\(file) is in order: \(summary(header))")
+                let report: BackupReport = try BackupMaker.verify(file, identity: backupIdentity)
+                let header: BackupFile.Header = report.header
+                let verdict: String = report.isComplete ? "in order" : "intact but incomplete"
+                print("\(file) is \(verdict): \(report.summary)")
+                let old: String = "note: release 0.3 made it, which did not list the claims"
+                for line in report.contents?.lines ?? [old] { print(line) }
                 if let dataDir,
                     (try? DataDirectory(dataDir).readLayout())?.clusterID != header.clusterID
                 {
@@ -165,10 +176,13 @@ struct BackupCommand: ParsableCommand {
                     [
                         entry.created, entry.server, entry.kind,
                         entry.revision.map(String.init) ?? "-", entry.bytes.map(byteText) ?? "-",
-                        entry.location,
+                        entry.location, entry.claims?.text ?? "-",
                     ].map(ChangeText.printable)
                 }.sorted { $0.lexicographicallyPrecedes($1) }
-                print(table([["MADE", "SERVER", "KIND", "REVISION", "SIZE", "LOCATION"]] + rows))
+                let heads: [String] = [
+                    "MADE", "SERVER", "KIND", "REVISION", "SIZE", "LOCATION", "CLAIMS",
+                ]
+                print(table([heads] + rows))
             }
         }
     }

@@ -19,8 +19,11 @@ struct BackupFlags: ParsableArguments {
     @Option(help: "Directory for scheduled backups. (default: DATA-DIR/backups)")
     var backupDir: String?
 
-    @Flag(inversion: .prefixedNo, help: "Include the local volumes of all nodes.")
+    @Flag(inversion: .prefixedNo, help: "Whether backups hold the local volumes of all nodes.")
     var backupVolumes: Bool?
+
+    @Flag(inversion: .prefixedNo, help: "Whether writers pause for a copy as of one instant.")
+    var backupConsistent: Bool?
 
     @OptionGroup var remote: BackupRemoteFlags
 
@@ -44,6 +47,7 @@ struct BackupFlags: ParsableArguments {
         request.keep = backupKeep
         request.folder = backupDir
         request.hasVolumes = backupVolumes
+        request.isConsistent = backupConsistent
         return request
     }
 }

@@ -1,17 +1,17 @@
-import Basics
+package import Basics
 import CMartlet
 import Documents
 import Glibc
 import Host
 
 /// The address at which other hosts reach this one.
-struct HostAddress {
+package struct HostAddress {
     let address: IPAddress
     let mtu: Int64
     let interface: String
 
     /// Nil if no interface has the address.
-    init?(_ address: IPAddress) {
+    package init?(_ address: IPAddress) {
         let links: [JSON] = Self.query(["address", "show", "to", "\(address)/32"])
         guard let link = links.first(where: { $0["mtu"] != nil }), let mtu = link["mtu"]?.intValue
         else { return nil }

@@ -20,6 +20,8 @@ package enum BackupCatalog {
         package var bytes: UInt64?
         /// A path on that server, or a file on a remote.
         package var location: String
+        /// Nil for snapshots, and for backups whose list is not known.
+        package var claims: BackupContents.Summary?
     }
 
     /// Ends the series of backups that hold volumes.
@@ -37,22 +39,27 @@ package enum BackupCatalog {
             try BackupSettings.read(directory).folder(in: directory),
             snapshotFolder.map { DataDirectory($0).path } ?? directory.path + "/snapshots",
         ]
-        let scheduled: [String] = folders.flatMap { folder in
-            Files.list(folder).filter { $0.hasSuffix(".backup") || $0.hasSuffix(".snapshot") }
+        let scheduled: [String] = try folders.flatMap { folder in
+            try Files.entriesIfPresent(folder)
+                .filter { $0.hasSuffix(".backup") || $0.hasSuffix(".snapshot") }
                 .map { "\(folder)/\($0)" }
         }
-        return Set(scheduled + saved(directory)).sorted().compactMap { entry($0, server: server) }
+        let paths: [String] = Set(scheduled + saved(directory)).sorted()
+        let index = BackupIndex(directory)
+        try index.forget(allBut: paths.compactMap { try? BackupReader($0).header })
+        return paths.compactMap { entry($0, server: server, index) }
     }
 
     package static func remote(
-        _ remote: BackupRemote, _ names: [String], server: String
+        _ remote: BackupRemote, _ names: [String], server: String, local: [Entry]
     ) -> [Entry] {
         names.compactMap { text in
             BackupName(text).map { name in
                 Entry(
                     server: server,
                     kind: name.series.hasSuffix(volumesMark) ? "backup+volumes" : "backup",
-                    created: name.time.rfc3339, location: remote.appending(text).description)
+                    created: name.time.rfc3339, location: remote.appending(text).description,
+                    claims: local.first { $0.location.hasSuffix("/" + name.text) }?.claims)
             }
         }
     }
@@ -87,10 +94,12 @@ package enum BackupCatalog {
         (try? JoinCoding.decode(Files.load("\(directory.path)/\(savedName)"))) ?? []
     }
 
-    private static func entry(_ path: String, server: String) -> Entry? {
+    private static func entry(_ path: String, server: String, _ index: BackupIndex) -> Entry? {
         let (kind, made, revision): (String, UInt64, Int64)
+        var claims: BackupContents.Summary?
         if let header = (try? BackupReader(path))?.header {
             kind = header.volumeNodes.isEmpty ? "backup" : "backup+volumes"
+            claims = (try? index.report(of: path))?.contents?.summary
             (made, revision) = (header.createdMilliseconds, header.revision)
         } else if let header = try? SnapshotFile.header(path) {
             (kind, made, revision) = ("snapshot", header.createdMilliseconds, header.revision)
@@ -102,6 +111,6 @@ package enum BackupCatalog {
             server: server, kind: kind, created: WallTime(milliseconds: made).rfc3339,
             revision: revision,
             bytes: unsafe stat(path, &status) == 0 ? UInt64(status.st_size) : nil,
-            location: path)
+            location: path, claims: claims)
     }
 }

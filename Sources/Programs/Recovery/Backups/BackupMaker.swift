@@ -1,9 +1,9 @@
-package import Backup
+import Backup
 import Basics
 import Disks
 import Glibc
 import Host
-package import Keyspace
+import Keyspace
 import ReplicaCore
 package import Settings
 import Supervisor
@@ -40,21 +40,57 @@ package struct BackupMaker: Sendable {
     /// Differs between servers, and between a cluster and one that is restored from it.
     package var series: String { "\(server ?? "local")-\(hexadecimal(layout.clusterID).suffix(8))" }
 
-    /// The nodes whose volumes a backup takes, given those that the store knows to have some.
-    package func volumeNodes(stored: [String]) -> [String] {
-        let here: [String] = server.map { [$0] } ?? (1...64).map { "node-\($0)" }
-        return here.filter { node in
-            Files.list(directory.storagePath(node)).contains { !$0.hasPrefix(".") }
+    /// The nodes of this host.
+    private var ownNodes: [String] { server.map { [$0] } ?? (1...64).map { "node-\($0)" } }
+
+    /// Where volumes are looked for: at each node's agent, then in this data directory.
+    private func suppliers(
+        _ inventory: ClaimInventory, _ mode: VolumeMode, isRunning: Bool
+    ) throws -> [VolumeCollector.Supplier] {
+        guard mode != .omitted else { return [] }
+        let restored: [String] = try RestoredVolumes.nodes(in: directory)
+        let used: [String] = ownNodes.filter { node in
+            (try? Files.volumeNames(in: directory.storagePath(node)))?.isEmpty != true
         }
-            + stored.filter { server != nil && $0 != server }
+        return inventory.nodes.union(used + restored).sorted().flatMap { node in
+            func folder(_ path: String, remark: String?) -> VolumeCollector.Supplier {
+                VolumeCollector.Supplier(node: node) { held in
+                    let names: [String] = try Files.volumeNames(in: path).filter {
+                        !held.contains($0)
+                    }
+                    return VolumeEvent.live(names, in: path, remark: remark)
+                }
+            }
+            let isOwn: Bool = ownNodes.contains(node)
+            var found: [VolumeCollector.Supplier] = []
+            if isRunning || !isOwn {
+                found.append(
+                    VolumeCollector.Supplier(node: node) { _ in
+                        guard isRunning else { throw CommandError("this server is stopped") }
+                        return try VolumeTransfer.fetch(node: node, mode, through: directory)
+                    })
+            }
+            if isOwn {
+                let remark: String? = isRunning ? "read without its agent, so no commands ran" : nil
+                found.append(folder(directory.storagePath(node), remark: remark))
+            }
+            if restored.contains(node) {
+                let path: String = RestoredVolumes.folder(of: node, in: directory)
+                found.append(folder(path, remark: "as restored from an earlier backup"))
+            }
+            return found
+        }
     }
 
     /// Writes a backup around a snapshot and reads it back. `path` changes only if both succeed.
-    @discardableResult
-    package func save(
-        _ header: SnapshotHeader, snapshot: @escaping BackupFile.Source, volumesOf nodes: [String],
-        to path: String
-    ) throws -> BackupFile.Header {
+    /// A volume that cannot be read is no error: the report names it.
+    func save(
+        _ header: SnapshotHeader, snapshot: @escaping BackupFile.Source,
+        of inventory: ClaimInventory,
+        _ mode: VolumeMode, isRunning: Bool = true, to path: String
+    ) throws -> BackupReport {
+        let suppliers = try suppliers(inventory, mode, isRunning: isRunning)
+        let volumes = VolumeCollector(suppliers, for: inventory, mode)
         let keys: [String] = try files(in: directory.pkiPath).filter { !$0.hasSuffix(".new") }
         let settings: [String] = try files(in: directory.path).filter {
             $0.hasSuffix(".json") && !Self.transient.contains($0)
@@ -62,10 +98,9 @@ package struct BackupMaker: Sendable {
         let own = BackupFile.Header(
             clusterID: header.clusterID, revision: header.revision,
             createdMilliseconds: header.createdMilliseconds, server: server ?? "",
-            volumeNodes: nodes)
+            volumeNodes: Set(suppliers.map(\.node)).sorted(), listsClaims: true)
         let members: [BackupFile.Member] =
             settings.map { .setting($0) } + keys.map { .key($0) } + [.snapshot]
-            + nodes.map { .volumes(node: $0) }
         let unchecked: String = path + ".unchecked"
         let room = try DiskClaim(.backup, in: Files.folder(of: path), host: directory.path)
         defer { room.release() }
@@ -73,35 +108,43 @@ package struct BackupMaker: Sendable {
         var progress = ProgressBar()
         var done: UInt64 = 0
         defer { progress.finish() }
-        try BackupFile.save(own, members: members, to: unchecked, room: room) { member in
-            let source: BackupFile.Source = try open(member, snapshot: snapshot)
-            return {
+        func shown(_ member: BackupFile.Member, _ source: @escaping BackupFile.Source)
+            -> BackupFile.Source
+        {
+            {
                 let piece: Bytes? = try source()
                 done += UInt64(piece?.count ?? 0)
                 progress.say("saving \(member.name): \(byteText(done)) in all")
                 return piece
             }
         }
+        try BackupFile.save(
+            own, members: members, to: unchecked,
+            room: room,
+            then: { try volumes.nextMember().map { ($0, shown($0, $1)) } }
+        ) { shown($0, try open($0, snapshot: snapshot)) }
         progress.finish()
-        try Self.verify(unchecked)
+        let report = try BackupReport.verifying(unchecked)
         try Files.rename(unchecked, to: path)
         try Files.syncFolder(of: path)
-        return own
+        BackupIndex(directory).remember(report)
+        return report
     }
 
     /// As above, around a snapshot file.
     package func save(
-        snapshot: String, volumesOf nodes: [String], to path: String
-    ) throws -> BackupFile.Header {
-        let header: SnapshotHeader = try SnapshotFile.verify(snapshot)
-        return try save(header, snapshot: try Self.pieces(of: snapshot), volumesOf: nodes, to: path)
+        snapshot: String, _ mode: VolumeMode, isRunning: Bool = true, to path: String
+    ) throws -> BackupReport {
+        try save(
+            try SnapshotFile.verify(snapshot), snapshot: try Self.pieces(of: snapshot),
+            of: try ClaimInventory(snapshot: snapshot), mode, isRunning: isRunning, to: path)
     }
 
     /// If no process of the cluster runs here, saves a backup from the replicas' files and keeps
     /// the cluster from starting meanwhile. Returns nil if one runs.
     package func saveStopped(
-        withVolumes: Bool, to path: String, scratch: String
-    ) throws -> BackupFile.Header? {
+        _ mode: VolumeMode, to path: String, scratch: String
+    ) throws -> BackupReport? {
         var locks: [DirectoryLock] = []
         defer { for lock in locks { lock.release() } }
         let replicas: [String] = layout.replicas.map { directory.replicaPath($0.number) }
@@ -128,14 +171,11 @@ package struct BackupMaker: Sendable {
         if server != nil {
             say("note: this server is stopped, so the backup has only its own state and volumes")
         }
-        return try save(
-            snapshot: best.path, volumesOf: withVolumes ? volumeNodes(stored: []) : [], to: path)
+        return try save(snapshot: best.path, mode, isRunning: false, to: path)
     }
 
     /// Checks every byte of a backup, which may be encrypted.
-    @discardableResult
-    package static func verify(_ path: String, identity: String? = nil) throws -> BackupFile.Header
-    {
+    package static func verify(_ path: String, identity: String? = nil) throws -> BackupReport {
         if BackupEncryption.isEncrypted(beginning: try Files.read(path, bytesMax: 64)) {
             guard let identity else {
                 throw CommandError("\(path) is encrypted; pass --backup-identity FILE")
@@ -145,16 +185,7 @@ package struct BackupMaker: Sendable {
                 return try verify(scratch + "/decrypted")
             }
         }
-        let reader = try BackupReader(path)
-        var progress = ProgressBar()
-        defer { progress.finish() }
-        while try reader.nextMember() != nil {
-            while try reader.nextPiece() != nil {
-                let (done, total) = reader.progress
-                progress.update(done: min(done, total), of: total)
-            }
-        }
-        return reader.header
+        return try BackupReport.verifying(path)
     }
 
     private static func withScratch<Value>(
@@ -176,12 +207,9 @@ package struct BackupMaker: Sendable {
         _ member: BackupFile.Member, snapshot: @escaping BackupFile.Source
     ) throws -> BackupFile.Source {
         switch member {
-        case .snapshot: snapshot
         case .key(let name): try Self.pieces(of: "\(directory.pkiPath)/\(name)")
         case .setting(let name): try Self.pieces(of: "\(directory.path)/\(name)")
-        case .volumes(let node) where (server ?? node) == node:
-            try VolumeArchive.pack(directory.storagePath(node))
-        case .volumes(let node): try VolumeTransfer.fetch(node: node, through: directory)
+        default: snapshot
         }
     }
 

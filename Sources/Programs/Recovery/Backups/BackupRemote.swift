@@ -85,10 +85,11 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
         return copy
     }
 
-    /// Deletes all but `count` of a series, and returns the names that are left.
-    package func retain(_ count: Int, newest: BackupName) throws -> [String] {
+    /// Deletes all but `count` of a series and the copies of `spared`, and returns the names left.
+    func retain(_ count: Int, newest: BackupName, sparing spared: Set<String>) throws -> [String] {
         let all: [String] = try names()
         let old: [String] = BackupName.superfluous(all, newest: newest, keeping: count)
+            .filter { !spared.contains(BackupName($0)?.text ?? $0) }
         for name in old { try rclone(["deletefile"], [appending(name).text]) }
         return all.filter { !old.contains($0) }
     }

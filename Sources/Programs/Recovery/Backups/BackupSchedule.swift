@@ -120,8 +120,8 @@ package final class BackupSchedule: Sendable {
         let now: WallTime = .now()
         // Backups from the future, after the clock was set back, do not hold up new ones.
         let newest: BackupName? = try await onThread { [self] in
-            Files.list(folder).filter { $0.hasSuffix(".backup") }.compactMap { BackupName($0) }
-                .last { isOwn($0) && $0.time <= now }
+            try Files.entriesIfPresent(folder).filter { $0.hasSuffix(".backup") }
+                .compactMap { BackupName($0) }.last { isOwn($0) && $0.time <= now }
         }
         state.withLock { $0.newest = newest }
         if let newest, UInt64(clamping: now.seconds - newest.time.seconds) < everySeconds,
@@ -131,28 +131,27 @@ package final class BackupSchedule: Sendable {
         }
         if settings.hasVolumes, !isStoreOnly {
             do {
-                let stored: [String] = try await LocalVolume.nodes(in: store)
-                return try await onThread { [self] in
-                    try take(maker.volumeNodes(stored: stored), mark: BackupCatalog.volumesMark)
-                }
+                let mode: VolumeMode = settings.isConsistent == true ? .consistent : .live
+                return try await onThread { try self.take(mode) }
             } catch {
                 let message: String = CommandError(wrapping: error).message
                 warn("backups of volumes, and takes one without them: \(message)")
             }
         }
-        try await onThread { try self.take([], mark: "") }
+        try await onThread { try self.take(.omitted) }
     }
 
-    private func take(_ nodes: [String], mark: String) throws {
+    private func take(_ mode: VolumeMode) throws {
         guard let keyspace = replica.keyspace else { throw CommandError("the replica has no data") }
         try Files.makeDirectories(folder)
         // What a killed process left of this server's own files.
-        for file in Files.list(folder) where file.contains(maker.series) {
+        for file in try Files.entries(folder) where file.contains(maker.series) {
             if file.hasSuffix(".new") || file.hasSuffix(".unchecked") {
                 Files.remove("\(folder)/\(file)")
             }
         }
         let now: WallTime = .now()
+        let mark: String = mode == .omitted ? "" : BackupCatalog.volumesMark
         let backup = BackupName(time: now, series: maker.series + mark)
         var stream: SnapshotStream? = try keyspace.snapshot(
             clusterID: replica.clusterID, createdMilliseconds: now.milliseconds)
@@ -163,11 +162,40 @@ package final class BackupSchedule: Sendable {
             if frame == nil { stream = nil }
             return frame
         }
-        try maker.save(header, snapshot: next, volumesOf: nodes, to: "\(folder)/\(backup.text)")
+        let inventory = try ClaimInventory { [store, isStoreOnly] range in
+            guard !isStoreOnly else { return [] }
+            var request = RangeRequest(range)
+            (request.revision, request.isSerializable) = (header.revision, true)
+            return try blockOn { [request] in try await store.range(request).keyValues.map(\.value)
+            }
+        }
+        let report: BackupReport = try maker.save(
+            header, snapshot: next, of: inventory, mode, to: "\(folder)/\(backup.text)")
         state.withLock { $0.newest = backup }
         log.info("backup of revision \(header.revision) taken")
-        for old in BackupName.superfluous(Files.list(folder), newest: backup, keeping: keep) {
+        let shortfalls: [String] = report.contents?.shortfalls.map(\.line) ?? []
+        if !shortfalls.isEmpty {
+            log.warning(
+                "the backup is incomplete: " + shortfalls.prefix(10).joined(separator: "; "))
+        }
+        let names: [String] = try Files.entries(folder)
+        let spared: Set<String> = try lastCopies(lackingIn: backup)
+        for old in BackupName.superfluous(names, newest: backup, keeping: keep)
+        where !spared.contains(old) {
             Files.remove("\(folder)/\(old)")
+        }
+    }
+
+    /// The older files of the series with the last copies of volumes that this backup lacks.
+    private func lastCopies(lackingIn backup: BackupName) throws -> Set<String> {
+        let index = BackupIndex(directory)
+        guard let contents = try index.report(of: "\(folder)/\(backup.text)").contents else {
+            return []
+        }
+        let older: [String] = BackupName.superfluous(
+            try Files.entries(folder), newest: backup, keeping: 1)
+        return BackupRetention.lastCopies(lackingIn: contents, among: older.reversed()) {
+            try index.report(of: "\(folder)/\($0)")
         }
     }
 
@@ -179,7 +207,8 @@ package final class BackupSchedule: Sendable {
             file, as: newest, to: settings.recipients, host: directory.path)
         log.info("backup copied to \(copy)")
         state.withLock { $0.uploaded = newest }
-        let names: [String] = try remote.retain(keep, newest: newest)
+        let names: [String] = try remote.retain(
+            keep, newest: newest, sparing: try lastCopies(lackingIn: newest))
         state.withLock { $0.remoteNames = names.filter { BackupName($0).map(isOwn) ?? false } }
     }
 
@@ -187,10 +216,13 @@ package final class BackupSchedule: Sendable {
     private func publish() async throws {
         guard !isStoreOnly else { return }
         let (names, published) = state.withLock { ($0.remoteNames, $0.published) }
-        let entries: [BackupCatalog.Entry] =
-            try await onThread { [self] in
-                try BackupCatalog.local(directory, snapshotFolder: snapshotFolder)
-            } + (settings.remote.map { BackupCatalog.remote($0, names, server: name) } ?? [])
+        let local: [BackupCatalog.Entry] = try await onThread { [self] in
+            try BackupCatalog.local(directory, snapshotFolder: snapshotFolder)
+        }
+        let copies: [BackupCatalog.Entry]? = settings.remote.map {
+            BackupCatalog.remote($0, names, server: name, local: local)
+        }
+        let entries: [BackupCatalog.Entry] = local + (copies ?? [])
         guard entries != published else { return }
         try await BackupCatalog.publish(entries, of: name, in: store)
         state.withLock { $0.published = entries }

@@ -14,6 +14,10 @@ extension BackupSettings {
         settings.keep = request.keep ?? settings.keep
         settings.folder = request.folder.map { DataDirectory($0).path } ?? settings.folder
         settings.hasVolumes = request.hasVolumes ?? settings.hasVolumes
+        settings.isConsistent = request.isConsistent ?? settings.isConsistent
+        guard settings.hasVolumes || request.isConsistent != true else {
+            throw CommandError("--backup-consistent needs --backup-volumes")
+        }
         settings.remoteText = request.remote ?? settings.remoteText
         if request.remote == "none" { (settings.remoteText, settings.recipients) = (nil, []) }
         if !request.recipients.isEmpty { settings.recipients = request.recipients }

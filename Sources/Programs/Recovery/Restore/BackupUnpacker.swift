@@ -7,14 +7,32 @@ import Supervisor
 
 /// Writes the members of a backup into an empty folder, as a data directory has them.
 struct BackupUnpacker {
-    let reader: BackupReader
-    /// Where the snapshot goes.
-    let snapshot: String
-    let staging: DataDirectory
-    let skipsVolumes: Bool
+    struct Unpacked {
+        /// Nil in a backup of release 0.3.
+        var contents: BackupContents?
+        /// The volumes that were put in place, with what this host refused of each.
+        var volumes: [VolumePlace: [String]] = [:]
+    }
 
-    /// Returns the other hosts whose volumes the backup holds.
-    func run() throws -> [String] {
+    let staging: DataDirectory
+    /// The name of the restored server; empty for `martlet up`.
+    let server: String
+    let scratch: String
+
+    /// Where a node's volumes go: in its own folder, or where they wait for their host.
+    func folder(of node: String) -> String {
+        if node == server { return staging.path + "/node/storage" }
+        return server.isEmpty && StoredCluster.localNumber(ofNode: node) != nil
+            ? "\(staging.path)/\(node)/storage" : RestoredVolumes.folder(of: node, in: staging)
+    }
+
+    /// A volume appears whole or not at all, and is entered in `result` at once.
+    ///
+    /// - Parameter snapshot: where the snapshot goes. Nil takes nothing but volumes.
+    func run(
+        _ reader: BackupReader, snapshot: String?, into result: inout Unpacked,
+        wants: (VolumePlace) -> Bool
+    ) throws {
         var progress = ProgressBar()
         defer { progress.finish() }
         func next() throws -> Bytes? {
@@ -23,28 +41,48 @@ struct BackupUnpacker {
             return try reader.nextPiece()
         }
         try Files.makeDirectories(staging.pkiPath)
-        let server: String = reader.header.server
-        var others: [String] = []
         while let member = try reader.nextMember() {
-            switch member {
-            case .snapshot: try write(snapshot, next)
-            case .key(let name): try write("\(staging.pkiPath)/\(name)", next)
-            case .setting(let name): try write("\(staging.path)/\(name)", next)
-            case .volumes where skipsVolumes: continue
-            case .volumes(let node) where !server.isEmpty && node != server:
-                others.append(node)
-                try Files.makeDirectories(RestoredVolumes.folder(of: node, in: staging))
-                try VolumeArchive.unpack(into: RestoredVolumes.folder(of: node, in: staging), next)
-            case .volumes(let node):
-                guard !server.isEmpty || StoredCluster.localNumber(ofNode: node) != nil else {
-                    throw CommandError("the backup holds volumes of the unknown node \(node)")
-                }
-                let folder: String = "\(staging.path)/\(server.isEmpty ? node : "node")/storage"
-                try Files.makeDirectories(folder)
-                try VolumeArchive.unpack(into: folder, next)
+            switch (member, snapshot) {
+            case (.snapshot, let path?): try write(path, next)
+            case (.key(let name), _?): try write("\(staging.pkiPath)/\(name)", next)
+            case (.setting(let name), _?): try write("\(staging.path)/\(name)", next)
+            case (.claims, _): result.contents = try BackupContents(reading: reader)
+            case (.volumes(let node), _): try unpack(TarReader(next), of: node, &result, wants)
+            case (.volume(let node, let name), _):
+                let place = VolumePlace(node: node, name: name)
+                guard wants(place) else { continue }
+                try unpack(TarReader(next), of: node, &result) { $0 == place }
+            default: continue
             }
         }
-        return others
+    }
+
+    private func unpack(
+        _ archive: TarReader, of node: String, _ result: inout Unpacked,
+        _ wants: (VolumePlace) -> Bool
+    ) throws {
+        func nextWanted() throws -> ArchiveEntry? {
+            while let entry: ArchiveEntry = try archive.next() {
+                let name: String? = String(validating: entry.topName, as: UTF8.self)
+                if let name, wants(VolumePlace(node: node, name: name)) { return entry }
+            }
+            return nil
+        }
+        let work: String = scratch + "/unpacking"
+        try Files.makeDirectories(work)
+        defer { Files.remove(work) }
+        let refused: [String: TreeUnpacker.Omissions]
+        do { refused = try TreeUnpacker.unpack(nextWanted, into: work) } catch is BackupFile
+            .Withdrawal
+        {
+            return
+        }
+        for name in try Files.volumeNames(in: work) {
+            try Files.makeDirectories(folder(of: node))
+            try Files.rename("\(work)/\(name)", to: "\(folder(of: node))/\(name)")
+            result.volumes[VolumePlace(node: node, name: name)] =
+                refused[name].map { [$0.text] } ?? []
+        }
     }
 
     private func write(_ path: String, _ next: () throws -> Bytes?) throws {

@@ -52,14 +52,15 @@ package struct ClusterFork {
     package static func objects(in request: RestoreRequest, scratch: String) throws -> [Stored] {
         let staging = DataDirectory(scratch + "/unpacked")
         var restore: Restore
-        switch try RestoreSource.resolve(request, scratch: scratch) {
+        switch try RestoreSource(request, scratch: scratch).resolve(for: nil) {
         case .snapshots(let found): restore = found
-        case .backup(let path, _):
+        case .backup(let chosen):
             let saved: String = scratch + "/backup.snapshot"
-            let unpacker = BackupUnpacker(
-                reader: try BackupReader(path), snapshot: saved, staging: staging,
-                skipsVolumes: true)
-            _ = try unpacker.run()
+            let unpacker = BackupUnpacker(staging: staging, server: "", scratch: scratch)
+            var unpacked = BackupUnpacker.Unpacked()
+            try unpacker.run(try BackupReader(chosen.path), snapshot: saved, into: &unpacked) { _ in
+                false
+            }
             restore = Restore(source: saved, archives: [], goal: .snapshot)
         }
         restore.bumpRevision = 1

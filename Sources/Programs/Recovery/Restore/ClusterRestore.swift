@@ -18,7 +18,7 @@ package struct ClusterRestore {
         + (1...5).map { "replica-\($0)" }
     /// What does not make a directory too full for a backup.
     private static let tolerated: Set<String> = [
-        "lock", "lost+found", "backups", "snapshots", "up.log",
+        "lock", "lost+found", "backups", "snapshots", "up.log", BackupIndex.folderName,
     ]
 
     private let directory: DataDirectory
@@ -34,8 +34,10 @@ package struct ClusterRestore {
 
     /// Puts keys, settings and volumes in place and prepares the snapshot. Without a request it
     /// returns nil, and only checks that no restore was left unfinished.
+    ///
+    /// - Parameter name: the value of `--node-name`.
     package static func begin(
-        _ request: RestoreRequest?, in directory: DataDirectory, isJoined: Bool
+        _ request: RestoreRequest?, in directory: DataDirectory, isJoined: Bool, name: String? = nil
     ) throws -> ClusterRestore? {
         var restore = ClusterRestore(directory: directory)
         guard let request else {
@@ -53,7 +55,9 @@ package struct ClusterRestore {
                     + " an empty directory")
         }
         do {
-            try restore.prepare(request, isJoined: isJoined)
+            let host = RestoringHost(
+                isJoined: isJoined, givenName: name, hostName: hostName().lowercased())
+            try restore.prepare(request, on: host)
         } catch {
             restore.rollBack()
             throw CommandError("nothing is restored: \(CommandError(wrapping: error).message)")
@@ -78,29 +82,38 @@ package struct ClusterRestore {
 
     /// Removes what this restore, or an interrupted one, has added.
     package func rollBack() {
-        for name in (Files.readText(listPath) ?? "").split(separator: "\n") {
-            Files.remove("\(directory.path)/\(name)")
-        }
+        // Without the list, nothing tells what is ours: the mark stays, and keeps starts away.
+        guard let added = try? Files.readTextIfPresent(listPath) ?? "" else { return }
+        for name in added.split(separator: "\n") { Files.remove("\(directory.path)/\(name)") }
         Files.remove(scratch)
     }
 
-    private mutating func prepare(_ request: RestoreRequest, isJoined: Bool) throws {
+    private mutating func prepare(_ request: RestoreRequest, on host: RestoringHost) throws {
         let present: [String] = try Files.names(directory.path)
         let staging = DataDirectory(scratch + "/new")
         try Files.makeDirectories(staging.path)
         var restore: Restore
         var origin: String = request.source
-        switch try RestoreSource.resolve(request, scratch: scratch) {
+        let source = RestoreSource(request, scratch: scratch)
+        var volumes = VolumeRestore(staging: staging, scratch: scratch)
+        var others: [BackupCandidate] = []
+        switch try source.resolve(for: host) {
         case .snapshots(let found): restore = found
-        case .backup(let path, let shown):
-            origin = shown
+        case .backup(let chosen):
+            (origin, others) = (chosen.shown, chosen.others)
             try requireEmpty(present, request)
-            restore = try unpack(path, request, into: staging, isJoined: isJoined)
+            lines += chosen.notes.map { "note: \($0)" }
+            restore = try unpack(chosen.path, request, &volumes, isJoined: host.isJoined)
         }
         restore.bumpRevision = Self.revisionGap
         restore.marksCompacted = true
         let prepared: Restore.Prepared = try restore.prepare(scratch: scratch)
         snapshot = prepared.path
+        let stored = try StoredCluster(keyspace: scratch + "/keyspace")
+        try host.checkMayBecome(volumes.server, nodes: stored.nodeNames)
+        if !request.skipsVolumes {
+            volumes.complete(stored.claims, from: others) { try source.open($0).path }
+        }
 
         let staged: [String] = try Files.names(staging.path)
         let added: [String] = staged + Self.laidOut.filter { !present.contains($0) }
@@ -109,7 +122,12 @@ package struct ClusterRestore {
         for name in staged {
             try Files.rename("\(staging.path)/\(name)", to: "\(directory.path)/\(name)")
         }
-        let stored = try StoredCluster(keyspace: scratch + "/keyspace")
+        let own: String? = try HostSettings.read(directory)?.identity.name
+        let notes: [String] = volumes.notes(on: stored.claims) { [directory] place in
+            (own ?? place.node) == place.node
+                && Files.exists("\(directory.storagePath(place.node))/\(place.name)")
+        }
+        lines += notes.map { "note: \($0)" }
         nodeCount = nodeCount ?? stored.localNodeCount
         lines += (prepared.notes + (try stored.complete(directory))).map { "note: \($0)" }
         lines.append("restored \(origin) as revision \(prepared.header.revision)")
@@ -127,7 +145,7 @@ package struct ClusterRestore {
     }
 
     private mutating func unpack(
-        _ path: String, _ request: RestoreRequest, into staging: DataDirectory, isJoined: Bool
+        _ path: String, _ request: RestoreRequest, _ volumes: inout VolumeRestore, isJoined: Bool
     ) throws -> Restore {
         let reader = try BackupReader(path)
         let header: BackupFile.Header = reader.header
@@ -139,11 +157,8 @@ package struct ClusterRestore {
                         + " `martlet server --cluster-init --restore`")
         }
         let saved: String = scratch + "/backup.snapshot"
-        let unpacker = BackupUnpacker(
-            reader: reader, snapshot: saved, staging: staging, skipsVolumes: request.skipsVolumes)
-        for node in try unpacker.run() {
-            lines.append("note: when \(node) connects, it fetches the volumes that it has lost")
-        }
+        try volumes.unpack(reader, snapshot: saved, skipsVolumes: request.skipsVolumes)
+        let staging: DataDirectory = volumes.staging
         let layout: ClusterLayout = try staging.readLayout()
         Files.remove(staging.layoutPath)
         if [1, 3, 5].contains(layout.replicas.count) { replicaCount = layout.replicas.count }

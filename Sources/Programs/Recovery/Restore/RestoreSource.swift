@@ -1,51 +1,60 @@
 import Backup
 import Basics
 import Host
+import Joining
 import Settings
 import Supervisor
 
-/// What the value of `--restore` turns out to be.
-enum RestoreSource {
-    /// A local, decrypted backup, and how to name its origin.
-    case backup(path: String, shown: String)
-    case snapshots(Restore)
+/// Finds out what the value of `--restore` is, and downloads and decrypts into a scratch folder.
+struct RestoreSource {
+    enum Found {
+        case backup(Chosen)
+        case snapshots(Restore)
+    }
 
-    /// Downloads and decrypts into `scratch` where that is needed.
-    static func resolve(_ request: RestoreRequest, scratch: String) throws -> RestoreSource {
-        var (path, shown): (String, String) = (request.source, request.source)
-        if !Files.exists(path), let remote = BackupRemote(path) {
-            var file: BackupRemote = remote
-            if !path.lowercased().hasSuffix(BackupRemote.suffix) {
-                guard let name = choose(try remote.names(), for: request.time) else {
-                    throw CommandError("\(remote) holds no backup")
-                }
-                file = remote.appending(name)
+    struct Chosen {
+        /// A local, decrypted file. It lasts until the next `open`.
+        let path: String
+        /// How to name its origin.
+        let shown: String
+        /// The other backups in its folder, if it was chosen from one.
+        var others: [BackupCandidate] = []
+        var notes: [String] = []
+    }
+
+    private let request: RestoreRequest
+    private let scratch: String
+    private let remote: BackupRemote?
+
+    init(_ request: RestoreRequest, scratch: String) {
+        (self.request, self.scratch) = (request, scratch)
+        remote = Files.exists(request.source) ? nil : BackupRemote(request.source)
+    }
+
+    func resolve(for host: RestoringHost?) throws -> Found {
+        let path: String = request.source
+        if let remote {
+            if path.lowercased().hasSuffix(BackupRemote.suffix) {
+                return .backup(try fetch(remote))
             }
-            (path, shown) = (scratch + "/downloaded", file.description)
-            _ = try identity(request, shown)
-            say("downloading \(shown)")
-            try file.download(to: path)
-        } else if Files.isDirectory(path) {
-            let names: [String] = try Files.names(path)
-            guard let name = choose(names, for: request.time) else {
-                let goal: RestoreGoal = request.time.map { .time($0.milliseconds) } ?? .everything
-                return .snapshots(Restore(source: path, archives: [path], goal: goal))
+            let candidates = try remote.names().compactMap { BackupCandidate(named: $0) }
+            guard let chosen: Chosen = try choose(among: candidates, for: host) else {
+                throw CommandError("\(remote) holds no backup")
             }
-            path += "/" + name
-            shown = path
+            return .backup(chosen)
+        }
+        if Files.isDirectory(path) {
+            if let chosen = try choose(among: try candidates(in: path), for: host) {
+                return .backup(chosen)
+            }
+            let goal: RestoreGoal = request.time.map { .time($0.milliseconds) } ?? .everything
+            return .snapshots(Restore(source: path, archives: [path], goal: goal))
         }
         let beginning: Bytes = try Files.read(path, bytesMax: 64)
-        if BackupEncryption.isEncrypted(beginning: beginning) {
-            let plain: String = scratch + "/decrypted"
-            try BackupEncryption.decrypt(path, identity: try identity(request, shown), to: plain)
-            Files.remove(scratch + "/downloaded")
-            return .backup(path: plain, shown: shown)
-        }
-        if BackupFile.isBackup(beginning: beginning) {
-            guard path != scratch + "/downloaded" else {
-                throw CommandError("\(shown) is not encrypted, so Martlet did not put it there")
-            }
-            return .backup(path: path, shown: shown)
+        if BackupEncryption.isEncrypted(beginning: beginning)
+            || BackupFile.isBackup(beginning: beginning)
+        {
+            return .backup(try decrypted(path, shown: path))
         }
         guard let time = request.time else {
             return .snapshots(Restore(source: path, archives: [], goal: .snapshot))
@@ -55,15 +64,80 @@ enum RestoreSource {
                 source: path, archives: [Files.folder(of: path)], goal: .time(time.milliseconds)))
     }
 
-    /// The first scheduled backup that is later than `time`, or else the newest.
-    static func choose(_ names: [String], for time: WallTime?) -> String? {
-        let sorted: [(name: String, time: WallTime)] = names.sorted().compactMap { name in
-            BackupName(name).map { (name, $0.time) }
-        }
-        return (time.flatMap { goal in sorted.first { goal < $0.time } } ?? sorted.last)?.name
+    /// Makes a backup of the folder readable.
+    func open(_ candidate: BackupCandidate) throws -> Chosen {
+        if let remote { return try fetch(remote.appending(candidate.name)) }
+        let path: String = "\(request.source)/\(candidate.name)"
+        return try decrypted(path, shown: path)
     }
 
-    private static func identity(_ request: RestoreRequest, _ shown: String) throws -> String {
+    /// Files with other names than the schedule's do not outweigh snapshots.
+    private func candidates(in folder: String) throws -> [BackupCandidate] {
+        let names: [String] = try Files.names(folder)
+        guard
+            names.contains(where: { BackupName($0) != nil })
+                || !names.contains(where: { $0.hasSuffix(".snapshot") })
+        else { return [] }
+        return names.compactMap { name in
+            guard name.hasSuffix(".backup"),
+                let header = try? BackupReader("\(folder)/\(name)").header
+            else { return BackupCandidate(named: name) }
+            return BackupCandidate(
+                name: name, time: WallTime(milliseconds: header.createdMilliseconds),
+                server: header.server, volumeNodes: header.volumeNodes)
+        }
+    }
+
+    private func choose(among candidates: [BackupCandidate], for host: RestoringHost?) throws
+        -> Chosen?
+    {
+        guard
+            let choice = try BackupChoice(
+                among: candidates, for: host, time: request.time, isHere: wasMadeHere)
+        else { return nil }
+        var chosen: Chosen = try open(choice.chosen)
+        (chosen.others, chosen.notes) = (choice.others, choice.notes)
+        return chosen
+    }
+
+    private func wasMadeHere(_ candidate: BackupCandidate) throws -> Bool {
+        let reader = try BackupReader(try open(candidate).path)
+        while let member = try reader.nextMember() {
+            guard member == .setting("host.json") else { continue }
+            var bytes: Bytes = []
+            while let piece: Bytes = try reader.nextPiece() { bytes += piece }
+            let folder = DataDirectory(scratch + "/other")
+            try Files.makeDirectories(folder.path)
+            try Files.write(bytes, to: folder.path + "/host.json")
+            return try HostSettings.read(folder).flatMap { HostAddress($0.identity.address) } != nil
+        }
+        return false
+    }
+
+    private func fetch(_ file: BackupRemote) throws -> Chosen {
+        let path: String = scratch + "/downloaded"
+        _ = try identity(file.description)
+        say("downloading \(file)")
+        Files.remove(scratch + "/decrypted")
+        defer { Files.remove(path) }
+        try file.download(to: path)
+        guard BackupEncryption.isEncrypted(beginning: try Files.read(path, bytesMax: 64)) else {
+            throw CommandError("\(file) is not encrypted, so Martlet did not put it there")
+        }
+        return try decrypted(path, shown: file.description)
+    }
+
+    private func decrypted(_ path: String, shown: String) throws -> Chosen {
+        guard BackupEncryption.isEncrypted(beginning: try Files.read(path, bytesMax: 64)) else {
+            return Chosen(path: path, shown: shown)
+        }
+        let plain: String = scratch + "/decrypted"
+        Files.remove(plain)
+        try BackupEncryption.decrypt(path, identity: try identity(shown), to: plain)
+        return Chosen(path: plain, shown: shown)
+    }
+
+    private func identity(_ shown: String) throws -> String {
         guard let path = request.identityPath else {
             throw CommandError("\(shown) is encrypted; pass --backup-identity FILE")
         }

@@ -22,6 +22,11 @@ package enum RestoredVolumes {
         "\(directory.path)/restored-volumes/\(node)"
     }
 
+    /// The nodes whose volumes still wait here.
+    static func nodes(in directory: DataDirectory) throws -> [String] {
+        try Files.entriesIfPresent(folder(of: "", in: directory)).filter(isName)
+    }
+
     private static func isName(_ text: String) -> Bool { NameRules.dnsSubdomain(text).isEmpty }
 
     /// In a server, before the API. A node's certificate opens its own volumes only.
@@ -49,10 +54,17 @@ package enum RestoredVolumes {
                 }
                 let folder: String = RestoredVolumes.folder(of: node, in: directory)
                 switch (head.method, volume.isEmpty) {
-                case ("GET", false): await VolumeStream.send(folder, volume: volume, to: writer)
+                case ("GET", false):
+                    await VolumeStream.sendArchive(of: volume, in: folder, to: writer)
                 case ("GET", true):
-                    let names: String = Files.list(folder).filter(isName).joined(separator: "\n")
-                    writer.respond(status: 200, body: Bytes(names.utf8))
+                    do {
+                        let names: [String] = try await onThread {
+                            try Files.entriesIfPresent(folder).filter(isName)
+                        }
+                        writer.respond(status: 200, body: Bytes(names.joined(separator: "\n").utf8))
+                    } catch {
+                        VolumeStream.fail(writer, 500, "\(error)")
+                    }
                 case ("DELETE", _):
                     do {
                         try await onThread { try Self.withdraw(volume, from: folder) }
@@ -89,7 +101,7 @@ package enum RestoredVolumes {
                     return
                 }
                 for name in listed.split(separator: "\n").map(String.init)
-                where isName(name) && isLost(name, in: storage) {
+                where try isName(name) && isLost(name, in: storage) {
                     try await onThread { try download(name, into: storage, server, tls) }
                     Logger.process.info("took the volume \(name) from the restored backup")
                     _ = try await call("DELETE", name, server, tls)
@@ -104,10 +116,10 @@ package enum RestoredVolumes {
     }
 
     /// A volume in the trash is newer than the backup's, and comes back by itself.
-    private static func isLost(_ name: String, in storage: String) -> Bool {
+    private static func isLost(_ name: String, in storage: String) throws -> Bool {
         let trash: String = storage + "/.trash"
-        return !([storage] + Files.list(trash).map { "\(trash)/\($0)" }).contains {
-            Files.exists("\($0)/\(name)")
+        return try !([storage] + Files.entriesIfPresent(trash).map { "\(trash)/\($0)" }).contains {
+            try Files.isPresent("\($0)/\(name)")
         }
     }
 
@@ -120,14 +132,17 @@ package enum RestoredVolumes {
     ) throws {
         // The download of an earlier connection may still be ending.
         try downloading.withLock { _ in
-            guard isLost(name, in: storage) else { return }
+            guard try isLost(name, in: storage) else { return }
             let staging: String = storage + "/.restoring"
             Files.remove(staging)
             defer { Files.remove(staging) }
             try Files.makeDirectories(staging)
-            try VolumeArchive.unpack(
-                into: staging,
-                try VolumeStream.open(prefix + name, at: server, tls: tls, describing: name))
+            let archive = TarReader(
+                try VolumeStream.open(prefix + name, on: VolumeStream.connect(to: server, tls: tls))
+            )
+            for omitted in try TreeUnpacker.unpack(archive.next, into: staging).values {
+                Logger.process.warning("the restored volume \(name): \(omitted.text)")
+            }
             try HostProgram.run("sync", ["--file-system", staging])
             try Files.rename("\(staging)/\(name)", to: "\(storage)/\(name)")
             try Files.sync(directory: storage)

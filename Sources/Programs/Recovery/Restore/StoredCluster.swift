@@ -21,6 +21,7 @@ package struct StoredCluster {
     private var hasSealedSecrets: Bool = false
     private var volumes: [LocalVolume] = []
     private var isKubernetes: Bool = false
+    private(set) var claims = ClaimInventory(claims: [], volumes: [])
 
     /// - Parameter keyspace: the folder of one that is not open.
     init(keyspace: String) throws {
@@ -32,7 +33,16 @@ package struct StoredCluster {
         }
         try each(.namespace) { _ in isKubernetes = true }
         try each(.secret) { if $0.isSealed { hasSealedSecrets = true } }
-        try each(.persistentVolume) { if let volume = LocalVolume($0) { volumes.append(volume) } }
+        try each(.persistentVolume) { stored in
+            if let volume = (try? stored.decode()).flatMap(LocalVolume.init) {
+                volumes.append(volume)
+            }
+        }
+        claims = try ClaimInventory { range in
+            var values: [Bytes] = []
+            _ = try inspector.values(range, revision: 0) { values.append($0.value) }.get()
+            return values
+        }
         try each(.node) { stored in
             guard let json = try? stored.decode(),
                 let name = json.path("metadata", "name")?.stringValue
@@ -68,6 +78,8 @@ package struct StoredCluster {
     static func localNumber(ofNode name: String) -> Int? {
         (1...64).first { name == "node-\($0)" }
     }
+
+    var nodeNames: [String] { Array(runtimes.keys) }
 
     var localNodeCount: Int? { runtimes.keys.compactMap(Self.localNumber).max() }
 

@@ -1,9 +1,12 @@
 import APIServer
 import Dashboard
+import Documents
 import HTTP
+import Host
 import Joining
 import NIOCore
 import RBAC
+import Recovery
 import RemoteStore
 import Settings
 import SignIn
@@ -21,13 +24,31 @@ extension ControlPlane {
         -> any HTTPHandler
     {
         guard kubernetes.isEnabled(.dashboard) else { return server.handler }
-        let report = StoreReport(store: store, snapshotFolder: snapshotFolder) { [directory] in
+        var report = StoreReport(store: store, snapshotFolder: snapshotFolder) { [directory] in
             try? await Self.status(of: $0, directory, group)
         }
+        report.backups = { [directory, store] in try await Self.backups(directory, store) }
         let dashboard = DashboardService(
             sessions: Sessions(store: store), report: report, authorizer: server.access.authorizer,
             signIn: signIn, authenticate: { try await server.authenticate($0) })
         return dashboard.handler(before: server.handler)
+    }
+
+    /// The newest backups of all servers. The names of claims are not for every viewer of the page.
+    private static func backups(_ directory: DataDirectory, _ store: any Store) async throws -> JSON
+    {
+        let local: [BackupCatalog.Entry] = try await onThread { try BackupCatalog.local(directory) }
+        let all = Set(local + (try await BackupCatalog.published(in: store)))
+        let newest: [BackupCatalog.Entry] = all.filter { $0.bytes != nil && $0.kind != "snapshot" }
+            .sorted { ($0.created, $0.server) > ($1.created, $1.server) }
+        return .array(
+            newest.prefix(10).map { entry in
+                [
+                    "time": .string(entry.created), "server": .string(entry.server),
+                    "claims": .string(entry.claims?.text ?? "not listed"),
+                    "complete": .bool((entry.claims?.shortfalls ?? 0) == 0),
+                ]
+            })
     }
 
     private static func status(
@@ -40,7 +61,8 @@ extension ControlPlane {
             endpoints: directory.isJoinedHost && layout.externalStore == nil
                 ? [member.joinedClientURL] : member.clientURLs, authorityPath: pki + "/ca.crt",
             certificatePath: pki + "/client.crt", keyPath: pki + "/client.key")
-        let tls: TLSClientOptions? = try (layout.externalStore ?? own).tls()
+        let tls: TLSClientOptions? =
+            try OwnerCertificate.tls(directory) ?? (layout.externalStore ?? own).tls()
         let channel = GRPCChannel(endpoints: try own.addresses(), tls: tls, group: group)
         defer { channel.close() }
         return try await RemoteStore(channel: channel, timeoutMilliseconds: 1500).status()

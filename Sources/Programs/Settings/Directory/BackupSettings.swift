@@ -10,6 +10,7 @@ package struct BackupSettings: Codable, Sendable, Equatable {
         package var keep: Int?
         package var folder: String?
         package var hasVolumes: Bool?
+        package var isConsistent: Bool?
         /// `none` forgets the remote and the recipients.
         package var remote: String?
         package var recipients: [String] = []
@@ -27,12 +28,14 @@ package struct BackupSettings: Codable, Sendable, Equatable {
     package var keep: Int?
     package var folder: String?
     package var hasVolumes: Bool = false
+    package var isConsistent: Bool?
     package var remoteText: String?
     package var recipients: [String] = []
 
     private enum CodingKeys: String, CodingKey {
         case format, everySeconds, keep, folder, recipients
         case hasVolumes = "volumes"
+        case isConsistent = "consistent"
         case remoteText = "remote"
     }
 

@@ -7,7 +7,8 @@ package struct RememberedFlags: Sendable {
     private static let formatVersion: Int64 = 1
     /// These hold for one start, or have a file of their own, as do the `--backup` flags.
     private static let omitted: Set<String> = [
-        "data-dir", "restore", "to-time", "without-volumes", "no-backup-volumes", "replicas",
+        "data-dir", "restore", "to-time", "without-volumes", "no-backup-volumes",
+        "no-backup-consistent", "replicas",
         "nodes", "runtime", "container-runtime-endpoint", "registry-mirror", "service-cidr",
         "cluster-cidr", "proxy-mode", "secrets-encryption", "write-cni-config",
     ]

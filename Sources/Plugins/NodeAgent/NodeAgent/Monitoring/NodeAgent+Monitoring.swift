@@ -2,7 +2,7 @@ import AgentCore
 import Basics
 import Documents
 import HTTP
-import Objects
+package import Objects
 import PodRuntime
 import Resources
 
@@ -29,7 +29,7 @@ extension NodeAgent {
         return true
     }
 
-    var currentPods: [Object] {
+    package var currentPods: [Object] {
         knownPods.withLock { $0 }.sorted { $0.key < $1.key }.map(\.value)
     }
 

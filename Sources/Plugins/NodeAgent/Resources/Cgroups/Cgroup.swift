@@ -43,6 +43,9 @@ public struct Cgroup: Sendable {
         return directories[controller].map { $0 + "/" + file } ?? ""
     }
 
+    /// The file that pauses its processes; empty if there is no freezer.
+    package var freezerFile: String { path(isV2 ? "cgroup.freeze" : "freezer.state") }
+
     /// Nil if the cgroup is gone.
     public func usage() -> ComputeUsage? {
         let cpu = KernelFile(path("cpu.stat"))

@@ -33,16 +33,22 @@ public struct ProcessTable {
         }
     }
 
+    /// Nil if the container has ended.
+    public func usage(ofContainer pid: Int32) -> ComputeUsage? {
+        guard parents[pid] != nil else { return nil }
+        return members(ofContainer: pid).compactMap { usages[$0] }.reduce(ComputeUsage(), +)
+    }
+
     /// A container's first process and its descendants. If it has its own PID namespace, also
     /// what its parent started there for an exec.
-    public func usage(ofContainer pid: Int32) -> ComputeUsage? {
-        guard let parent = parents[pid] else { return nil }
+    package func members(ofContainer pid: Int32) -> Set<Int32> {
+        guard let parent = parents[pid] else { return [] }
         var members: Set<Int32> = tree(pid)
         if let own = Self.namespace(pid), own != Self.namespace(getpid()) {
             members.formUnion(
                 tree(parent).subtracting(members).filter { Self.namespace($0) == own })
         }
-        return members.compactMap { usages[$0] }.reduce(ComputeUsage(), +)
+        return members
     }
 
     private static func namespace(_ pid: Int32) -> String? {

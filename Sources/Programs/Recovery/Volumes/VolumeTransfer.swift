@@ -5,32 +5,40 @@ package import HTTP
 import Host
 import Identity
 import Joining
-package import Settings
+import Objects
+import Settings
 
 /// Carries a node's volumes from its agent, through a server, to whoever makes a backup.
 package enum VolumeTransfer {
     /// Followed by the node's name.
     private static let prefix: String = "/martlet/backup/volumes/"
 
+    /// An agent of release 0.3 ignores it.
+    private static func query(_ mode: VolumeMode) -> String { "copy=\(mode.rawValue)" }
+
     /// In the agent, on its tunnel to a server.
     package struct Sender: HTTPHandler {
-        private let folder: String
-        private let path: String
+        private let copier: VolumeCopier
         private let next: any HTTPHandler
 
-        package init(_ directory: DataDirectory, node: String, next: any HTTPHandler) {
-            folder = directory.storagePath(node)
-            path = prefix + node
+        package init(_ copier: VolumeCopier, next: any HTTPHandler) {
+            self.copier = copier
             self.next = next
         }
 
         package func handle(
             _ head: HTTPRequestHead, _ stream: any HTTPServerStream
         ) -> any HTTPRequestReceiver {
-            guard head.path == path else { return next.handle(head, stream) }
+            guard head.path == prefix + copier.node else { return next.handle(head, stream) }
             return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
-                try? Files.makeDirectories(folder)
-                await VolumeStream.send(folder, to: writer)
+                guard
+                    let mode = [VolumeMode.live, .consistent].first(where: {
+                        query($0) == head.query
+                    })
+                else {
+                    return VolumeStream.fail(writer, 400, "its agent is newer than this server")
+                }
+                await VolumeStream.send(copier, mode, to: writer)
             }.handle(head, stream)
         }
     }
@@ -55,7 +63,8 @@ package enum VolumeTransfer {
                 guard let tunnel = await tunnels.open(to: String(head.path.dropFirst(prefix.count)))
                 else { return VolumeStream.fail(writer, 503, "its agent is not connected") }
                 do {
-                    let response = try await tunnel.streaming(HTTPClientRequest(target: head.path))
+                    let response = try await tunnel.streaming(
+                        HTTPClientRequest(method: "POST", target: "\(head.path)?\(head.query)"))
                     writer.onCancel { response.cancel() }
                     writer.start(status: response.status)
                     while let piece = try await response.next() { try await writer.write(piece) }
@@ -67,11 +76,23 @@ package enum VolumeTransfer {
         }
     }
 
-    /// Asks the server of this data directory. The source blocks, and fails if the stream breaks.
-    static func fetch(node: String, through directory: DataDirectory) throws -> BackupFile.Source {
-        let admin = try HostAdministration(directory)
-        return try VolumeStream.open(
-            prefix + node, at: admin.server.endpoint, tls: admin.tls,
-            describing: "the volumes of \(node)")
+    /// Asks a server of this data directory. The source blocks, and fails if the stream breaks.
+    static func fetch(
+        node: String, _ mode: VolumeMode, through directory: DataDirectory
+    ) throws -> VolumeEvent.Source {
+        guard NameRules.dnsSubdomain(node).isEmpty else {
+            throw CommandError("no node has this name")
+        }
+        let connection: HTTPClientConnection
+        if directory.isJoinedHost {
+            let admin = try HostAdministration(directory)
+            connection = try VolumeStream.connect(to: admin.server.endpoint, tls: admin.tls)
+        } else {
+            connection = try blockOn {
+                try await AdminClient(directory, user: "kubernetes-admin").connection
+            }
+        }
+        let body = try VolumeStream.open("\(prefix)\(node)?\(query(mode))", on: connection)
+        return try VolumeFrames.events(in: body, mode: mode)
     }
 }

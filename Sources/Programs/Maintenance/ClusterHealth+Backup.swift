@@ -1,0 +1,28 @@
+import Host
+import Recovery
+import Settings
+
+extension ClusterHealth {
+    /// What this host's newest backup holds. It fails if that is less than was asked for, and is
+    /// absent without a backup.
+    static func backupCheck(_ directory: DataDirectory) async -> [Check] {
+        do {
+            let (entries, wantsVolumes): ([BackupCatalog.Entry], Bool) = try await onThread {
+                (try BackupCatalog.local(directory), try BackupSettings.read(directory).hasVolumes)
+            }
+            let listed: [BackupCatalog.Entry] = entries.filter { $0.claims != nil }
+                .sorted { ($0.created, $0.revision ?? 0) < ($1.created, $1.revision ?? 0) }
+            // A backup without volumes does not make up for a scheduled one that lacks some.
+            let full: BackupCatalog.Entry? = listed.last { wantsVolumes && $0.kind != "backup" }
+            guard let newest = full ?? listed.last, let claims = newest.claims else { return [] }
+            let parts: [String] = ["of \(newest.created), claims: \(claims.text)"] + claims.examples
+            return [
+                Check(
+                    name: "backup", isHealthy: claims.shortfalls == 0,
+                    detail: parts.joined(separator: "; "))
+            ]
+        } catch {
+            return [Check(name: "backup", isHealthy: false, detail: "\(error)")]
+        }
+    }
+}

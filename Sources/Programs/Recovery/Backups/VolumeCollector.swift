@@ -1,0 +1,101 @@
+package import Backup
+import Basics
+import Host
+import Settings
+
+/// Turns what nodes send into the members of a backup, and notes what became of each volume. A
+/// failure costs only the volumes that it interrupts.
+package final class VolumeCollector {
+    /// A place that may have volumes of a node.
+    package struct Supplier {
+        let node: String
+        /// Is told the volumes that the backup already holds, which are skipped anyway.
+        let open: (_ held: Set<String>) throws -> VolumeEvent.Source
+
+        package init(node: String, open: @escaping (Set<String>) throws -> VolumeEvent.Source) {
+            (self.node, self.open) = (node, open)
+        }
+    }
+
+    private var outcomes: [VolumePlace: VolumeOutcome] = [:]
+    /// By node: the first cause why it may have further volumes.
+    private var failures: [String: String] = [:]
+    private var suppliers: ArraySlice<Supplier>
+    private var current: (node: String, events: VolumeEvent.Source)?
+    private let mode: VolumeMode
+    /// Nil once the list is written.
+    private var inventory: ClaimInventory?
+
+    package init(_ suppliers: [Supplier], for inventory: ClaimInventory, _ mode: VolumeMode) {
+        (self.suppliers, self.inventory, self.mode) = (suppliers[...], inventory, mode)
+    }
+
+    /// The volumes, and last the list. Call it again after the source has ended or has withdrawn
+    /// its member.
+    package func nextMember() throws -> (BackupFile.Member, BackupFile.Source)? {
+        if let volume = nextVolume() { return volume }
+        guard let inventory: ClaimInventory = inventory.take() else { return nil }
+        var list: Bytes? = try JoinCoding.encode(
+            BackupContents(inventory, mode: mode, outcomes: outcomes, failures: failures))
+        return (.claims, { list.take() })
+    }
+
+    private func nextVolume() -> (BackupFile.Member, BackupFile.Source)? {
+        while let (node, events) = current ?? openNext() {
+            do {
+                switch try events() {
+                case nil: current = nil
+                case .data?, .end?: continue
+                case .begin(let name)?:
+                    let member: BackupFile.Member = .volume(node: node, name: name)
+                    let place = VolumePlace(node: node, name: name)
+                    if held(of: node).contains(name) { continue }
+                    if BackupFile.Member(name: member.name) == member {
+                        return (member, pieces(of: place, events))
+                    }
+                    outcomes[place] = .missing("a backup cannot hold a volume of this name")
+                }
+            } catch {
+                fail(node, error)
+            }
+        }
+        return nil
+    }
+
+    private func held(of node: String) -> Set<String> {
+        Set(outcomes.filter { $0.key.node == node && $0.value.state != .missing }.map(\.key.name))
+    }
+
+    private func openNext() -> (node: String, events: VolumeEvent.Source)? {
+        while current == nil, let supplier: Supplier = suppliers.popFirst() {
+            do { current = (supplier.node, try supplier.open(held(of: supplier.node))) } catch {
+                fail(supplier.node, error)
+            }
+        }
+        return current
+    }
+
+    private func fail(_ node: String, _ error: any Error) {
+        current = nil
+        failures[node] = failures[node] ?? "\(error)"
+    }
+
+    private func pieces(
+        of place: VolumePlace, _ events: @escaping VolumeEvent.Source
+    ) -> BackupFile.Source {
+        { [self] in
+            do {
+                switch try events() {
+                case .data(let piece)?: return piece
+                case .end(let outcome)?: outcomes[place] = outcome
+                case .begin?, nil: throw CommandError("its agent's answer is invalid")
+                }
+            } catch {
+                fail(place.node, error)
+                outcomes[place] = .missing("\(error)")
+            }
+            guard outcomes[place]?.state != .missing else { throw BackupFile.Withdrawal() }
+            return nil
+        }
+    }
+}

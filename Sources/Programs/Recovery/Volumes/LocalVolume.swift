@@ -1,0 +1,60 @@
+import Documents
+import Host
+import Settings
+
+/// A PersistentVolume whose data lies in a node's data directory.
+struct LocalVolume {
+    let name: String
+    let node: String
+    /// As provisioned. The data directory may have moved since.
+    let path: String
+    /// `NAMESPACE/NAME`, or the volume's own name if it has no claim.
+    let claim: String
+    /// No pod has had it, so it may have no directory yet.
+    let isUnused: Bool
+    let isRetained: Bool
+
+    init?(_ json: JSON) {
+        guard let name = json.path("metadata", "name")?.stringValue,
+            let annotations = json.path("metadata", "annotations"),
+            annotations["pv.kubernetes.io/provisioned-by"] == "martlet.io/local-path",
+            let node = annotations["volume.kubernetes.io/selected-node"]?.stringValue
+        else { return nil }
+        self.name = name
+        self.node = node
+        path = json.path("spec", "local", "path")?.stringValue ?? ""
+        let parts: [String] = ["namespace", "name"].compactMap {
+            json.path("spec", "claimRef", $0)?.stringValue
+        }
+        claim = parts.isEmpty ? name : parts.joined(separator: "/")
+        isUnused = annotations["martlet.io/volume-use"] == "unused"
+        isRetained = json.path("spec", "persistentVolumeReclaimPolicy") == "Retain"
+    }
+
+    /// Where the node looks for its directory, in this order.
+    var places: [VolumePlace] {
+        let parts: [Substring] = path.pathParts.suffix(2)
+        let other: [String] = parts.count == 2 && parts[0] == "storage" ? [String(parts[1])] : []
+        return ([name] + other).map { VolumePlace(node: node, name: $0) }
+    }
+}
+
+/// An entry of a node's `storage` folder.
+package struct VolumePlace: Codable, Sendable, Hashable {
+    let node: String
+    let name: String
+
+    package init(node: String, name: String) { (self.node, self.name) = (node, name) }
+}
+
+extension DataDirectory {
+    /// Where a node of this host keeps its local volumes.
+    func storagePath(_ node: String) -> String { nodePath(node) + "/storage" }
+}
+
+extension Files {
+    /// The entries of a `storage` folder, but for the hidden ones, which are no volumes.
+    static func volumeNames(in folder: String) throws -> [String] {
+        try entriesIfPresent(folder).filter { $0.utf8.first != UInt8(ascii: ".") }
+    }
+}

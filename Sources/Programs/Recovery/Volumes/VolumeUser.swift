@@ -1,0 +1,106 @@
+import Basics
+package import Documents
+import Host
+
+/// A pod on this node that has local volumes.
+package struct VolumeUser: Sendable {
+    struct Container: Sendable {
+        let name: String
+        /// The entries of `storage` that it mounts, and those that it may write.
+        var volumes: Set<String> = []
+        var written: Set<String> = []
+    }
+
+    /// A command that the pod wants run before or after the copy.
+    package struct Hook: Codable, Sendable, Equatable {
+        /// `before` or `after`.
+        let moment: String
+        let pod: String
+        let sandbox: String
+        package let container: String
+        package let command: [String]
+        let timeout: Duration
+    }
+
+    static let defaultPause: Duration = .seconds(10)
+    private static let prefix: String = "martlet.io/backup-"
+    private static let longest: Duration = .seconds(300)
+
+    /// `NAMESPACE/NAME`
+    let name: String
+    let uid: String
+    let containers: [Container]
+    package private(set) var before: Hook?
+    package private(set) var after: Hook?
+    private(set) var pauseMax: Duration = defaultPause
+    /// Set if an annotation is invalid; then no command runs.
+    package private(set) var problem: String?
+
+    var volumes: Set<String> { Set(containers.flatMap(\.volumes)) }
+
+    /// - Parameter links: the entry of `storage` for each of the pod's volumes that has one.
+    package init(pod: JSON, links: [String: String]) {
+        func text(_ field: String) -> String { pod.path("metadata", field)?.stringValue ?? "" }
+        (name, uid) = ("\(text("namespace"))/\(text("name"))", text("uid"))
+        let specs: [JSON] = ["containers", "initContainers", "ephemeralContainers"].flatMap {
+            pod.path("spec", $0)?.elements ?? []
+        }
+        containers = specs.map { spec in
+            var container = Container(name: spec["name"]?.stringValue ?? "")
+            for mount in spec["volumeMounts"]?.elements ?? [] {
+                guard let volume: String = links[mount["name"]?.stringValue ?? ""] else { continue }
+                container.volumes.insert(volume)
+                if mount["readOnly"] != .bool(true) { container.written.insert(volume) }
+            }
+            return container
+        }
+        do { try read(pod.path("metadata", "annotations")) } catch {
+            (before, after, problem) = (nil, nil, "pod \(name): \(error)")
+        }
+    }
+
+    private mutating func read(_ annotations: JSON?) throws(CommandError) {
+        func value(_ key: String) -> String? { annotations?[Self.prefix + key]?.stringValue }
+        func duration(_ key: String, _ usual: Duration) throws(CommandError) -> Duration {
+            guard let text: String = value(key) else { return usual }
+            guard let time = Duration(parsing: text), time > .zero, time <= Self.longest else {
+                throw CommandError("\(Self.prefix)\(key) must be a time of up to 5m, such as 30s")
+            }
+            return time
+        }
+        pauseMax = try duration("pause", Self.defaultPause)
+        let timeout: Duration = try duration("timeout", .seconds(30))
+        let container: String =
+            value("container") ?? containers.first { !$0.volumes.isEmpty }?.name ?? ""
+        guard value("container") == nil || containers.contains(where: { $0.name == container })
+        else { throw CommandError("\(Self.prefix)container names no container of the pod") }
+        let (name, uid): (String, String) = (name, uid)
+        func hook(_ moment: String) throws(CommandError) -> Hook? {
+            guard let text: String = value(moment) else { return nil }
+            var command: [String] = ["/bin/sh", "-c", text]
+            let words: [JSON] = (try? JSON.parse(Bytes(text.utf8)))?.arrayValue ?? []
+            // `[ "$a" = b ]` is shell.
+            if !words.isEmpty || text.hasPrefix("[\"") {
+                command = words.compactMap(\.stringValue)
+                guard !words.isEmpty, command.count == words.count else {
+                    throw CommandError("\(Self.prefix)\(moment) is not a JSON array of strings")
+                }
+            }
+            return Hook(
+                moment: moment, pod: name, sandbox: uid, container: container, command: command,
+                timeout: timeout)
+        }
+        (before, after) = (try hook("before"), try hook("after"))
+    }
+
+    /// Groups the volumes so that those of one pod are copied together: a database may keep its
+    /// log on another volume than its tables.
+    package static func groups(of volumes: [String], users: [VolumeUser]) -> [[String]] {
+        var groups: [Set<String>] = volumes.map { [$0] }
+        for used in users.map(\.volumes) {
+            let joined = Set(groups.filter { !$0.isDisjoint(with: used) }.joined())
+            groups = groups.filter { $0.isDisjoint(with: used) } + (joined.isEmpty ? [] : [joined])
+        }
+        return groups.map { $0.sorted() }.sorted { $0.lexicographicallyPrecedes($1) }
+    }
+}

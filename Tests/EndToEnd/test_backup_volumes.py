@@ -1,0 +1,284 @@
+"""What backups hold of volumes that are in use, or whose host is away."""
+
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import signal
+import sqlite3
+import subprocess
+import tempfile
+import unittest
+
+from cluster import MARTLET, Cluster, run, wait_for
+from hosts import Lan
+from images import BUSYBOX, require_containerd
+from network import require_isolated_root
+from test_host_runbooks import CLAIM, PREVIOUS, WRITER
+from test_join import PROCESS
+from test_releases import ARCHIVES
+
+ROUNDS = 20 if os.environ.get("MARTLET_TEST_LONG") else 2
+EXTRA_SECONDS = 15 * ROUNDS
+FLAGS = ["--disable", "proxy,dns,ingress"]
+# Each number goes to one volume and then to the other.
+COUNTER = ("dd if=/dev/urandom of=/a/large bs=1M count=20; n=0; while :; do n=$((n + 1));"
+           " echo $n >>/a/rows; echo $n >>/b/rows; echo $n 1<>/a/large; sleep 0.01; done")
+# Every transaction rewrites pages all over the file, and keeps the sum of the balances at 0.
+BANK = """
+import random, sqlite3, sys
+db = sqlite3.connect("/bank/db")
+db.executescript(f'''pragma journal_mode = {sys.argv[1]}; pragma synchronous = off;
+  create table account (id integer primary key, balance, filler);
+  create index by_filler on account (filler);''')
+db.executemany("insert into account values (?, 0, randomblob(200))", [(n,) for n in range(20000)])
+db.commit()
+print("filled", flush=True)
+while True:
+    for amount in (7, -7) * 20:
+        db.execute("update account set balance = balance + ?, filler = randomblob(200)"
+                   " where id = ?", (amount, random.randrange(20000)))
+    db.commit()
+"""
+
+
+@contextlib.contextmanager
+def restored(file):
+    """The volumes' folder of a cluster that was restored from the file, and its output."""
+    with contextlib.closing(
+            Cluster(replicas=1, nodes=0, flags=[*FLAGS, "--restore", str(file)])) as cluster:
+        output = cluster.up()
+        yield pathlib.Path(cluster.directory, "node-1/storage"), output
+
+
+class InUse:
+    """The pod `counter` writes to the claims `a` and `b`."""
+
+    @classmethod
+    def setUpClass(cls):
+        require_isolated_root()
+        cls.folder = pathlib.Path(tempfile.mkdtemp(prefix="martlet-backup-"))
+        cls.addClassCleanup(run, ["rm", "-rf", str(cls.folder)])
+        cls.file, cls.data = cls.folder / "backup", cls.folder / "data"
+        cls.cluster = Cluster(cls.data, replicas=1, flags=[*FLAGS, f"--runtime={cls.runtime}"])
+        cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.up()
+        cls.a, cls.b = cls.start("counter", ["sh", "-c", COUNTER], {"a": "/a", "b": "/b"})
+        wait_for("rows", (cls.b / "rows").exists)
+        cls.command = [MARTLET, "backup", "save", str(cls.file), "--data-dir", str(cls.data),
+                       "--with-volumes"]
+
+    @classmethod
+    def start(cls, name, command, mounts):
+        """Returns the directories of the pod's claims."""
+        claims = [{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "spec": CLAIM,
+                   "metadata": {"name": claim}} for claim in mounts]
+        pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {
+            "terminationGracePeriodSeconds": 1,
+            "volumes": [{"name": claim, "persistentVolumeClaim": {"claimName": claim}}
+                        for claim in mounts],
+            "containers": [{"name": "main", "image": BUSYBOX, "command": command, "volumeMounts": [
+                {"name": claim, "mountPath": path} for claim, path in mounts.items()]}]}}
+        wait_for("the service account", lambda: cls.cluster.get_json("serviceaccount", "default"))
+        cls.cluster.kubectl("create", "--validate=false", "-f", "-", input=json.dumps(
+            {"apiVersion": "v1", "kind": "List", "items": [*claims, pod]}))
+        cls.cluster.kubectl("wait", "--for=condition=Ready", f"pod/{name}", "--timeout=55s")
+        return [cls.data / "node-1/storage" / cls.cluster.get_json("pvc", one)["spec"]["volumeName"]
+                for one in mounts]
+
+    def annotate(self, **values):
+        self.cluster.kubectl("annotate", "pod", "counter", "--overwrite", *(
+            f"martlet.io/backup-{key}" + ("-" if value is None else f"={value}")
+            for key, value in values.items()))
+
+    def assert_writes(self):
+        size = (self.b / "rows").stat().st_size
+        wait_for("more rows", lambda: (self.b / "rows").stat().st_size > size + 20)
+
+    def test_1_two_volumes_are_of_one_instant_between_the_commands(self):
+        self.annotate(before="echo before >/a/mark", after='["mv", "/a/mark", "/a/done"]')
+
+        def save():
+            done = run([*self.command, "--consistent"])
+            return (self.a / "done").exists() and done.out
+        out = wait_for("the agent to know the commands", save)
+        for claim in "ab":
+            self.assertIn(f"claim default/{claim} on node-1: saved: as of one instant", out)
+        self.assert_writes()
+        with restored(self.file) as (storage, output):
+            a, b = ((storage / one.name / "rows").read_text().split() for one in (self.a, self.b))
+            self.assertIn(len(a) - len(b), (0, 1))
+            self.assertEqual((storage / self.a.name / "mark").read_text(), "before\n")
+            self.assertNotIn("volume of", output)
+        self.assertEqual(list(self.a.parent.glob(".backup*")), [])
+
+    def test_2_writers_resume_when_the_agent_dies_in_the_pause(self):
+        journal, agent = self.data / "node-1/backup-paused", self.cluster.pid("node-1")
+
+        def caught():
+            (self.a / "done").unlink(missing_ok=True)
+            with subprocess.Popen([*self.command, "--consistent"], stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT) as save:
+                wait_for("a pause", lambda: journal.exists() or save.poll() is not None, every=0)
+                os.kill(agent, signal.SIGSTOP)
+                is_paused = journal.exists()
+                os.kill(agent, signal.SIGKILL if is_paused else signal.SIGCONT)
+                save.communicate()
+                return is_paused
+        wait_for("a kill in the pause", caught)
+        self.assert_writes()
+        wait_for("the command after the copy", (self.a / "done").exists)
+        wait_for("the copy to go", lambda: not list(self.a.parent.glob(".backup*")))
+        status = self.cluster.get_json("pod", "counter")["status"]
+        self.assertEqual(status["containerStatuses"][0]["restartCount"], 0)
+
+
+class ContainerdTests(InUse, unittest.TestCase):
+    runtime = "containerd"
+
+    @classmethod
+    def setUpClass(cls):
+        require_containerd()
+        super().setUpClass()
+
+
+class ProcessTests(InUse, unittest.TestCase):
+    runtime = "process"
+
+    def test_3_a_killed_client_still_gets_the_second_command_run(self):
+        (self.a / "done").unlink()
+        self.annotate(before="touch /a/mark /a/waits; until [ -e /a/go ]; do sleep 0.1; done")
+
+        def killed():
+            with subprocess.Popen(self.command, stdout=subprocess.DEVNULL) as save:
+                wait_for("the command", lambda: (self.a / "waits").exists() or save.poll() == 0)
+                (self.a / "done").unlink(missing_ok=True)
+                save.kill()
+            return (self.a / "waits").exists()
+        wait_for("a kill during the first command", killed)
+        (self.a / "go").touch()
+        wait_for("the second command", (self.a / "done").exists)
+
+    def test_4_shortfalls_are_reported_everywhere(self):
+        self.annotate(before="exit 7", after=None, pause="1ms")
+
+        def save():
+            done = run([*self.command, "--consistent"], check=False)
+            return done.code == 3 and done.out
+        line = ("claim default/a on node-1: changed during the copy: a pause of 1 ms was too short;"
+                " the command of pod default/counter before the copy exited with 7")
+        self.assertIn(line, wait_for("an incomplete backup", save))
+        self.assert_writes()
+        verified = run([MARTLET, "backup", "verify", str(self.file)]).out
+        self.assertIn("is intact but incomplete", verified)
+        self.assertIn(line, verified)
+        place = ["--data-dir", str(self.data)]
+        shutil.rmtree(self.data / "backup-lists")
+        self.assertIn("2 changed", run([MARTLET, "backup", "list", *place]).out)
+        self.assertRegex(run([MARTLET, "status", *place], check=False).out,
+                         "(?m)^backup +FAILED .*" + line)
+        with restored(self.file) as (_, output):
+            self.assertIn("note: volume of " + line, output)
+        self.cluster.kubectl("delete", "pod", "counter")
+
+    def test_5_with_store_users_and_any_depth(self):
+        for words in ("user add root:secret", "user grant-role root root", "auth enable"):
+            self.cluster.etcdctl(*words.split())
+        self.assertIn("user name is empty", self.cluster.etcdctl("get", "a", check=False).err)
+        run(["python3", "-c", "import os\nfor _ in range(60): os.mkdir(b'\\xff' * 99);"
+             " os.chdir(b'\\xff' * 99)\nopen('bottom', 'w').write('deep')"], cwd=self.b)
+        out = run(self.command).out
+        self.assertIn("claim default/b on node-1: saved\n", out)
+        self.assertNotIn("note", out)
+        self.assertRegex(run([MARTLET, "status", "--data-dir", str(self.data)]).out,
+                         "(?m)^backup +ok .*2 saved")
+        with restored(self.file) as (storage, _):
+            found = run(["find", str(storage), "-name", "bottom", "-printf", "%d %s"]).out
+            run(["rm", "-r", str(storage)])
+        self.assertEqual(found, "62 4")
+
+    def test_6_sqlite_comes_back_intact(self):
+        banks = [self.start(mode, ["/usr/bin/python3", "-c", BANK, mode], {mode: "/bank"})[0]
+                 for mode in ("wal", "delete")]
+        for mode in ("wal", "delete"):
+            wait_for("accounts", lambda mode=mode: self.cluster.kubectl("logs", mode).out)
+        states = set()
+        for _ in range(ROUNDS):
+            run([*self.command, "--consistent"])
+            with restored(self.file) as (storage, _):
+                for bank in banks:
+                    with contextlib.closing(sqlite3.connect(storage / bank.name / "db")) as db:
+                        self.assertEqual(db.execute("pragma integrity_check").fetchall(), [("ok",)])
+                        count, total, state = db.execute(
+                            "select count(*), sum(balance), sum(balance * id) from account"
+                        ).fetchone()
+                    self.assertEqual((count, total), (20000, 0))
+                    states.add((bank, state))
+                run(["rm", "-r", str(storage)])
+        self.assertEqual(len(states), 2 * ROUNDS, "the databases were written throughout")
+
+
+class EarlierReleaseTests(unittest.TestCase):
+    def test_a_backup_of_0_3_restores(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        run(["tar", "--no-same-owner", "-xf", str(ARCHIVES / "0.3.tar.xz")], cwd=folder)
+        file = folder / "cluster.backup"
+        self.assertIn("is in order", run([MARTLET, "backup", "verify", str(file)]).out)
+        with restored(file) as (storage, output):
+            [row] = storage.glob("*/row")
+            self.assertEqual(row.read_text(), (folder / "volume.txt").read_text())
+            self.assertNotIn("volume of", output)
+
+
+class HostTests(unittest.TestCase):
+    def setUp(self):
+        self.lan = Lan()
+        self.addCleanup(self.lan.close)
+        self.s1, self.a1 = self.lan.add("s1"), self.lan.add("a1")
+        self.folder = self.s1.home / "backups"
+        self.s1.start("server", "--cluster-init", *PROCESS, f"--backup-dir={self.folder}",
+                      "--backup-volumes", "--backup-consistent", "--backup-every=2s",
+                      "--backup-keep=1").ready()
+
+    def write(self):
+        self.a1.join("agent", self.s1, *PROCESS).ready()
+        self.s1.create("PersistentVolumeClaim", "data", CLAIM)
+        self.s1.create("Pod", "db", {"nodeSelector": {"kubernetes.io/hostname": "a1"}, **WRITER})
+        wait_for("rows", lambda: self.s1.kubectl("logs", "db").out)
+
+    def test_the_last_copy_of_a_lost_host_outlives_retention_and_restores(self):
+        self.write()
+        wait_for("a copy", lambda: "saved: as of one instant" in self.s1.run(
+            "martlet", "backup", "verify", str(max(self.folder.glob("*.backup")))).out)
+        self.a1.stop()
+        for _ in range(2):
+            newest = max(self.folder.glob("*.backup"))
+            wait_for("a backup", lambda old=newest: max(self.folder.glob("*.backup")) > old)
+        self.assertIn("claim default/data on a1: missing: its agent is not connected",
+                      self.s1.run("martlet", "status", check=False).out)
+        self.s1.stop()
+        restore = ["server", "--cluster-init", "--restore", str(self.folder), "--backup-every=0"]
+        self.assertIn("this host is a1, but the backup is one of the server s1", self.a1.run(
+            "martlet", *restore, "--data-dir", str(self.a1.home / "new"), check=False).err)
+        new = self.lan.add("new").start(*restore).ready()
+        self.assertIn("note: volume of claim default/data on a1: saved: taken from", new.output)
+        [rows] = new.data.glob("restored-volumes/a1/*/rows")
+        self.assertEqual(rows.read_text(), "row\n")
+        new.run("martlet", "node", "remove", "a1")
+        self.assertIn("claim default/data on a1: saved: as restored from an earlier backup",
+                      new.run("martlet", "backup", "save", "next", "--with-volumes").out)
+
+    @unittest.skipUnless(PREVIOUS, "MARTLET_TEST_PREVIOUS names an earlier martlet")
+    def test_an_agent_of_the_previous_release(self):
+        self.a1.install(PREVIOUS)
+        self.write()
+        self.assertIn("claim default/data on a1: saved",
+                      self.s1.run("martlet", "backup", "save", "file", "--with-volumes").out)
+        self.s1.stop()
+        self.s1.connect(False)
+        [rows] = self.a1.data.glob("node/storage/*/rows")
+        shutil.rmtree(rows.parent)
+        self.lan.add("new", self.s1.address).start(
+            "server", "--cluster-init", "--restore", str(self.s1.home / "file")).ready()
+        wait_for("the lost volume", lambda: rows.exists() and rows.read_text() == "row\n")

@@ -1,0 +1,177 @@
+import Backup
+import Basics
+import Documents
+import Host
+import Recovery
+import Settings
+import Testing
+
+/// The server s1 has the volume of the claim `own`, and the agent a1 those of `db` and `log`.
+struct BackupContentsTests {
+    private let shop = Workshop()
+    private let inventory: ClaimInventory
+
+    init() throws {
+        let nodes = ["own": "s1", "db": "a1", "log": "a1"]
+        func parse(_ text: String) throws -> JSON { try JSON.parse(Bytes(text.utf8)) }
+        inventory = ClaimInventory(
+            claims: try (nodes.keys + ["pending"]).map {
+                try parse(
+                    """
+                    {"metadata": {"namespace": "n", "name": "\($0)"},
+                     "spec": {"volumeName": "\($0)"}}
+                    """
+                )
+            },
+            volumes: try nodes.map {
+                try parse(
+                    """
+                    {"metadata": {"name": "\($0)", "annotations": {
+                      "pv.kubernetes.io/provisioned-by": "martlet.io/local-path",
+                      "volume.kubernetes.io/selected-node": "\($1)"}}}
+                    """)
+            })
+        try shop.sh("for v in s1/own a1/db a1/log; do mkdir -p $v; seq 99999 >$v/rows; done")
+    }
+
+    /// An agent's answer, which breaks off `lost` bytes before its end.
+    private func agent(_ node: String, lost: Int = 0) -> VolumeCollector.Supplier {
+        VolumeCollector.Supplier(node: node) { [path = shop.path + "/" + node] _ in
+            let events = VolumeEvent.live(try Files.entries(path), in: path)
+            var bytes = VolumeFrames.magic + VolumeFrames.frame(.alive)
+            while let event = try events() { bytes += try VolumeFrames.frame(event) }
+            var rest: Bytes? = Bytes((bytes + VolumeFrames.frame(.done)).dropLast(lost))
+            return try VolumeFrames.events(in: { rest.take() }, mode: .live)
+        }
+    }
+
+    private var absent: VolumeCollector.Supplier {
+        VolumeCollector.Supplier(node: "a1") { _ in
+            throw BackupError("it is away\nclaim n/db: saved")
+        }
+    }
+
+    private func file(_ minute: Int) -> String {
+        "20261122T10\(10 + minute)00Z-s1-0-volumes.backup"
+    }
+
+    @discardableResult
+    private func save(
+        _ minute: Int, _ suppliers: [VolumeCollector.Supplier], _ mode: VolumeMode = .live
+    ) throws -> BackupContents {
+        let header = BackupFile.Header(
+            clusterID: 1, revision: 1, createdMilliseconds: 1, server: "s1",
+            volumeNodes: ["a1", "s1"], listsClaims: true)
+        let path = shop.path + "/" + file(minute)
+        try BackupFile.save(
+            header, members: [.setting("cluster.json"), .snapshot], to: path,
+            then: VolumeCollector(suppliers, for: inventory, mode).nextMember
+        ) { _ in { nil } }
+        return try #require(try BackupReport.verifying(path).contents)
+    }
+
+    /// Returns the notes, and the volumes with whole files.
+    private func restore(_ minute: Int, older: [Int] = [], skips: Bool = false) throws
+        -> (notes: [String], volumes: String)
+    {
+        try shop.sh("rm -rf new; mkdir new")
+        var restore = VolumeRestore(
+            staging: DataDirectory(shop.path + "/new/data"), scratch: shop.path + "/new")
+        try restore.unpack(
+            BackupReader(shop.path + "/" + file(minute)), snapshot: shop.path + "/new/snapshot",
+            skipsVolumes: skips)
+        restore.complete(inventory, from: older.compactMap { BackupCandidate(named: file($0)) }) {
+            shop.path + "/" + $0.name
+        }
+        return (
+            restore.notes(on: inventory) { _ in false }.filter { !$0.contains("n/pending") },
+            try shop.sh(
+                """
+                for f in $(find new -name rows | sort)
+                do cmp $f s1/own/rows; echo -n "${f:9:-5} "; done
+                """)
+        )
+    }
+
+    @Test func everyClaimIsListedAndRestored() throws {
+        let contents = try save(1, [agent("a1"), agent("s1")])
+        #expect(
+            contents.lines == [
+                "claim n/db on a1: saved", "claim n/log on a1: saved", "claim n/own on s1: saved",
+                "claim n/pending: missing: it is bound to no volume",
+            ])
+        #expect(contents.isComplete)
+        #expect(contents.summary.text == "3 saved, 1 missing")
+        let (notes, volumes) = try restore(1)
+        #expect(notes == ["when a1 connects, it fetches the volumes that it has lost"])
+        #expect(volumes == "node/storage/own restored-volumes/a1/db restored-volumes/a1/log ")
+        let skipped = try restore(1, skips: true)
+        #expect(skipped.volumes == "")
+        #expect(
+            skipped.notes.count { $0.hasSuffix("missing: --without-volumes leaves it out") } == 3)
+    }
+
+    @Test func anAbsentHostCostsOnlyItsOwnVolumes() throws {
+        let contents = try save(1, [absent, agent("s1")])
+        #expect(!contents.isComplete)
+        #expect(contents.summary.text == "1 saved, 3 missing")
+        let (notes, volumes) = try restore(1)
+        #expect(volumes == "node/storage/own ")
+        #expect(notes.first == "volume of claim n/db on a1: missing: it is away claim n/db: saved")
+    }
+
+    @Test func aBrokenTransferWithdrawsOneVolume() throws {
+        let contents = try save(1, [agent("a1", lost: 100_000), agent("s1")])
+        #expect(contents.lines[1] == "claim n/log on a1: missing: its agent's answer is cut off")
+        #expect(try restore(1).volumes == "node/storage/own restored-volumes/a1/db ")
+        #expect(try save(2, [agent("a1", lost: 100_000), agent("a1"), agent("s1")]).isComplete)
+        #expect(try restore(2).volumes.hasSuffix("a1/db restored-volumes/a1/log "))
+    }
+
+    @Test func aLostDirectoryIsMissingUnlessNoneWasAskedFor() throws {
+        try shop.sh("rm -r a1/log")
+        let contents = try save(1, [agent("a1"), agent("s1")])
+        #expect(
+            contents.summary.examples == [
+                "claim n/log on a1: missing: its directory is not on the node"
+            ])
+        #expect(try save(2, [], .omitted).isComplete)
+    }
+
+    @Test func olderBackupsSupplyWhatTheNewestLacks() throws {
+        try save(1, [agent("a1"), agent("s1")])
+        try save(2, [agent("a1", lost: 100_000), agent("s1")])
+        try shop.sh("echo damaged >\(file(3))")
+        try save(4, [absent, agent("s1")])
+        let (notes, volumes) = try restore(4, older: [3, 2, 1])
+        #expect(volumes == "node/storage/own restored-volumes/a1/db restored-volumes/a1/log ")
+        #expect(notes[0].hasPrefix("passed over \(file(3))"))
+        #expect(notes[1].hasPrefix("volume of claim n/db on a1: saved: taken from \(file(2)) of"))
+        #expect(notes[2].hasPrefix("volume of claim n/log on a1: saved: taken from \(file(1)) of"))
+    }
+
+    @Test func retentionSparesTheLastCopies() throws {
+        try save(1, [agent("a1"), agent("s1")])
+        let complete = try save(2, [agent("a1"), agent("s1")])
+        try save(3, [agent("a1", lost: 100_000), agent("s1")])
+        let lacking = try save(4, [absent, agent("s1")])
+        func spared(_ newest: BackupContents) -> Set<String> {
+            BackupRetention.lastCopies(lackingIn: newest, among: [4, 3, 2, 1].map(file)) {
+                try BackupReport.verifying(shop.path + "/" + $0)
+            }
+        }
+        #expect(spared(lacking) == [file(3), file(2)])
+        #expect(spared(complete) == [])
+    }
+
+    @Test(arguments: [VolumeMode.live, .consistent])
+    func theArchiveOfAnOlderAgentIsSplit(mode: VolumeMode) throws {
+        try shop.sh("tar -cf old.tar --format=posix -C a1 .")
+        let old = VolumeCollector.Supplier(node: "a1") { [path = shop.path] _ in
+            var rest: Bytes? = try Files.read(path + "/old.tar")
+            return try VolumeFrames.events(in: { rest.take() }, mode: mode)
+        }
+        #expect(try save(1, [old, agent("s1")], mode).isComplete == (mode == .live))
+        #expect(try restore(1).volumes.hasSuffix("a1/db restored-volumes/a1/log "))
+    }
+}
