@@ -30,8 +30,8 @@ package struct ClusterRecovery {
     /// Nil keeps the number.
     package var replicas: Int?
     package var committedOnly: Bool = false
-    /// Nil for none, except on a joined host.
-    package var bumpRevision: Int64?
+    /// 0 for none, except on a joined host.
+    package var bumpRevision: Int64 = 0
 
     package init(dataDir: String) { self.dataDir = dataDir }
 
@@ -69,8 +69,8 @@ package struct ClusterRecovery {
     private func bumped(
         _ recovered: Recovery.Recovered, _ scratch: String
     ) throws -> (path: String, revision: Int64) {
-        let bumpRevision: Int64 =
-            bumpRevision ?? (DataDirectory(dataDir).isJoinedHost ? Self.joinedRevisionGap : 0)
+        let needsGap: Bool = bumpRevision == 0 && DataDirectory(dataDir).isJoinedHost
+        let bumpRevision: Int64 = needsGap ? Self.joinedRevisionGap : bumpRevision
         guard bumpRevision > 0 else { return (recovered.path, recovered.header.revision) }
         var restore = Restore(source: recovered.path, archives: [], goal: .snapshot)
         restore.bumpRevision = bumpRevision

@@ -23,15 +23,14 @@ struct StoreRecover: ParsableCommand {
     var replicas: Int?
     @Flag(help: "Drop entries that are not known to be committed.")
     var committedOnly = false
-    @Option(
-        help: "Add this to the revision to avoid reuse (default: 0; a billion on a joined host).")
-    var bumpRevision: Int64?
+    @Option(help: "Add this to the revision to avoid reuse. On a joined host, 0 adds a billion.")
+    var bumpRevision: Int64 = 0
 
     func validate() throws {
         if let replicas, ![1, 3, 5].contains(replicas) {
             throw ValidationError("--replicas is 1, 3 or 5, not \(replicas)")
         }
-        guard (0...1 << 40).contains(bumpRevision ?? 0) else {
+        guard bumpRevision >= 0, bumpRevision <= 1 << 40 else {
             throw ValidationError("--bump-revision is 0 to \(1 << 40)")
         }
     }
