@@ -1,0 +1,137 @@
+import Backup
+import Basics
+import Host
+import Joining
+import Keyspace
+import Recovery
+import ReplicaCore
+import Settings
+import Store
+import TestSupport
+import Testing
+
+struct ClusterRecoveryTests {
+    private let folder = TemporaryDirectory()
+    private var directory: DataDirectory { DataDirectory(folder.path + "/data") }
+    private let key = Bytes("/kept".utf8)
+
+    /// A stopped cluster with one key at revision 2, one node, and only these replicas' folders.
+    @discardableResult
+    private func layOut(replicas: Int, surviving: [Int]) throws -> ClusterLayout {
+        try folder.makeDirectory("keyspace")
+        let keyspace = try Keyspace.open(directory: folder.path + "/keyspace")
+        defer { keyspace.stop() }
+        var history = HistoryImport(into: keyspace, compactRevision: 1)
+        let put = KeyValue(key: key, value: [7], createRevision: 2, modRevision: 2, version: 1)
+        try history.add(HistoryImport.Change(keyValue: put, sub: 0, isDelete: false))
+        try history.finish(revision: 2, index: 1, term: 1)
+        let snapshot = folder.path + "/snapshot"
+        _ = try SnapshotFile.save(keyspace.snapshot(clusterID: 0), to: snapshot)
+        let layout = try directory.layout(for: ClusterShape(replicaCount: replicas))
+        for number in surviving {
+            try ReplicaSeed.lay(
+                snapshot: snapshot, into: directory.replicaPath(number), layout: layout,
+                replica: try layout.replica(number))
+        }
+        try Files.makeDirectories(directory.nodePath("node-1"))
+        return layout
+    }
+
+    private func makeJoined(_ role: HostRole) throws {
+        let address = try #require(IPAddress("192.0.2.1"))
+        try HostSettings(HostIdentity(name: "node-1", role: role, address: address))
+            .write(to: directory)
+    }
+
+    private func checkReplicas(of layout: ClusterLayout) throws {
+        for replica in layout.replicas {
+            let place = ReplicaDirectory(directory.replicaPath(replica.number))
+            #expect(try place.readIdentity()?.clusterID == layout.clusterID)
+            var values: [Bytes] = []
+            _ = try KeyspaceInspector(directory: place.keyspace)
+                .values(.key(key), revision: 0) { values.append($0.value) }.get()
+            #expect(values == [[7]])
+        }
+    }
+
+    @Test func theClusterGetsANewIDAndItsNodesKeepTheirs() throws {
+        let old = try layOut(replicas: 3, surviving: [2])
+        let outcome = try ClusterRecovery(dataDir: directory.path).run()
+        let new = try directory.readLayout()
+        #expect((outcome.survivor, outcome.revision, new.replicas.count) == (2, 2, 3))
+        #expect(new.clusterID != old.clusterID && new.isBootstrapped && new.isRestored)
+        try checkReplicas(of: new)
+        #expect(try Files.entries(outcome.aside) == ["cluster.json", "replica-2"])
+        #expect(try RuntimeIdentity.of("node-1", in: directory, new) == hexadecimal(old.clusterID))
+
+        var again = ClusterRecovery(dataDir: directory.path)
+        again.replica = 1
+        #expect(try again.run().aside == outcome.aside + "-2")
+        #expect(
+            try RuntimeIdentity.of("node-1", in: directory, try directory.readLayout())
+                == hexadecimal(old.clusterID))
+    }
+
+    @Test func aRecoveredCopyDoesNotClaimTheSandboxesOfTheOriginal() throws {
+        let old = try layOut(replicas: 3, surviving: [2])
+        try RuntimeIdentity.keep(in: directory, old)
+        let copy = DataDirectory(folder.path + "/copy")
+        _ = try Subprocess.runBlocking("cp", ["-a", directory.path, copy.path])
+        let new = try ClusterRecovery(dataDir: copy.path).run().layout
+        #expect(try RuntimeIdentity.of("node-1", in: copy, new) == hexadecimal(new.clusterID))
+    }
+
+    @Test(arguments: ["", "{}", #"{"format":2,"id":"0000000000000001","directory":"/"}"#])
+    func anUnreadableIDIsNotTakenForAMissingOne(text: String) throws {
+        let old = try layOut(replicas: 3, surviving: [2])
+        try Files.write(Bytes(text.utf8), to: directory.nodePath("node-1") + "/runtime-id.json")
+        #expect(throws: CommandError.self) { try RuntimeIdentity.of("node-1", in: directory, old) }
+        #expect(throws: CommandError.self) { try ClusterRecovery(dataDir: directory.path).run() }
+        #expect(try directory.readLayout() == old)
+    }
+
+    @Test(arguments: [[], [1, 3]])
+    func nothingChangesWithoutASurvivorOrWithAMajority(surviving: [Int]) throws {
+        let old = try layOut(replicas: 3, surviving: surviving)
+        #expect(throws: CommandError.self) { try ClusterRecovery(dataDir: directory.path).run() }
+        #expect(try directory.readLayout() == old)
+        #expect(try !Files.isPresent(directory.path + "/before-recover"))
+    }
+
+    /// A file in the place of a new replica stops the exchange after the old ones have moved.
+    @Test(arguments: [4, 5])
+    func anInterruptedRecoveryBlocksTheStartAndCanBeRepeated(blocked: Int) throws {
+        let old = try layOut(replicas: 3, surviving: [2])
+        try Files.makeDirectories(directory.path + "/snapshots")
+        try Files.write([], to: directory.replicaPath(blocked))
+        var recovery = ClusterRecovery(dataDir: directory.path)
+        recovery.replicas = 5
+        #expect(throws: FileError.self) { try recovery.run() }
+        #expect(throws: CommandError.self) { try ReplicaExchange(directory).requireFinished() }
+        Files.remove(directory.replicaPath(blocked))
+        let outcome = try recovery.run()
+        try ReplicaExchange(directory).requireFinished()
+        try checkReplicas(of: try directory.readLayout())
+        #expect(try Files.entries(outcome.aside) == ["cluster.json", "replica-2", "snapshots"])
+        let kept = try ReplicaDirectory(outcome.aside + "/replica-2").readIdentity()
+        #expect(kept?.clusterID == old.clusterID)
+    }
+
+    @Test(arguments: [(0, 1_000_000_002), (5, 7)] as [(Int64, Int64)])
+    func aJoinedServerSkipsTheRevisionsThatAgentsMayHaveSeen(bump: Int64, revision: Int64) throws {
+        try layOut(replicas: 1, surviving: [1])
+        try makeJoined(.server)
+        var recovery = ClusterRecovery(dataDir: directory.path)
+        recovery.bumpRevision = bump
+        #expect(try recovery.run().revision == revision)
+    }
+
+    @Test func anAgentHasNothingToRecover() throws {
+        try layOut(replicas: 1, surviving: [])
+        try makeJoined(.agent)
+        let error = #expect(throws: CommandError.self) {
+            try ClusterRecovery(dataDir: directory.path).run()
+        }
+        #expect(error?.message.contains("belongs to an agent") == true)
+    }
+}
