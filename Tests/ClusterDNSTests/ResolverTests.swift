@@ -74,6 +74,32 @@ struct ResolverTests {
         #expect(try resolver.ask(query("notcluster.local")) == nil)
     }
 
+    @Test func `A ready pod has a reverse name in each Service, its hostname first`() throws {
+        var resolver = try Resolver()
+        func put(_ name: String, _ clusterIP: JSON, _ endpoint: JSON) {
+            let service: JSON = [
+                "metadata": ["namespace": "default", "name": .string(name)],
+                "spec": ["clusterIP": clusterIP],
+            ]
+            var endpoint = endpoint
+            endpoint["addresses"] = ["10.96.7.7"]
+            let slice = DiscoveryV1.EndpointSlice(["endpoints": [endpoint]])
+            let records = ServiceRecords(CoreV1.Service(service), slices: [slice]).records
+            resolver.replace(service: name, with: records)
+        }
+        func names() throws -> [Bytes]? {
+            try resolver.ask(query("7.7.96.10.in-addr.arpa", .ptr))?.answers.map(\.data)
+        }
+        let pod: JSON = ["kind": "Pod"]
+        put("manual", "10.96.1.1", [:])
+        put("unready", "10.96.1.2", ["targetRef": pod, "conditions": ["ready": false]])
+        #expect(try names() == [])
+        put("web", "10.96.1.3", ["targetRef": pod])
+        put("peers", "None", ["targetRef": pod, "hostname": "db-0"])
+        let expected = ["db-0.peers", "10-96-7-7.web"].compactMap { DNSName($0 + suffix)?.wire }
+        #expect(try names() == expected)
+    }
+
     @Test func aliasesAreFollowedAndLoopsFail() throws {
         var resolver = try Resolver()
         resolver.put("a", ["type": "ExternalName", "externalName": .string("b" + suffix)])

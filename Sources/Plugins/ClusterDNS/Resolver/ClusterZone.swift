@@ -68,6 +68,13 @@ public struct ClusterZone: Sendable {
             records = descendants[key] == nil ? Self.podRecords(key, labels) : []
         }
         guard records != nil || isInDomain || isOwnReverseName(labels) else { return nil }
+        if records?.count ?? 0 > 1, let label = Self.address(ofReverseName: labels)?.dashed {
+            // Most clients use only the first name, so a pod's own hostname goes first.
+            func isDashed(_ record: DNSRecord) -> Bool {
+                DNSName(wire: record.data).labels.first == label
+            }
+            records = records.map { all in all.filter { !isDashed($0) } + all.filter(isDashed) }
+        }
         var result = DNSMessage(status: records == nil ? .nameError : .success)
         var targets: Set<DNSName> = []
         for var record in records ?? []

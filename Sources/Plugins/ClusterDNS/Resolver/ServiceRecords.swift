@@ -31,10 +31,9 @@ public struct ServiceRecords {
         _ endpoint: DiscoveryV1.Endpoint, ports: [DiscoveryV1.EndpointPort], isHeadless: Bool
     ) {
         for address in endpoint.addresses.compactMap({ IPAddress($0) }) {
-            let dashed = String(address.description.map { $0.isHexDigit ? $0 : "-" })
-            let host: String = "\(endpoint.hostname ?? dashed).\(name)"
+            let host: String = "\(endpoint.hostname ?? address.dashed).\(name)"
             addAddress(host, address)
-            if isHeadless || endpoint.hostname != nil {
+            if isHeadless || endpoint.hostname != nil || endpoint.targetRef.kind == "Pod" {
                 add(DNSName(reverseOf: address), .ptr, DNSName(host)?.wire)
             }
             guard isHeadless else { continue }
@@ -65,4 +64,9 @@ public struct ServiceRecords {
         let record = DNSRecord(name.lowercased, type, ttl: ClusterZone.ttl, data: data)
         if seen.insert(record).inserted { records.append(record) }
     }
+}
+
+extension IPAddress {
+    /// The label of an endpoint without a hostname.
+    var dashed: String { String(description.map { $0.isHexDigit ? $0 : "-" }) }
 }

@@ -10,6 +10,8 @@ final class UpstreamExchange: ChannelInboundHandler, Sendable {
     private static let timeout: TimeAmount = .seconds(2)
     /// A datagram is sent again at these times. An answer to any copy counts.
     private static let repeats: [TimeAmount] = [.milliseconds(500), .milliseconds(1200)]
+    /// Some servers send more than the query offered, so there is room for any datagram.
+    private static let datagramBytesMax: Int = 65_535
 
     private let query: DNSMessage
     private let promise: EventLoopPromise<DNSMessage>
@@ -50,7 +52,12 @@ final class UpstreamExchange: ChannelInboundHandler, Sendable {
         let connection: EventLoopFuture<any Channel> =
             isTCP
             ? ClientBootstrap(group: loop).connectTimeout(timeout).connect(to: address)
-            : DatagramBootstrap(group: loop).connect(to: address)
+            : DatagramBootstrap(group: loop)
+                .channelOption(
+                    .recvAllocator,
+                    value: FixedSizeRecvByteBufferAllocator(capacity: datagramBytesMax)
+                )
+                .connect(to: address)
         connection.flatMapThrowing { channel in
             promise.futureResult.whenComplete { _ in channel.close(promise: nil) }
             let decoder: any ChannelHandler =
@@ -75,11 +82,14 @@ final class UpstreamExchange: ChannelInboundHandler, Sendable {
         guard var header = DNSMessage(header: bytes), header.id == query.id,
             header.flags.contains(.response)
         else { return }
+        let parsed: DNSMessage? = DNSMessage(wire: bytes)
+        // A forwarder on the way may cut a long answer without setting the flag.
+        if parsed == nil, bytes.count >= 512 { header.flags.insert(.truncated) }
         if header.flags.contains(.truncated) {
             header.status = .serverFailure
             return promise.succeed(header)
         }
-        guard let response = DNSMessage(wire: bytes) else { return }
+        guard let response = parsed else { return }
         let echoed: [DNSRecord] = response.questions.map { DNSRecord($0.name.lowercased, $0.type) }
         if echoed == query.questions || !response.isConclusive { promise.succeed(response) }
     }
