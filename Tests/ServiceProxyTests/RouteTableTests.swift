@@ -69,6 +69,24 @@ struct RouteTableTests {
         #expect(table.update(["web": routes]).new == RouteSet())
     }
 
+    @Test func `A flow stays with a terminating pod while that serves`() {
+        var table = RouteTable()
+        let spec: JSON = ["ports": [["name": "dns", "protocol": "UDP", "port": 53]]]
+        let flow =
+            "udp  17 29 src=10.244.2.2 dst=10.96.1.1 sport=4000 dport=53"
+            + " src=10.244.1.2 dst=10.244.2.2 sport=5353 dport=4000 mark=0 use=1"
+        for serves in [true, false] {
+            let ending: JSON = ["ready": false, "terminating": true, "serving": .bool(serves)]
+            let endpoints = [samples.endpoint(node: 1, 2, ending), samples.endpoint(node: 1, 3)]
+            let routes = samples.compile(spec, endpoints).routes
+            #expect(routes.map(\.action.text) == ["10.244.1.3:5353"])
+            let change = table.update(["web": routes])
+            var flows = StaleFlows()
+            flows.note(old: change.old, new: change.new)
+            #expect(flows.deletions(in: flow).isEmpty == serves)
+        }
+    }
+
     @Test func onlyFlowsWithoutACurrentBackendAreStale() {
         var (table, flows) = (RouteTable(), StaleFlows())
         let spec: JSON = ["ports": [["name": "dns", "protocol": "UDP", "port": 53]]]

@@ -19,7 +19,7 @@ public struct StaleFlows: Sendable {
         }
         var backends: [String: Set<AddressPort>] = [:]
         for (frontend, route) in new.frontends where frontend.transport == .udp {
-            backends[route.name] = backends[route.name] ?? route.backends
+            backends[route.name] = backends[route.name] ?? route.backends.union(route.draining)
             valid[frontend.destination] = backends[route.name]
         }
     }

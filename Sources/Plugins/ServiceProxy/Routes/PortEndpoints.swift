@@ -76,6 +76,8 @@ struct PortEndpoints {
         return forward(entries(ready, on: nodes)) ?? forward(entries(draining, on: nodes)) ?? .drop
     }
 
+    var drainingBackends: Set<AddressPort> { Set(draining.map(\.backend)) }
+
     func readyAddresses(on nodes: [HostTopology.Node]) -> [IPAddress] {
         entries(ready, on: nodes).map(\.backend.address)
     }

@@ -59,7 +59,8 @@ public struct RouteCompiler {
                 portName: name, name: name, origin: isAdded ? .addedClusterIP : .clusterIP,
                 transport: transport,
                 destinations: [AddressPort(clusterIP, number)], masquerade: .outsideCluster,
-                action: endpoints.cluster(from: soleNode), affinitySeconds: affinitySeconds)
+                action: endpoints.cluster(from: soleNode), affinitySeconds: affinitySeconds,
+                draining: transport == .udp ? endpoints.drainingBackends : [])
             addInternal(route, endpoints)
             addExternal(route, endpoints, .loadBalancer, loadBalancerAddresses, number)
             let external: [IPAddress] = spec.externalIPs.compactMap {

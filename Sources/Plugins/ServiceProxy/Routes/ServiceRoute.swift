@@ -81,6 +81,8 @@ public struct ServiceRoute: Sendable, Hashable {
     public var hostAction: Action?
     public var action: Action
     public var affinitySeconds: Int64?
+    /// For UDP, the terminating backends that still serve. Their flows stay with them.
+    public var draining: Set<AddressPort> = []
 
     public var frontends: [Frontend] { destinations.map { Frontend(transport, $0) } }
 
