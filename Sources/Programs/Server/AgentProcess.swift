@@ -56,7 +56,7 @@ package struct AgentProcess {
         keepRuntimeID()
         let runtime: any ContainerRuntime = try await makeRuntime(
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
-            network.nodeNetwork(ofNode: node, joined), group)
+            network.nodeNetwork(ofNode: node, joined), group, clusterRange: network.clusterRange)
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
         if joined != nil {
@@ -101,7 +101,8 @@ package struct AgentProcess {
     }
 
     package func makeRuntime(
-        podRange: IPNetwork?, _ network: NodeNetwork, _ group: any EventLoopGroup
+        podRange: IPNetwork?, _ network: NodeNetwork, _ group: any EventLoopGroup,
+        clusterRange: IPNetwork? = nil
     ) async throws -> any ContainerRuntime {
         let settings: RuntimeSettings = try RuntimeSettings.read(directory)
         guard settings.kind == .process else {
@@ -111,7 +112,9 @@ package struct AgentProcess {
                 : .containerd(mirrors: settings.mirrors)
             return try await CRIRuntime(
                 backend, directory: directory.nodePath(node), nodeName: node,
-                clusterID: try runtimeID, podRange: podRange, node: network, group: group, log: log)
+                clusterID: try runtimeID,
+                podRange: podRange, node: network, clusterRange: clusterRange, group: group,
+                log: log)
         }
         let program = try executablePath()
         let folder = program.prefix(upTo: program.lastIndex(of: "/") ?? program.startIndex)

@@ -11,7 +11,10 @@ extension CRIRuntime {
         _ configuration: SandboxConfiguration
     ) async throws(RuntimeError) -> PodSandbox {
         let sandbox: PodSandbox = try await startSandbox(withUserNamespace(configuration))
-        if !configuration.usesHostNetwork { warnIfOutsideRange(sandbox) }
+        if !configuration.usesHostNetwork {
+            try await stopIfUnserved(sandbox, nameservers: configuration.resolver.nameservers)
+            warnIfOutsideRange(sandbox)
+        }
         try await host.blocking("CreatePodSandboxError") { [mapping] in
             try mapping.cgroups.limit(CoreV1.Pod(configuration.pod))
         }

@@ -55,14 +55,16 @@ public final class CRIRuntime: ContainerRuntime {
     private let networkFile: NetworkFile?
     /// False where the user's CNI plugins may choose any addresses.
     let expectsOwnRange: Bool
+    /// The pod range of the whole cluster, if the pods' addresses are to be checked against it.
+    let clusterRange: IPNetwork?
     let daemon: Containerd?
 
     /// Connects to the runtime and adopts what an earlier agent with the same `clusterID` and
     /// `nodeName` left in it. The id must therefore outlast a recovery of the store.
     public init(
         _ backend: Backend, directory: String, nodeName: String, clusterID: String,
-        podRange: IPNetwork?, node: NodeNetwork = NodeNetwork(), group: any EventLoopGroup,
-        log: Logger
+        podRange: IPNetwork?, node: NodeNetwork = NodeNetwork(), clusterRange: IPNetwork? = nil,
+        group: any EventLoopGroup, log: Logger
     ) async throws {
         try Files.makeDirectories(directory)
         let network = try PodNetwork(
@@ -95,6 +97,7 @@ public final class CRIRuntime: ContainerRuntime {
             pool: NIOThreadPool(numberOfThreads: 4), ipv6: network.ipv6)
         let facts = HostFacts.read(directory: directory)
         expectsOwnRange = node.cni == nil
+        self.clusterRange = clusterRange
         let cgroups = PodCgroups(
             name: "martlet-\(clusterID)-\(nodeName)", isPrivate: daemon != nil,
             usesSystemd: daemon == nil ? try await client.usesSystemd() : nil)
