@@ -172,6 +172,8 @@ class Upstream:
             "lossy": [reply([7])] if self.asked.count("lossy") > 1 else [],
             "missing": [reply(flags=0x8183, authority=soa)],
             "large": [reply(range(200)) if is_tcp else reply(flags=0x8380)],
+            "oversized": [reply(range(200))],
+            "cut": [reply(range(200))[:None if is_tcp else 512]],
             "noisy": [b"junk", reply([66], ident=bytes([query[0] ^ 1, 0])), reply([7])],
         }.get(label, [reply([7])])
 

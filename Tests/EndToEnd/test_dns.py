@@ -41,6 +41,8 @@ class ClusterDNS(unittest.TestCase):
                     records(f"WeB.{ZONE}", mode, server=server, place=self.pod), [address])
         self.assertEqual(records(f"_udp._udp.web.{ZONE}", "SRV"), [f"0 100 80 web.{ZONE}"])
         self.assertEqual(records("-x", address), [f"web.{ZONE}"])
+        reverse = self.pod.address.replace(".", "-") + f".web.{ZONE}"
+        wait_for("the pod's name", lambda: reverse in records("-x", self.pod.address))
         self.assertRegex(dig(f"web.{ZONE}", "AAAA"), r"(?s)NOERROR.* aa .*ANSWER: 0.*SOA")
         self.cluster.kubectl("delete", "service", "web")
         wait_for("no record", lambda: "NXDOMAIN" in dig(f"web.{ZONE}", "+nocookie"))
@@ -81,7 +83,8 @@ class ClusterDNS(unittest.TestCase):
         self.assertIn("NXDOMAIN", dig("private.cluster.local"))
         counts = [self.cluster.upstream.asked.count(n) for n in ("plain", "missing", "private")]
         self.assertEqual(counts, [1, 1, 0])
-        self.assertEqual(len(records("large.test")), 200)
+        for name in ("large", "oversized", "cut"):
+            self.assertEqual(len(records(name + ".test")), 200, name)
         self.assertEqual(records("noisy.test"), ["192.0.2.7"])
         self.assertEqual(records("lossy.test"), ["192.0.2.7"])
         self.assertIn("SERVFAIL", dig("silent.test"))

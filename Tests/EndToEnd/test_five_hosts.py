@@ -1,11 +1,14 @@
 """Three servers and two agents from the package, on containerd and VXLAN. Two get cut off."""
 
+import json
 import tempfile
 import unittest
 
 from cluster import BINARIES, ROOT, run, wait_for
+from gateway_objects import definitions, gateway, listener
 from hosts import Lan, is_ready
 from images import BUSYBOX, require_containerd
+from ingress_objects import ingress
 
 SERVE = ("mkdir /tmp/www; cd /tmp/www; echo $NODE >index.html; head -c 300000 /dev/zero >large;"
          " exec httpd -f -p 8080")
@@ -43,6 +46,25 @@ class FiveHostTests(unittest.TestCase):
     def serving(self):
         return [pod for pod in self.s2.get("pods", "-l", "app=web")["items"]
                 if is_ready(pod) and "deletionTimestamp" not in pod["metadata"]]
+
+    def publish(self):
+        def apply(*items):
+            return self.s2.kubectl("apply", "-f", "-", input=json.dumps(
+                {"apiVersion": "v1", "kind": "List", "items": items}))
+
+        apply(*definitions())
+        wait_for("the Gateway API", lambda: apply(
+            ingress("web", "web"), gateway("web", listener("http", 80))), every=0.5)
+        self.wait_for_addresses(self.s1, self.s2, self.s3)
+
+    def wait_for_addresses(self, *hosts):
+        def listed():
+            points = self.s2.get("ingress", "web")["status"]["loadBalancer"]["ingress"]
+            addresses = self.s2.get("gateway", "web")["status"]["addresses"]
+            return [{one["ip"] for one in points}, {one["value"] for one in addresses}]
+
+        wait_for("the statuses", lambda: listed() == [{host.address for host in hosts}] * 2,
+                 every=0.5)
 
     def test_1_services_and_dns_work_across_hosts(self):
         wait_for("three voters", lambda: self.s2.voters() == ["s1", "s2", "s3"])
@@ -94,6 +116,7 @@ class FiveHostTests(unittest.TestCase):
             nodes = [pod["spec"]["nodeName"] for pod in self.serving()]
             return len(nodes) == 5 and not {"s1", "a1"} & set(nodes)
 
+        self.publish()
         # Until the nodes are declared lost, two of five connections go nowhere and are retried.
         self.shell("friend", "(while sleep 1; do for i in $(seq 20); do timeout 1 wget -qO- web"
                              " && continue 2; done; echo outage; done >/tmp/answers 2>/dev/null &)")
@@ -105,6 +128,7 @@ class FiveHostTests(unittest.TestCase):
         self.assertNotIn("outage", answers)
         self.assertEqual(self.s2.nodes(),
                          {"s1": False, "a1": False, "s2": True, "s3": True, "a2": True})
+        self.wait_for_addresses(self.s2, self.s3)
         wait_for("no request fails", lambda: len(self.fetch("friend", times=20)) == 20)
         health = self.a2.run("curl", "-sS", "--noproxy", "*", "--cacert",
                              "/var/lib/martlet/pki/api-ca.crt", "https://10.96.0.1/readyz")
@@ -115,6 +139,7 @@ class FiveHostTests(unittest.TestCase):
             host.connect(True)
         wait_for("five ready nodes",
                  lambda: list(self.s1.nodes().values()) == [True] * 5, every=0.5)
+        self.wait_for_addresses(self.s1, self.s2, self.s3)
         wait_for("the old pods end",
                  lambda: len(self.s1.get("pods", "-l", "app=web")["items"]) == 5)
         wait_for("the tunnel", lambda: self.shell("friend", "echo back", self.s1) == "back\n")

@@ -806,6 +806,32 @@ class GatewayAPI(unittest.TestCase):
                 return False
 
         wait_for("the Ingress's certificate", classic)
+        for protocol, mode in [("HTTPS", "Terminate"), ("TLS", "Passthrough")]:
+            tls = {"mode": mode, "certificateRefs": [{"name": "main"}]}
+            wide = gateway("wide", listener("wide", port, protocol, hostname="*.test", tls=tls))
+            self.put(wide)
+            self.listeners(wide, "Programmed", wide="True Programmed")
+            self.assertTrue(classic(), protocol)
+        self.call("DELETE", wide)
+        wait_for("the listener goes", lambda: self.answers_tls("calls.test"))
+
+    def answers_tls(self, name):
+        try:
+            return self.connect(self.cluster.tls_port, name)
+        except ssl.SSLCertVerificationError:
+            return None
+
+    def test_an_invalid_update_of_a_secret_keeps_the_certificate(self):
+        port, secret = next(self.ports), self.secret("renewed", "renewed.test")
+        renewed = gateway("renewed", listener("https", port, "HTTPS", "renewed"))
+        self.put(secret, renewed)
+        self.listeners(renewed, "Programmed", https="True Programmed")
+        self.put(secret | {"data": secret["data"] | {"tls.key": ""}})
+        self.listeners(renewed, "ResolvedRefs", https="False InvalidCertificateRef")
+        self.assertEqual(self.reaches("renewed.test", on=self.connect(port, "renewed.test")), 404)
+        self.call("DELETE", secret)
+        self.listeners(renewed, "Programmed", https="False Invalid")
+        self.assertRaises(ConnectionRefusedError, self.connect, port)
 
     def test_backend_tls_policies(self):
         def policy(name, **validation):

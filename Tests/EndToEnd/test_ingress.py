@@ -102,6 +102,7 @@ class IngressTests(unittest.TestCase):
     def setUpClass(cls):
         cls.cluster = IngressCluster()
         cls.addClassCleanup(cls.cluster.close)
+        cls.cluster.flags += ["--ingress-trusted-proxies=127.0.9.0/24", "--ingress-proxy-protocol"]
         cls.cluster.up()
         cls.backend = Backend()
         cls.addClassCleanup(cls.backend.kill)
@@ -246,6 +247,49 @@ class IngressTests(unittest.TestCase):
         connection.sendall(b"\x88\x80mask")
         connection.shutdown(socket.SHUT_RDWR)
         self.assertEqual(handler.rfile.read(), b"\x88\x80mask")
+
+    def test_any_protocol_that_was_offered_may_follow(self):
+        offer = "Connection: Upgrade\r\nUpgrade: h2c, SPDY/3.1\r\nContent-Length: 2\r\n"
+        for chosen, expected in [("h2c", 502), ("SPDY/3.1", 101)]:
+            connection, reader, handler = self.manual(offer)
+            connection.sendall(b"{}")
+            self.assertEqual((handler.headers["Upgrade"], handler.rfile.read(2)),
+                             ("SPDY/3.1", b"{}"))
+            handler.wfile.write(f"HTTP/1.1 101 Switching\r\nUpgrade: {chosen}\r\n\r\n".encode())
+            status, headers = self.head(reader)
+            self.assertEqual(status, expected)
+        self.assertEqual(headers["Upgrade"], "SPDY/3.1")
+        connection.sendall(b"frame")
+        self.assertEqual(handler.rfile.read(5), b"frame")
+
+    def test_connections_to_backends_are_probed(self):
+        _, _, handler = self.manual()
+        self.assertIn("timer:(keepalive", run(
+            ["ss", "-tno", "sport", "=", str(handler.client_address[1])]).out)
+
+    def test_a_load_balancer_names_the_client(self):
+        def seen(source, start, secure=False, fields=""):
+            port = self.cluster.tls_port if secure else self.cluster.http_port
+            link = self.enterContext(socket.create_connection(("127.0.0.1", port), 30, (source, 0)))
+            if secure:
+                link.sendall(start)
+                link = self.enterContext(ssl._create_unverified_context().wrap_socket(link))
+            link.sendall((b"" if secure else start)
+                         + f"GET / HTTP/1.0\r\nHost: web.test\r\n{fields}\r\n".encode())
+            head, _, body = link.makefile("rb").read().partition(b"\r\n\r\n")
+            if b" 200 " not in head:
+                return head[9:12]
+            return [json.loads(body)["x-forwarded-" + name] for name in ("for", "port", "proto")]
+
+        header = b"PROXY TCP4 %s 192.0.2.1 4000 81\r\n"
+        direct, chained = header % b"203.0.113.7", header % b"127.0.9.2"
+        forged = "X-Forwarded-For: 198.51.100.1\r\nX-Forwarded-Proto: https\r\n"
+        self.assertEqual(seen("127.0.9.1", direct, fields=forged), ["203.0.113.7", "81", "http"])
+        self.assertEqual(seen("127.0.9.1", direct, secure=True), ["203.0.113.7", "81", "https"])
+        self.assertEqual(seen("127.0.9.1", chained, fields=forged),
+                         ["198.51.100.1, 127.0.9.2", "443", "https"])
+        self.assertEqual(seen("127.0.9.1", b""), b"")
+        self.assertEqual(seen("127.0.0.1", direct), b"400")
 
     def test_grpc(self):
         self.cluster.apply(*service("rpc", [5051], "kubernetes.io/h2c"), ingress("rpc", "rpc"))

@@ -182,7 +182,8 @@ class VariantTests(unittest.TestCase):
         require_containerd()
         folder = self.s1.home / "net.d"
         folder.mkdir()
-        ipam = {"type": "host-local", "subnet": "10.244.77.0/24", "routes": [{"dst": "0.0.0.0/0"}]}
+        ipam = {"type": "host-local", "routes": [{"dst": "0.0.0.0/0"}], "ranges": [[
+            {"subnet": "10.244.0.0/30", "gateway": "10.244.0.2"}, {"subnet": "10.244.77.0/24"}]]}
         (folder / "10-own.conflist").write_text(json.dumps(
             {"cniVersion": "0.4.0", "name": "own", "plugins": [{"type": "ptp", "ipam": ipam}]}))
         self.s1.start("server", "--cluster-init", "--pod-network", "cni", "--cni-conf-dir", "net.d",
@@ -191,6 +192,8 @@ class VariantTests(unittest.TestCase):
                         "nslookup kubernetes.default.svc.cluster.local; sleep 600")
         wait_for("DNS", lambda: "10.96.0.1" in self.s1.kubectl("logs", "look").out)
         self.assertEqual(self.s1.get("pod", "look")["status"]["podIP"], "10.244.77.2")
+        self.assertIn("10.244.0.1 from the CNI plugin is reserved",
+                      self.s1.kubectl("get", "events").out)
         self.assertEqual(self.s1.run("ip", "link", "show", "type", "vxlan").out, "")
 
     @long

@@ -120,6 +120,7 @@ class NetworkSetup(unittest.TestCase):
                 ("--service-cidr", "10.0.0.0/30"), ("--service-cidr", "fd00::/16"),
                 ("--cluster-cidr", "127.0.0.0/16"), ("--cluster-cidr", "pods"),
                 ("--proxy-mode", "ebpf"), ("--dns-upstream", "name"), ("--ingress-port", "70000"),
+                ("--ingress-trusted-proxies", "10.0.0.0/8,name"),
                 ("--nodeport-addresses", "10.0.0.1"), ("--proxy-health-port", "65536"),
                 ("--service-cidr", "fd00::/112,10.0.0.0/16"), ("--cluster-cidr", "10.0.0.0/16,"),
                 ("--service-cidr", "10.0.0.0/16,fe80::/112"),

@@ -4,10 +4,8 @@ import GatewayKinds
 import Ingress
 import Kinds
 import NIOCore
-import ObjectCache
 import Objects
 import Reconciling
-import Store
 import Streams
 import Testing
 
@@ -83,34 +81,14 @@ private struct RandomObjects {
     }
 }
 
-private func change(_ old: Object?, _ new: Object?) -> Change {
-    var change = Change(old: old, new: new)
-    change.cachedNew = new.map {
-        let stored = KeyValue(
-            key: $0.key, value: $0.encodeStored(), createRevision: 1, modRevision: 1, version: 1)
-        return CachedObject(stored, kind: $0.kind)
-    }
-    return change
-}
-
 extension GatewayPlan {
-    fileprivate mutating func take(_ changes: [Change]) {
-        for one in changes { apply(one) }
-        settle()
-        setBindings(Dictionary(uniqueKeysWithValues: wantedPorts.map { ($0, nil) }))
-    }
-
-    fileprivate func status(_ reference: ObjectReference) -> JSON? {
-        statusUpdate(for: reference, now: WallTime(seconds: 0))?.status
-    }
-
     fileprivate func answers() throws -> [String] {
-        let router = self.router
+        let routes = Routes(ingresses: RoutePlan().router, gateways: router)
         return try [80, 81].flatMap { port in
             let origin = Origin(client: "::1", local: "::1", port: port, isTLS: false)
             return try ["x.test/", "x.test/p", "y.test/p/q", "z.test/p", "other/"].map { url in
                 let head = ByteBuffer(string: "GET http://\(url) HTTP/1.1\r\nHost: h\r\n\r\n")
-                return router.describe(try RequestHead(head, from: origin), from: origin)
+                return routes.describe(try RequestHead(head, from: origin), from: origin)
             }
         }
     }

@@ -4,6 +4,8 @@ import HTTP
 import Ingress
 import NIOCore
 import NIOPosix
+import Objects
+import Reconciling
 import Testing
 
 /// The proxy between real sockets, with its clock in the test's hands.
@@ -13,6 +15,8 @@ struct ProxyTests {
         let proxy: Proxy
         let port: Int
         let client: HTTPClientConnection
+        /// The Ingress, the Service, and a slice for each endpoint.
+        let objects: [Object]
     }
 
     private let loop = MultiThreadedEventLoopGroup.singleton.next()
@@ -40,7 +44,7 @@ struct ProxyTests {
         let port = try #require(listener.localAddress?.port)
         let client = try await HTTPClientConnection.connect(
             host: "127.0.0.1", port: port, group: loop)
-        try await body(Setup(proxy: proxy, port: port, client: client))
+        try await body(Setup(proxy: proxy, port: port, client: client, objects: objects))
         client.close()
         try await listener.close().get()
         await proxy.drain()
@@ -106,6 +110,41 @@ struct ProxyTests {
             let status = try await response.status
             #expect(status == 504)
             #expect(await iterator.next() == "cancelled")
+        }
+    }
+
+    @Test(arguments: ["http", "h2c"])
+    func `A stream ends when its endpoint is removed, not when it terminates`(appProtocol: String)
+        async throws
+    {
+        let writers = Locked<[HTTPResponseWriter]>([])
+        try await withProxy(appProtocol) { _, writer in
+            writers.withLock { $0.append(writer) }
+            writer.start(status: 200, headers: [:])
+            try? await writer.write([1])
+            await withCheckedContinuation { gone in writer.onCancel { gone.resume() } }
+        } _: { setup in
+            let response = try await setup.client.streaming(HTTPClientRequest(target: "/"))
+            #expect(try await response.next() == [1])
+            var view = ClusterView(kinds: NamespaceObjects.kinds)
+            _ = view.reset(to: setup.objects, revision: 1)
+            var unready = setup.objects[2]
+            unready.json["endpoints"] = [
+                ["addresses": ["127.0.0.1"], "conditions": ["ready": false]]
+            ]
+            var moved = unready
+            moved.metadata["name"] = "another"
+            for (slices, seconds) in [([unready], 30), ([moved], 30), ([], 19)] {
+                let objects = Array(setup.objects.prefix(2)) + slices
+                let changes = view.reset(to: objects, revision: 1)
+                await setup.proxy.update(makePlan(objects).router)
+                await setup.proxy.retire(RemovedEndpoints(view, changes))
+                for _ in 0..<seconds { await setup.proxy.tick() }
+                try await writers.withLock { $0[0] }.write([2])
+                #expect(try await response.next() == [2])
+            }
+            await setup.proxy.tick()
+            await #expect(throws: (any Error).self) { try await response.next() }
         }
     }
 

@@ -32,6 +32,8 @@ public struct ControllerService: Sendable {
         public var aggregated: AggregatedClient?
         /// Whether the default StorageClass and its provisioner exist.
         public var providesLocalStorage: Bool = false
+        /// Those of other plugins, which need the same view and leader.
+        public var guests: [any Reconciler] = []
         public var leaseSeconds: Int64 = 3
         public var log: Logger = .silent
 
@@ -75,7 +77,7 @@ public struct ControllerService: Sendable {
         if let client: AggregatedClient = configuration.aggregated {
             all.append(AggregatedCollector(aggregated, client: client, store: store))
         }
-        all += configuredReconcilers + identityReconcilers
+        all += configuredReconcilers + identityReconcilers + configuration.guests
         all += StorageControllers.reconcilers(localStorage: configuration.providesLocalStorage)
         return all.map { LoopBrake($0) }
     }

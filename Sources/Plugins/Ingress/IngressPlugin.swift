@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import HTTP
 import Kinds
 public import Logging
@@ -15,12 +15,16 @@ public struct IngressOptions: Sendable {
     public var tlsPort: Int?
     /// Published in `status.loadBalancer` of each served Ingress.
     public var statusAddresses: [String]
-    /// The `source.host` of Events.
+    /// The `source.host` of Events. On a joined host, also the name of its Node.
     public var hostName: String
     /// Martlet's own TCP ports at the listen addresses, which no Gateway gets.
     public var reservedPorts: Set<Int> = []
     /// The address of a joined host; nil under `martlet up`, which has no other hosts.
     public var joinedAddress: String?
+    /// The load balancers whose word on a client's address and scheme is believed.
+    public var trustedProxies: [IPNetwork] = []
+    /// Whether their connections start with a header of the PROXY protocol.
+    public var readsProxyHeader: Bool = false
 
     public init(
         listenAddresses: [String], port: Int?, tlsPort: Int?, statusAddresses: [String],
@@ -59,9 +63,11 @@ public struct IngressPlugin: Sendable {
         _ options: IngressOptions, store: any Store, cache: ObjectCache, group: any EventLoopGroup,
         recorder: RequestRecorder? = nil, log: Logger
     ) async -> IngressPlugin {
+        let proxy = Proxy(
+            group: group, trustedProxies: options.trustedProxies,
+            readsProxyHeader: options.readsProxyHeader, recorder: recorder, log: log)
         var plugin = IngressPlugin(
-            options: options, store: store, cache: cache,
-            proxy: Proxy(group: group, recorder: recorder, log: log), recorder: recorder,
+            options: options, store: store, cache: cache, proxy: proxy, recorder: recorder,
             log: log)
         if let port = options.port { plugin.port = await plugin.listen(port, isTLS: false) }
         if let port = options.tlsPort { plugin.tlsPort = await plugin.listen(port, isTLS: true) }
@@ -100,6 +106,7 @@ public struct IngressPlugin: Sendable {
         let (wakeUps, wake) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await gateways.run(cache: cache) }
+            tasks.addTask { await followNode(status, gateways) }
             tasks.addTask {
                 while (try? await Task.sleep(for: .seconds(1))) != nil {
                     await proxy.tick()
@@ -145,8 +152,12 @@ public struct IngressPlugin: Sendable {
                     isAccepting = isComplete
                 }
             }
-            await ViewFollower(cache: cache, kinds: NamespaceObjects.kinds).run { view, changes in
+            let follower = ViewFollower(
+                cache: cache, kinds: NamespaceObjects.kinds, indexes: [.endpointSlice: [.label]])
+            await follower.run { view, changes in
                 compiler.observe(view, changes)
+                let removed = RemovedEndpoints(view, changes)
+                if !removed.isEmpty { await proxy.retire(removed) }
                 await status.planClass(among: view.all(.ingressClass))
             }
         }
@@ -155,6 +166,17 @@ public struct IngressPlugin: Sendable {
         recorder?.flush()
         await secrets.stop()
         await compiler.stop()
+    }
+
+    /// A host must not add the address that `AddressController` withdraws.
+    private func followNode(_ status: StatusWriter, _ gateways: GatewayController) async {
+        guard options.joinedAddress != nil, !options.statusAddresses.isEmpty else { return }
+        await ViewFollower(cache: cache, kinds: [.node]).run { view, _ in
+            let node: Object? = view.object(.node, "", options.hostName)
+            let isReady: Bool = node.map(AddressController.isReady) == true
+            await status.setHostReady(isReady)
+            await gateways.setHostReady(isReady)
+        }
     }
 
     private var listenerHost: ListenerHost {

@@ -82,6 +82,10 @@ final class Summaries: Sendable {
         var json: JSON = node.json
         json.set(nil, at: "metadata", "managedFields")
         json["status"] = node.status["addresses"].map { ["addresses": $0] } ?? [:]
+        if let ready = node.status["conditions"]?.elements.first(where: { $0["type"] == "Ready" }) {
+            let condition: JSON = ["type": "Ready", "status": ready["status"] ?? "Unknown"]
+            json.set([condition], at: "status", "conditions")
+        }
         return json
     }
 }

@@ -67,7 +67,7 @@ final class RoutePolicy: Sendable {
         guard let client = origin.address, !denied.contains(where: { $0.contains(client) }),
             allowed?.contains(where: { $0.contains(client) }) ?? true
         else { return Refusal(403, "this address may not use the route") }
-        if redirectsToTLS, !origin.isTLS {
+        if redirectsToTLS, !origin.isSecure {
             // A client that used the default port came through something that forwards 443 too.
             let namesPort: Bool =
                 parsed.headers["host"]?.dropFirst(request.host.count)

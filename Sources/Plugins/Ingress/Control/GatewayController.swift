@@ -36,6 +36,7 @@ actor GatewayController {
     private var unpublished: Set<ObjectReference> = []
     private var recentWrites: [ObjectReference: Int] = [:]
     private var lastFailure: String = ""
+    private var hasView: Bool = false
     private let changed: Signal = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     private let due: Signal = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     /// Whether the proxy has the routes that were there at the start, or there are none to be had.
@@ -65,8 +66,8 @@ actor GatewayController {
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await self.publish() }
             tasks.addTask { await self.writeStatuses() }
-            var isFirst: Bool = true
             await ViewFollower(cache: cache, kinds: GatewayPlan.kinds).run { view, changes in
+                let isFirst: Bool = !hasView
                 for var change in changes {
                     // The changes that fill the view come without their cached form.
                     if isFirst { change.cachedNew = view.entry(change.reference) }
@@ -75,10 +76,16 @@ actor GatewayController {
                 changed.continuation.yield()
                 if isFirst { tasks.addTask { await self.tick() } }
                 if isFirst, isWriter { tasks.addTask { await self.keepClass() } }
-                isFirst = false
+                hasView = true
             }
         }
         for task in followed.values { task.cancel() }
+    }
+
+    func setHostReady(_ isReady: Bool) {
+        guard isReady != plan.isHostReady else { return }
+        plan.setHostReady(isReady)
+        if hasView { changed.continuation.yield() }
     }
 
     private var isWriter: Bool { !plan.host.statusAddresses.isEmpty }

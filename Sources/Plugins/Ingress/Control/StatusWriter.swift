@@ -32,6 +32,7 @@ actor StatusWriter {
     /// By namespace and name. The IngressClass has the empty namespace.
     private var pending: [String: [String: Write]] = [:]
     private var lastFailure = ""
+    private var isHostReady: Bool = true
 
     init(
         store: any Store, hosts: [String], ports: [Int], log: Logger
@@ -68,6 +69,16 @@ actor StatusWriter {
                 }
             }
         }
+    }
+
+    /// While the host's Node is not ready, no status lists its addresses.
+    func setHostReady(_ isReady: Bool) {
+        guard isReady != isHostReady else { return }
+        isHostReady = isReady
+        for source in settled.values.joined() {
+            pending[source.namespace, default: [:]][source.name] = .ingress(source, isServed: true)
+        }
+        settled = [:]
     }
 
     func planClass(among classes: [Object]) {
@@ -113,7 +124,7 @@ actor StatusWriter {
             var new = old.filter { entry in
                 !addresses.contains { $0.ip == entry.ip && $0.hostname == entry.hostname }
             }
-            if isServed { new += addresses }
+            if isServed, isHostReady { new += addresses }
             guard Set(new.map(Self.summary)) != Set(old.map(Self.summary)) else {
                 if isServed {
                     settled[source.namespace, default: []].insert(source)

@@ -7,7 +7,7 @@ import Streams
 
 /// The Service ports that routes use, with their endpoints and TLS policies. Pure.
 struct BackendTable: Sendable {
-    enum Use: Sendable { case http, grpc, stream }
+    enum Use: Sendable, Comparable { case http, grpc, stream }
 
     struct Key: Sendable, Hashable {
         let service: ObjectReference
@@ -32,6 +32,12 @@ struct BackendTable: Sendable {
     /// Services whose backends are outdated, and those that may have lost their last user.
     private var stale: Set<ObjectReference> = []
     private var released: Set<Key> = []
+    /// The number of endpoints of each valid backend, by the namespace of its Service.
+    private var sizes: [String: [Key: Int]] = [:]
+    /// Those that do not fit into that namespace's limit.
+    private var refused: [String: Set<Key>] = [:]
+    /// For `build`.
+    private var changed: Set<Key> = []
     private(set) var policies: [ObjectReference: BackendPolicy] = [:]
     /// By Service.
     private(set) var policyNames: [ObjectReference: Set<ObjectReference>] = [:]
@@ -80,12 +86,12 @@ struct BackendTable: Sendable {
         return invalidate(users.flatMap { $0.targets.map(\.service) })
     }
 
-    private mutating func invalidate(_ changed: [ObjectReference]) -> Set<ObjectReference> {
-        for service in changed where entries[service] != nil {
+    private mutating func invalidate(_ touched: [ObjectReference]) -> Set<ObjectReference> {
+        for service in touched where entries[service] != nil {
             stale.insert(service)
             compiled[service] = nil
         }
-        return Set(changed.flatMap { policyNames[$0] ?? [] })
+        return Set(touched.flatMap { policyNames[$0] ?? [] })
     }
 
     // MARK: Users
@@ -93,7 +99,7 @@ struct BackendTable: Sendable {
     mutating func acquire(_ key: Key, for route: ObjectReference) -> Result<Int, Fault> {
         if entries[key.service]?[key] == nil {
             nextID += 1
-            let fault: Fault? = resolve(key, id: nextID)
+            let fault: Fault? = measure(key)
             entries[key.service, default: [:]][key] = Entry(id: nextID, fault: fault)
         }
         entries[key.service]?[key]?.users.insert(route)
@@ -111,7 +117,7 @@ struct BackendTable: Sendable {
         var routes: Set<ObjectReference> = []
         for service in stale {
             for (key, entry) in entries[service] ?? [:] {
-                let fault: Fault? = resolve(key, id: entry.id)
+                let fault: Fault? = measure(key)
                 guard fault != entry.fault else { continue }
                 entries[service]?[key]?.fault = fault
                 routes.formUnion(entry.users)
@@ -126,12 +132,70 @@ struct BackendTable: Sendable {
         for key in released where entries[key.service]?[key]?.users.isEmpty == true {
             if let entry = entries[key.service]?.removeValue(forKey: key) {
                 backends[entry.id] = nil
+                setSize(nil, of: key)
             }
             if entries[key.service]?.isEmpty == true {
                 (entries[key.service], compiled[key.service]) = (nil, nil)
             }
         }
         released = []
+    }
+
+    /// Brings `backends` up to date. In a namespace with too many endpoints, the largest backends
+    /// are left out. Returns the routes for which that has changed.
+    mutating func build() -> Set<ObjectReference> {
+        var routes: Set<ObjectReference> = []
+        for namespace in Set(changed.map(\.service.namespace)) {
+            let new: Set<Key> = Self.excess(sizes[namespace] ?? [:])
+            for key in new.symmetricDifference(refused[namespace] ?? []) {
+                changed.insert(key)
+                routes.formUnion(entries[key.service]?[key]?.users ?? [])
+            }
+            refused[namespace] = new.isEmpty ? nil : new
+        }
+        for key in changed {
+            guard let entry = entries[key.service]?[key] else { continue }
+            let isServed: Bool = entry.fault == nil && excess(among: [key]) == nil
+            let made: Backend? = isServed ? backend(key) : nil
+            backends[entry.id] = made
+        }
+        changed = []
+        return routes
+    }
+
+    /// Names a backend that is left out.
+    func excess(among keys: Set<Key>) -> Fault? {
+        let first: ObjectReference? = keys.filter {
+            refused[$0.service.namespace]?.contains($0) == true
+        }.map(\.service).min()
+        return first.map {
+            Fault(
+                "LimitExceeded",
+                "Service \($0.namespace)/\($0.name) is not served: its namespace would exceed"
+                    + " \(IngressLimits.endpoints) endpoints")
+        }
+    }
+
+    private static func excess(_ sizes: [Key: Int]) -> Set<Key> {
+        var total: Int = sizes.values.reduce(0, +)
+        guard total > IngressLimits.endpoints else { return [] }
+        func rank(_ entry: (key: Key, value: Int)) -> (Int, String, Int, Use) {
+            (entry.value, entry.key.service.name, entry.key.port, entry.key.use)
+        }
+        var left: Set<Key> = []
+        for (key, size) in sizes.sorted(by: { rank($0) > rank($1) })
+        where total > IngressLimits.endpoints {
+            left.insert(key)
+            total -= size
+        }
+        return left
+    }
+
+    private mutating func setSize(_ size: Int?, of key: Key) {
+        let namespace: String = key.service.namespace
+        sizes[namespace, default: [:]][key] = size
+        if sizes[namespace]?.isEmpty == true { sizes[namespace] = nil }
+        changed.insert(key)
     }
 
     /// Those that the policies of Services in use name.
@@ -156,8 +220,8 @@ struct BackendTable: Sendable {
         return target.section.map { service.ports[$0]?.name == $0 } ?? true
     }
 
-    private mutating func resolve(_ key: Key, id: Int) -> Fault? {
-        backends[id] = nil
+    private mutating func measure(_ key: Key) -> Fault? {
+        setSize(nil, of: key)
         let name: String = "\(key.service.namespace)/\(key.service.name)"
         guard let source = services[key.service] else {
             return Fault("BackendNotFound", "Service \(name) not found")
@@ -172,8 +236,14 @@ struct BackendTable: Sendable {
         guard let port = service.ports[String(key.port)] else {
             return Fault("BackendNotFound", "Service \(name) has no TCP port \(key.port)")
         }
-        guard service.endpointCount(of: port) * service.ports.count <= 2 * IngressLimits.endpoints
-        else { return Fault("LimitExceeded", "Service \(name) has too many ports and endpoints") }
+        setSize(service.endpointCount(of: port), of: key)
+        return nil
+    }
+
+    private func backend(_ key: Key) -> Backend? {
+        guard let service = compiled[key.service], let port = service.ports[String(key.port)] else {
+            return nil
+        }
         let declared = BackendProtocol(key.use == .stream ? "" : port.appProtocol)
         var list = EndpointList(speaksHTTP2: declared.isHTTP2 || key.use == .grpc)
         let policy: BackendPolicy? =
@@ -188,7 +258,7 @@ struct BackendTable: Sendable {
             endpoint.verification = verification
             list.endpoints.append(endpoint)
         }
-        backends[id] = Backend(name: "\(name):\(key.port)", route: RouteName(), list: list)
-        return nil
+        let name: String = "\(key.service.namespace)/\(key.service.name):\(key.port)"
+        return Backend(name: name, route: RouteName(), list: list)
     }
 }

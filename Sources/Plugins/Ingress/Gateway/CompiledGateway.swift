@@ -2,7 +2,7 @@ import Documents
 import GatewayKinds
 import Objects
 
-/// A port and a hostname. The listeners of several Gateways may share one.
+/// Where a listener is reached. At most one listener is served there.
 struct ListenerKey: Sendable, Hashable {
     let port: Int
     let hostname: String
@@ -66,6 +66,8 @@ struct CompiledListener: Sendable, Equatable {
             refusal = Fault("UnsupportedProtocol", "the protocol must be HTTP, HTTPS or TLS")
         } else if !(1...65_535).contains(key.port) {
             refusal = Fault("PortUnavailable", "the port is invalid")
+        } else if key.hostname.utf8.count > 253 {
+            refusal = .unsupported("the hostname is longer than 253 bytes")
         } else if mode == .https, passes {
             refusal = .unsupported("an HTTPS listener must terminate TLS")
         } else if mode?.needsCertificate == true, Self.checksClients(gateway.spec, key.port) {
@@ -84,13 +86,16 @@ struct CompiledListener: Sendable, Equatable {
 /// One version of a Gateway's spec.
 struct CompiledGateway: Sendable {
     let owner: RouteOwner
+    /// Orders Gateways that were created within one second.
+    private let createRevision: Int64
     let className: String
     let listeners: [CompiledListener]
     private(set) var refusal: Fault?
     /// Names the fields that have no effect.
     private(set) var note: String = ""
 
-    init(_ object: Object) {
+    init(_ object: Object, createRevision: Int64) {
+        self.createRevision = createRevision
         let spec: JSON = object.spec
         owner = RouteOwner(object, usesNginxAnnotations: false)
         className = spec.text("gatewayClassName")
@@ -113,5 +118,10 @@ struct CompiledGateway: Sendable {
         ]
         let names: [String] = ignored.filter(\.value).map(\.key)
         if !names.isEmpty { note = "without effect: " + names.joined(separator: ", ") }
+    }
+
+    func precedes(_ other: CompiledGateway) -> Bool {
+        owner.createdSeconds == other.owner.createdSeconds && createRevision != other.createRevision
+            ? createRevision < other.createRevision : owner.precedes(other.owner)
     }
 }

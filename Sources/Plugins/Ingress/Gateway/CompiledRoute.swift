@@ -110,6 +110,8 @@ struct CompiledRoute: Sendable {
 struct RouteCost: Sendable, Equatable {
     var entries: Int = 0
     var patterns: Int = 0
+    /// The route and its matches, counted for each hostname on each listener.
+    var placements: Int = 0
 
     init() {}
 
@@ -125,14 +127,17 @@ struct RouteCost: Sendable, Equatable {
             }
         }
         entries = count * max(1, spec.items("hostnames").count)
+        placements = count
     }
 
     mutating func add(_ other: RouteCost, times: Int = 1) {
         entries += other.entries * times
         patterns += other.patterns * times
+        placements += other.placements * times
     }
 
     var isWithinLimits: Bool {
         entries <= IngressLimits.entries && patterns <= IngressLimits.routePatterns
+            && placements <= IngressLimits.routePlacements
     }
 }

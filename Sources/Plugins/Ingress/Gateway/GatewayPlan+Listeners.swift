@@ -11,6 +11,8 @@ struct ListenerState: Sendable {
     /// Unlike the other faults, this may differ between hosts.
     var portFault: Fault?
     var certificates: [ListenerCertificate] = []
+    /// Whether a Secret is invalid and this host knows no earlier version. Another host may.
+    var lacksCertificate: Bool = false
     /// Whether a Secret has not been read yet.
     var isPending: Bool = false
     /// Whether its routes are served where the port can be had.
@@ -19,13 +21,16 @@ struct ListenerState: Sendable {
 
 struct ListenerTable: Sendable {
     struct Opening: Sendable {
+        let name: RouteTable.ListenerName
         let mode: CompiledListener.Mode
-        var certificates: [ListenerCertificate] = []
+        let certificates: [ListenerCertificate]
     }
 
     /// Of all classes.
     var gateways: [ObjectReference: CompiledGateway] = [:]
     var loaded: [ObjectReference: Result<ListenerCertificate, Fault>] = [:]
+    /// For each Secret that exists but is invalid, its last valid version if there was one.
+    var outdated: [ObjectReference: ListenerCertificate?] = [:]
     /// Of Martlet's Gateways.
     var states: [ObjectReference: [ListenerState]] = [:]
     var secrets: Set<ObjectReference> = []
@@ -34,8 +39,8 @@ struct ListenerTable: Sendable {
 
 /// What older listeners have taken.
 private struct Claims {
-    var isTLS: [Int: Bool] = [:]
-    var modes: [ListenerKey: CompiledListener.Mode] = [:]
+    /// On the hosts' addresses, which all Gateways share.
+    var shared: ListenerClaims = ListenerClaims()
     /// By namespace.
     var ports: [String: Set<Int>] = [:]
     var secrets: [String: Set<ObjectReference>] = [:]
@@ -48,7 +53,7 @@ extension GatewayPlan {
     mutating func settleListeners() {
         let earlier: [ObjectReference: [ListenerState]] = listeners.states
         let own = listeners.gateways.filter { classes[$0.value.className] != nil }
-            .sorted { $0.value.owner.precedes($1.value.owner) }
+            .sorted { $0.value.precedes($1.value) }
         var claims = Claims()
         (listeners.states, listeners.open) = ([:], [:])
         for (reference, gateway) in own {
@@ -67,11 +72,13 @@ extension GatewayPlan {
             }
         }
         listeners.secrets = Set(claims.secrets.values.joined())
-        for state in own.flatMap({ listeners.states[$0.key] ?? [] })
-        where state.isServing && state.portFault == nil {
-            guard let mode = state.listener.mode else { continue }
-            listeners.open[state.listener.key, default: ListenerTable.Opening(mode: mode)]
-                .certificates += state.certificates
+        for (reference, states) in listeners.states {
+            for state in states where state.isServing && state.portFault == nil {
+                guard let mode = state.listener.mode else { continue }
+                listeners.open[state.listener.key] = ListenerTable.Opening(
+                    name: RouteTable.ListenerName(gateway: reference, name: state.listener.name),
+                    mode: mode, certificates: state.certificates)
+            }
         }
         for reference in Set(earlier.keys).union(listeners.states.keys) {
             let (old, new) = (earlier[reference], listeners.states[reference])
@@ -115,6 +122,10 @@ extension GatewayPlan {
                 case .success(let certificate): state.certificates.append(certificate)
                 case .failure(let fault): faults.append(fault)
                 }
+                if let earlier = listeners.outdated[secret] {
+                    if let earlier { state.certificates.append(earlier) }
+                    state.lacksCertificate = state.lacksCertificate || earlier == nil
+                }
             }
         }
         state.unresolved = faults.first ?? state.listener.unknownKinds
@@ -130,14 +141,15 @@ extension GatewayPlan {
             $0.key.port == key.port && $0.name != listener.name && $0.refusal == nil
         }
         let namespace: String = gateway.owner.identity.namespace
-        if siblings.contains(where: { $0.mode?.isTLS != mode.isTLS })
-            || claims.isTLS[key.port] == !mode.isTLS
-        {
+        let reference = ObjectReference(gateway.owner.identity)
+        if siblings.contains(where: { $0.mode?.isTLS != mode.isTLS }) {
             state.conflict = Fault(
                 "ProtocolConflict", "port \(key.port) is used with and without TLS")
-        } else if siblings.contains(where: { $0.key == key }) || claims.modes[key] ?? mode != mode {
+        } else if siblings.contains(where: { $0.key == key }) {
             state.conflict = Fault(
                 "HostnameConflict", "another listener has this port and hostname")
+        } else if let fault = claims.shared.conflict(key, isTLS: mode.isTLS, of: reference) {
+            state.conflict = fault
         } else if let isTLS = host.ingressPorts[key.port], isTLS != mode.isTLS {
             state.portFault = Fault(
                 "PortUnavailable",
@@ -150,7 +162,7 @@ extension GatewayPlan {
             )
         } else {
             claims.ports[namespace, default: []].insert(key.port)
-            (claims.isTLS[key.port], claims.modes[key]) = (mode.isTLS, mode)
+            claims.shared.add(key, isTLS: mode.isTLS, of: reference)
             state.isServing = !mode.needsCertificate || !state.certificates.isEmpty
             guard state.isServing else { return }
             state.portFault = owner(ofPort: key.port, before: gateway.owner).map {

@@ -11,10 +11,8 @@ extension GatewayPlan {
         var stale: Set<ObjectReference> = staleRoutes
         staleRoutes = []
         for reference in stale {
-            let route: RouteTable.Route? = routes.all[reference]
-            let isOwn: Bool =
-                route?.parents.contains { listeners.states[$0.gateway] != nil } == true
-            routes.charge(reference, isOwn ? route?.cost : nil)
+            let wanted: RouteCost? = cost(of: reference)
+            routes.charge(reference, wanted)
         }
         for namespace in Set(stale.map(\.namespace)) {
             stale.formUnion(routes.admit(in: namespace))
@@ -40,6 +38,23 @@ extension GatewayPlan {
         for slot in slots { staleStatuses.formUnion(routes.rebuild(slot)) }
         staleStatuses.formUnion(stale)
         return stale
+    }
+
+    /// Nil for a route that names none of Martlet's Gateways.
+    private func cost(of reference: ObjectReference) -> RouteCost? {
+        guard let route = routes.all[reference] else { return nil }
+        let parents = route.parents.filter { listeners.states[$0.gateway] != nil }
+        if parents.isEmpty { return nil }
+        var cost: RouteCost = route.cost
+        var places: Int = 0
+        // Counting stops at the limit, so that a refused route takes no more time than that.
+        for parent in parents
+        where cost.isWithinLimits && places * cost.placements <= IngressLimits.routePlacements {
+            let attachment: RouteTable.Attachment = attach(route, reference, to: parent)
+            places += max(attachment.slots.count, attachment.listeners.count)
+        }
+        cost.placements *= max(places, 1)
+        return cost
     }
 
     private mutating func count(_ outcome: RouteTable.Outcome, by step: Int) {
@@ -88,9 +103,11 @@ extension GatewayPlan {
             refusal = Fault(
                 "LimitExceeded",
                 "the namespace would exceed \(IngressLimits.entries) routes and matches, counted"
-                    + " for each hostname, or \(IngressLimits.routePatterns) patterns")
+                    + " for each hostname; \(IngressLimits.routePlacements), counted for each"
+                    + " listener too; or \(IngressLimits.routePatterns) patterns")
         }
         outcome.attachments = parents.map { parent in
+            guard fits else { return RouteTable.Attachment(parent: parent, refusal: refusal) }
             let attachment: RouteTable.Attachment = attach(route, reference, to: parent)
             guard attachment.refusal == nil, let refusal else { return attachment }
             return RouteTable.Attachment(parent: parent, refusal: refusal)
@@ -118,10 +135,11 @@ extension GatewayPlan {
                 hostname(key.hostname, covers: $0) || hostname($0, covers: key.hostname)
             }
             if shared.isEmpty { continue }
-            attachment.listeners.insert(
-                RouteTable.ListenerName(gateway: parent.gateway, name: state.listener.name))
+            let listener = RouteTable.ListenerName(
+                gateway: parent.gateway, name: state.listener.name)
+            attachment.listeners.insert(listener)
             for name in shared where state.isServing {
-                attachment.slots.insert(RouteTable.Slot(listener: key, hostname: name))
+                attachment.slots.insert(RouteTable.Slot(listener: listener, hostname: name))
             }
         }
         if named.isEmpty {

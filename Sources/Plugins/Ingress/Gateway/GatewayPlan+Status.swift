@@ -52,6 +52,7 @@ extension GatewayPlan {
     private func routeStatus(_ reference: ObjectReference, _ draft: StatusDraft) -> JSON {
         let outcome: RouteTable.Outcome = routes.outcomes[reference] ?? RouteTable.Outcome()
         let invalid: Fault? = routes.all[reference]?.compiled?.invalid
+        let unresolved: Fault? = outcome.unresolved ?? backends.excess(among: outcome.backends)
         let entries: [(JSON, [Condition])] = outcome.attachments.map { attachment in
             let lost = attachment.slots.filter { routes.losers[$0]?.contains(reference) == true }
             let names: String = Set(lost.map(\.hostname)).sorted().joined(separator: ", ")
@@ -60,7 +61,7 @@ extension GatewayPlan {
             if !lost.isEmpty, lost == attachment.slots { refusal = Fault("HostnameConflict", note) }
             var conditions: [Condition] = [
                 Condition("Accepted", unless: refusal, note: note),
-                Condition("ResolvedRefs", unless: outcome.unresolved),
+                Condition("ResolvedRefs", unless: unresolved),
             ]
             if refusal == nil, let invalid {
                 let cause: Fault = .unsupported("Dropped Rule " + invalid.message)
@@ -120,14 +121,14 @@ extension GatewayPlan {
             !host.isOnlyHost && !host.statusAddresses.contains($0.text("value"))
         }
         let lacksPort: Bool = states.contains { $0.portFault != nil }
-        if lacksPort, !others.isEmpty {
+        if lacksPort || lacksCertificate(states, draft), !others.isEmpty {
             var status: JSON = draft.old
             status["addresses"] = .array(others)
             return status
         }
         let conditions: [Condition] = conditions(of: gateway, states)
         var status: JSON = draft.with(conditions, draft.old)
-        let own: [JSON] = host.statusAddresses.map {
+        let own: [JSON] = (isHostReady ? host.statusAddresses : []).map {
             ["type": IPAddress($0) == nil ? "Hostname" : "IPAddress", "value": .string($0)]
         }
         let isListed: Bool =
@@ -140,6 +141,23 @@ extension GatewayPlan {
         status["listeners"] = .array(states.map { listenerStatus($0, of: reference, draft) })
         // Hosts may lack the same port for different reasons.
         return lacksPort && StatusDraft.isAlike(status, draft.old) ? nil : status
+    }
+
+    /// Whether the status shows that other hosts still serve the last valid version of a Secret,
+    /// which this one never saw.
+    private func lacksCertificate(_ states: [ListenerState], _ draft: StatusDraft) -> Bool {
+        states.contains { state in
+            guard state.lacksCertificate, !state.isServing, state.refusal == nil else {
+                return false
+            }
+            let stored: JSON? = draft.old.items("listeners").first {
+                $0.text("name") == state.listener.name
+            }
+            let facts: [String] = (stored?.items("conditions") ?? []).map {
+                "\($0.text("type"))=\($0.text("status"))"
+            }
+            return facts.contains("Programmed=True") && facts.contains("ResolvedRefs=False")
+        }
     }
 
     private func conditions(of gateway: CompiledGateway, _ states: [ListenerState]) -> [Condition] {

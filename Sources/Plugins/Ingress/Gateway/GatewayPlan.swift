@@ -5,6 +5,7 @@ import Kinds
 import ObjectCache
 package import Objects
 package import Reconciling
+import Store
 package import Streams
 import Views
 
@@ -47,6 +48,8 @@ package struct GatewayPlan: Sendable {
     var backends: BackendTable
     /// The ports that the shell has tried to open, each with its failure.
     var bindings: [Int: String?] = [:]
+    /// While the host's Node is not ready, no status lists its addresses.
+    private(set) var isHostReady: Bool = true
     var areListenersStale: Bool = false
     var staleRoutes: Set<ObjectReference> = []
     var staleStatuses: Set<ObjectReference> = []
@@ -61,7 +64,8 @@ package struct GatewayPlan: Sendable {
         for (key, opening) in listeners.open {
             let entrance = Entrance(
                 isNamed: !key.hostname.isEmpty, mode: opening.mode,
-                certificates: opening.certificates, tables: routes.tables[key] ?? HostnameTable())
+                certificates: opening.certificates,
+                tables: routes.tables[opening.name] ?? HostnameTable())
             router.ports[key.port, default: GatewayRouter.Port(isTLS: opening.mode.isTLS)]
                 .entrances.set(entrance, for: key.hostname)
         }
@@ -118,7 +122,9 @@ package struct GatewayPlan: Sendable {
             }
             areListenersStale = true
         case GatewayAPI.gateway:
-            listeners.gateways[reference] = change.new.map(CompiledGateway.init)
+            listeners.gateways[reference] = change.new.map {
+                CompiledGateway($0, createRevision: change.cachedNew?.keyValue.createRevision ?? 0)
+            }
             areListenersStale = true
         default:
             routes.replace(reference, with: change.new)
@@ -158,8 +164,15 @@ package struct GatewayPlan: Sendable {
             return Fault(reason, "\(name) \(cause.message)")
         }
         if reference.kind == .secret {
-            listeners.loaded[reference] = result?.flatMap(ListenerCertificate.read)
-                .mapError { fault("InvalidCertificateRef", $0) }
+            let earlier: ListenerCertificate? =
+                (try? listeners.loaded[reference]?.get()) ?? listeners.outdated[reference] ?? nil
+            let read: Result<ListenerCertificate, Fault>? = result?.flatMap(
+                ListenerCertificate.read)
+            listeners.loaded[reference] = read?.mapError { fault("InvalidCertificateRef", $0) }
+            listeners.outdated.removeValue(forKey: reference)
+            if case .success? = result, case .failure? = read {
+                listeners.outdated.updateValue(earlier, forKey: reference)
+            }
             areListenersStale = true
         } else {
             let bundle: Result<String, Fault>? = result?.flatMap(BackendVerification.bundle)
@@ -175,6 +188,11 @@ package struct GatewayPlan: Sendable {
         staleStatuses.formUnion(listeners.states.keys)
     }
 
+    package mutating func setHostReady(_ isReady: Bool) {
+        if isReady != isHostReady { staleStatuses.formUnion(listeners.states.keys) }
+        isHostReady = isReady
+    }
+
     /// Brings `router` up to date. Returns the routes that were looked at again.
     @discardableResult
     package mutating func settle() -> Set<ObjectReference> {
@@ -183,6 +201,7 @@ package struct GatewayPlan: Sendable {
         staleRoutes.formUnion(backends.refresh())
         let settled: Set<ObjectReference> = settleRoutes()
         backends.sweep()
+        staleStatuses.formUnion(backends.build())
         return settled
     }
 

@@ -125,7 +125,7 @@ final class RuleTable: Sendable {
     }
 }
 
-/// What the listeners with one port and hostname serve.
+/// What one listener serves.
 final class Entrance: Sendable {
     let isNamed: Bool
     let mode: CompiledListener.Mode
@@ -151,36 +151,43 @@ package struct GatewayRouter: Sendable {
 
         /// Only the most specific listener gets a request.
         func entrance(for host: String) -> Entrance? { entrances.first(matching: host) { $0 } }
-    }
 
-    struct Found {
-        let candidate: Candidate
-        /// Whether the listener or the route has a hostname.
-        let isNamed: Bool
+        /// With `needsHostname`, only routes count that have a hostname or whose listener has one,
+        /// and a request that none of them takes is not refused for its server name.
+        func route(_ head: RequestHead, from origin: Origin, needsHostname: Bool) throws(Refusal)
+            -> Candidate?
+        {
+            guard let entrance = entrance(for: head.host) else { return nil }
+            var request = RoutedRequest(head)
+            var found: Candidate?
+            if entrance.mode == .http || entrance.mode == .https {
+                found = entrance.tables.first(matching: head.host) { table in
+                    needsHostname && !entrance.isNamed && !table.isNamed
+                        ? nil : table.candidate(for: &request)
+                }
+            }
+            if found != nil || !needsHostname, let name = origin.serverName, name != head.host,
+                self.entrance(for: name) !== entrance
+            {
+                throw Refusal(421, "this host needs a connection of its own")
+            }
+            guard request.steps >= 0 else {
+                throw Refusal(414, "the request is too long for this host's rules")
+            }
+            return found
+        }
     }
 
     var ports: [Int: Port] = [:]
     /// By `BackendReference.id`, so that a change of endpoints touches no rule.
     var backends: [Int: Backend] = [:]
 
-    func route(_ head: RequestHead, from origin: Origin) throws(Refusal) -> Found? {
-        guard !ports.isEmpty, let port = ports[origin.port], port.isTLS == origin.isTLS,
-            let entrance = port.entrance(for: head.host)
-        else { return nil }
-        if let name = origin.serverName, name != head.host, port.entrance(for: name) !== entrance {
-            throw Refusal(421, "this host needs a connection of its own")
+    /// The listeners on the socket at which a connection came in.
+    func port(of origin: Origin) -> Port? {
+        guard !ports.isEmpty, let port = ports[origin.port], port.isTLS == origin.isTLS else {
+            return nil
         }
-        guard entrance.mode == .http || entrance.mode == .https else { return nil }
-        var request = RoutedRequest(head)
-        let found: Found? = entrance.tables.first(matching: head.host) { table in
-            table.candidate(for: &request).map {
-                Found(candidate: $0, isNamed: entrance.isNamed || table.isNamed)
-            }
-        }
-        guard request.steps >= 0 else {
-            throw Refusal(414, "the request is too long for this host's rules")
-        }
-        return found
+        return port
     }
 
     func routes(to endpoint: Endpoint) -> Bool {
@@ -189,14 +196,5 @@ package struct GatewayRouter: Sendable {
                 $0.address == endpoint.address && $0.port == endpoint.port
             }
         }
-    }
-
-    /// The route that gets a request and the endpoints of its rule's backends, for comparisons.
-    package func describe(_ head: RequestHead, from origin: Origin) -> String {
-        guard let rule = (try? route(head, from: origin))?.candidate.rule else { return "none" }
-        let endpoints: [[Endpoint]?] = rule.compiled.targets.map {
-            $0.backend.id.flatMap { backends[$0]?.endpoints }
-        }
-        return "\(rule.names[0].namespace)/\(rule.names[0].ingress) \(endpoints)"
     }
 }

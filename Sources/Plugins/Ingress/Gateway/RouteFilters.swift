@@ -171,9 +171,9 @@ struct Relocation: Sendable {
 
     /// The URL of a redirect, for a request that came in at this origin.
     func location(host: String, target: String, from origin: Origin) -> String {
-        let scheme: String = self.scheme ?? (origin.isTLS ? "https" : "http")
+        let scheme: String = self.scheme ?? (origin.isSecure ? "https" : "http")
         let usual: Int = scheme == "https" ? 443 : 80
-        let port: Int = self.port ?? (self.scheme == nil ? origin.port : usual)
+        let port: Int = self.port ?? (self.scheme == nil ? origin.publicPort : usual)
         return "\(scheme)://\(hostname ?? host)\(port == usual ? "" : ":\(port)")\(target)"
     }
 }

@@ -61,8 +61,9 @@ enum TextMatch: Sendable {
         do {
             // By itself first: `a)|(b` is valid only inside the group, which it would leave.
             _ = try RegularExpression(text, memoryBytes: IngressLimits.patternMemoryBytes)
+            // A dot matches a line feed too, which an escape can put into a path or a parameter.
             compiled = try RegularExpression(
-                "^(?:\(text))$", memoryBytes: IngressLimits.patternMemoryBytes)
+                "^(?s:\(text))$", memoryBytes: IngressLimits.patternMemoryBytes)
         } catch {
             throw .unsupported("the pattern \(text) is not valid RE2: \(error)")
         }

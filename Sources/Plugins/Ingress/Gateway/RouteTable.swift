@@ -7,7 +7,7 @@ import Reconciling
 struct RouteTable: Sendable {
     /// One hostname of routes on one listener.
     struct Slot: Sendable, Hashable {
-        let listener: ListenerKey
+        let listener: ListenerName
         let hostname: String
     }
 
@@ -27,6 +27,7 @@ struct RouteTable: Sendable {
         let owner: RouteOwner
         let parents: [Parent]
         let hostnames: [String]
+        /// Before its listeners are counted.
         let cost: RouteCost
         /// Only while it is served.
         var compiled: CompiledRoute?
@@ -65,7 +66,7 @@ struct RouteTable: Sendable {
     var members: [Slot: [ObjectReference: [Candidate]]] = [:]
     /// Routes that lose a hostname to an older route of another kind.
     private(set) var losers: [Slot: Set<ObjectReference>] = [:]
-    private(set) var tables: [ListenerKey: HostnameTable<RuleTable>] = [:]
+    private(set) var tables: [ListenerName: HostnameTable<RuleTable>] = [:]
 
     func served(in namespace: String) -> some Sequence<ObjectReference> {
         (budgets[namespace]?.costs ?? [:]).keys
@@ -108,10 +109,10 @@ struct RouteTable: Sendable {
         var refused: Set<ObjectReference> = []
         if !budget.total.isWithinLimits {
             var used = RouteCost()
-            let listed = budget.costs.keys.compactMap { key in all[key].map { (key, $0) } }
-            for (key, route) in listed.sorted(by: { $0.1.owner.precedes($1.1.owner) }) {
+            let listed = budget.costs.keys.compactMap { key in all[key].map { (key, $0.owner) } }
+            for (key, _) in listed.sorted(by: { $0.1.precedes($1.1) }) {
                 var sum: RouteCost = used
-                sum.add(route.cost)
+                sum.add(budget.costs[key] ?? RouteCost())
                 if sum.isWithinLimits { used = sum } else { refused.insert(key) }
             }
         }

@@ -26,7 +26,7 @@ struct FieldSection {
     private(set) var saysClose = false
     private(set) var saysKeepAlive = false
     private(set) var saysUpgrade = false
-    private(set) var namesWebSocket = false
+    private(set) var upgrade: ByteWindow?
     private(set) var expectsContinue = false
     private(set) var acceptsTrailers = false
     private(set) var hasDate = false
@@ -72,7 +72,7 @@ struct FieldSection {
         } else if name.equals("connection") {
             try readConnection(value)
         } else if name.equals("upgrade") {
-            namesWebSocket = value.equals("websocket")
+            upgrade = value
         } else if name.equals("te") {
             acceptsTrailers = value.equals("trailers")
         } else if isRequest, name.equals("host") {

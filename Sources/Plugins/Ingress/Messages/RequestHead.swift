@@ -2,59 +2,22 @@ package import Basics
 import HTTP
 package import NIOCore
 
-/// The client's connection, as backends are told of it.
-package final class Origin: Sendable {
-    /// Stands in for the Host of an HTTP/1.0 request without one.
-    fileprivate let authority: ByteBuffer
-    fileprivate let fields: ByteBuffer
-    let address: IPAddress?
-    let isTLS: Bool
-    let port: Int
-    /// From the TLS handshake, on a port with Gateways.
-    let serverName: String?
-    let servesIngresses: Bool
-
-    convenience init(
-        _ channel: any Channel, isTLS: Bool, serverName: String? = nil, servesIngresses: Bool
-    ) {
-        self.init(
-            client: channel.remoteAddress?.ipAddress ?? "unknown",
-            local: channel.localAddress?.ipAddress ?? "localhost",
-            port: channel.localAddress?.port ?? 0, isTLS: isTLS, serverName: serverName,
-            servesIngresses: servesIngresses)
-    }
-
-    package init(
-        client: String, local: String, port: Int, isTLS: Bool, serverName: String? = nil,
-        servesIngresses: Bool = true
-    ) {
-        self.port = port
-        self.serverName = serverName
-        self.servesIngresses = servesIngresses
-        address = IPAddress(client)
-        self.isTLS = isTLS
-        let host = local.utf8.contains(.colon) ? "[\(local)]" : local
-        authority = ByteBuffer(string: "\(host):\(port)")
-        fields = ByteBuffer(
-            string: "\r\nX-Forwarded-For: \(client)\r\nX-Real-IP: \(client)\r\n"
-                + "X-Forwarded-Port: \(port)\r\nX-Forwarded-Proto: \(isTLS ? "https" : "http")\r\n")
-    }
-}
-
 /// A checked request head, rewritten for a backend.
 package struct RequestHead {
     /// The complete HTTP/1.1 head to send.
     package private(set) var text: ByteBuffer
     /// Lower case, without port or trailing dot.
     package let host: String
-    /// Normalized; `text` has the path as it came.
-    package let path: Bytes
+    /// Normalized. `text` has the path as it came, unless backends could read another in that.
+    package private(set) var path: Bytes
+    private var literalPath: Bytes?
     package let framing: Framing
     let isHead: Bool
     let isIdempotent: Bool
     let isHTTP10: Bool
     let keepsAlive: Bool
-    let isWebSocket: Bool
+    /// The protocols to which the backend may switch, as the value of `Upgrade`.
+    let upgrade: String?
     let expectsContinue: Bool
     private let acceptsTrailers: Bool
 
@@ -91,7 +54,7 @@ package struct RequestHead {
         guard !method.equals("connect") else { throw Refusal(405, "CONNECT is not supported") }
         let named = target.first == .slash ? nil : try Self.takeAuthority(&target)
         let rawPath = target.part(to: target.find(UInt8(ascii: "?")))
-        guard let path = normalizedPath(rawPath.isEmpty ? [.slash] : rawPath.bytes) else {
+        guard let path = RequestPath(rawPath.isEmpty ? [.slash] : rawPath.bytes) else {
             throw Refusal(400, "invalid path")
         }
 
@@ -112,13 +75,16 @@ package struct RequestHead {
         if let length = fields.contentLength { text.writeContentLength(length) }
         if fields.isChunked { text.writeStaticString("Transfer-Encoding: chunked\r\n") }
         let framing: Framing = fields.isChunked ? .chunked : .length(fields.contentLength ?? 0)
-        // Any other upgrade, such as h2c, would let later requests bypass the routes.
-        isWebSocket = fields.saysUpgrade && fields.namesWebSocket && framing == .length(0)
-        if isWebSocket { text.writeStaticString("Connection: Upgrade\r\nUpgrade: websocket\r\n") }
+        // After a switch in the middle of a chunked body, the framing would be unknown.
+        let offer: String? =
+            fields.saysUpgrade && !fields.isChunked ? fields.upgrade.flatMap(Upgrade.offer) : nil
+        if let offer { text.writeUpgrade(offer) }
         text.writeStaticString("\r\n")
 
         self.text = text
-        self.path = path
+        self.path = path.normal
+        literalPath = path.literal
+        upgrade = offer
         self.framing = framing
         self.isHTTP10 = isHTTP10
         host = try Self.hostName(authority)
@@ -130,6 +96,31 @@ package struct RequestHead {
         keepsAlive = !fields.saysClose && (!isHTTP10 || fields.saysKeepAlive)
         expectsContinue = fields.expectsContinue && !isHTTP10
         acceptsTrailers = fields.acceptsTrailers
+        if path.needsNormalForm { forwardNormalPath() }
+    }
+
+    var isUpgrade: Bool { upgrade != nil }
+    var isAmbiguous: Bool { literalPath != nil }
+
+    /// For routing only: the request as a backend reads it that does not normalize its path.
+    var readLiterally: RequestHead? {
+        guard let literalPath else { return nil }
+        var other: RequestHead = self
+        other.path = literalPath
+        return other
+    }
+
+    /// Replaces the path in `text`, and keeps the query.
+    mutating func forwardNormalPath() {
+        literalPath = nil
+        let encoded: String = RequestPath.encoded(path)
+        text = text.withWindow { window in
+            var rest: ByteWindow = window
+            var result = ByteBuffer(string: "\(rest.take(until: .space).string) \(encoded)")
+            let end: Int? = rest.firstIndex { $0 == .space || $0 == UInt8(ascii: "?") }
+            result.write(rest.part(from: end ?? 0))
+            return result
+        }
     }
 
     /// Reduces `http://host/path` to its path.

@@ -9,6 +9,8 @@ package struct ResponseHead {
     package let status: Int
     package let framing: Framing
     let keepsAlive: Bool
+    /// With status 101, the protocols that follow.
+    let upgrade: String?
     private var hasDate: Bool
     /// No body or trailers follow. gRPC reports errors so, and needs them in one HTTP/2 frame.
     private(set) var isComplete: Bool
@@ -41,8 +43,9 @@ package struct ResponseHead {
         if let length = fields.contentLength, !hasNoContent { text.writeContentLength(length) }
         if !fields.hasServer { text.writeStaticString("Server: martlet\r\n") }
         hasDate = fields.hasDate
+        upgrade = status == 101 ? fields.upgrade?.string : nil
         if status == 101 {
-            guard fields.namesWebSocket else { throw Refusal(502, "unknown upgrade") }
+            guard fields.upgrade != nil else { throw Refusal(502, "status 101 without Upgrade") }
             framing = .untilClose
         } else if answersHead || hasNoContent || status == 304 {
             framing = .length(0)

@@ -68,6 +68,9 @@ final class CertificateSelector: Sendable {
     /// Whether an Ingress has a certificate for this very name.
     func names(_ host: String) -> Bool { table.withLock { $0 }.names(host) }
 
+    /// Whether an Ingress without hosts has a certificate, which is shown for any name.
+    var servesAnyName: Bool { table.withLock { $0.values[""] != nil } }
+
     /// Names without a certificate get a generated one that no client trusts.
     func makeContext() throws -> NIOSSLContext {
         let request = CertificateRequest(

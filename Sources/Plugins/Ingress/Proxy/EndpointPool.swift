@@ -1,4 +1,5 @@
 import Basics
+import Glibc
 import HTTP
 import NIOCore
 import NIOPosix
@@ -126,6 +127,11 @@ final class EndpointPool: @unchecked Sendable {
                 .seconds(seconds.map(Int64.init) ?? Timeouts.connect)
             )
             .channelOption(.recvAllocator, value: AdaptiveRecvByteBufferAllocator.ingress)
+            // A backend whose host is gone sends no reset. Probes find that out in 25 seconds.
+            .channelOption(.socketOption(.so_keepalive), value: 1)
+            .channelOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE)), value: 10)
+            .channelOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: 5)
+            .channelOption(.tcpOption(.init(rawValue: TCP_KEEPCNT)), value: 3)
             .channelInitializer { channel in
                 let id = ObjectIdentifier(channel)
                 self.dialling[id] = channel

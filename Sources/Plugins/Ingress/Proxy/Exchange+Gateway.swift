@@ -24,17 +24,8 @@ final class RuleState {
 
 /// Requests on routes of the Gateway API.
 extension Exchange {
-    /// False if no route takes the request. Without a hostname, a route yields to the Ingresses
-    /// that name the host.
-    func attemptRoute() throws(Refusal) -> Bool {
-        if let mirroredTo {
-            try connect(to: mirroredTo)
-            return true
-        }
-        guard let found = try worker.gateways.route(original, from: origin),
-            found.isNamed || !origin.servesIngresses || !worker.router.names(original.host)
-        else { return false }
-        let rule: GatewayRule = found.candidate.rule
+    func attempt(_ candidate: Candidate) throws(Refusal) {
+        let rule: GatewayRule = candidate.rule
         // A retry stays with its backend, so that one that fails does not shift its share.
         let isFirst: Bool = draw == nil
         let point: UInt64 = draw ?? rule.draw()
@@ -48,16 +39,15 @@ extension Exchange {
             for case let filters? in [
                 rule.compiled.filters, index.flatMap { rule.compiled.targets[$0].filters },
             ] {
-                try apply(filters, found.candidate.match, state)
+                try apply(filters, candidate.match, state)
                 if isFirst, isUntouched { startMirrors(of: filters, state) }
             }
         }
         try connect(to: index.flatMap { rule.compiled.targets[$0].backend.id })
-        return true
     }
 
-    private func connect(to id: Int?) throws(Refusal) {
-        guard let id, let backend = worker.gateways.backends[id] else {
+    func connect(to id: Int?) throws(Refusal) {
+        guard let id, let backend = worker.routes.gateways.backends[id] else {
             // gRPC clients read 503 as UNAVAILABLE, which the specification asks for.
             let type: String? = original.http2Request.headers["content-type"]
             throw Refusal(
@@ -95,7 +85,7 @@ extension Exchange {
 
     private func startMirrors(of filters: RouteFilters, _ state: RuleState) {
         for wanted in filters.mirrors where Double.random(in: 0..<1) < wanted.share {
-            guard let id = wanted.backend.id, !request.isWebSocket,
+            guard let id = wanted.backend.id, !request.isUpgrade,
                 let mirror = Mirror(request, to: id, at: origin, on: worker)
             else { continue }
             state.mirrors.append(mirror)

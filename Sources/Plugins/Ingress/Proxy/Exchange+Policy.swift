@@ -8,7 +8,7 @@ extension Exchange {
     func attempt(annotated main: Backend) throws(Refusal) {
         let parsed: HTTPClientRequest = original.http2Request
         addedHeaders = policy?.cors?.headers(origin: parsed.headers["origin"])
-        let port: Int? = worker.router.tlsPort
+        let port: Int? = worker.routes.ingresses.tlsPort
         if let answer = policy?.answer(to: original, parsed, from: origin, tlsPort: port) {
             throw answer
         }
@@ -29,7 +29,8 @@ extension Exchange {
             addedHeaders = addedHeaders ?? [:]
             addedHeaders?.add(
                 "set-cookie",
-                affinity.cookie(for: pool.endpoint, routePath: main.cookiePath, isTLS: origin.isTLS)
+                affinity.cookie(
+                    for: pool.endpoint, routePath: main.cookiePath, isTLS: origin.isSecure)
             )
         }
         connect(pool, of: chosen)

@@ -96,6 +96,8 @@ final class Exchange {
     private var canReplay = true
     private var hasRequestEnded = false
     private var hasResponse = false
+    /// Whether the response has no declared length.
+    private var isStream: Bool = false
     private var hasPaused = false
     private var usesHTTP2 = false
     private var attempts = 0
@@ -109,9 +111,12 @@ final class Exchange {
         on worker: Worker, mirroringTo backend: Int? = nil
     ) {
         mirroredTo = backend
-        original = request
+        let head: RequestHead =
+            request.isAmbiguous && backend == nil
+            ? worker.routes.unambiguous(request, from: origin) : request
+        original = head
         self.origin = origin
-        self.request = request
+        self.request = head
         self.downstream = downstream
         self.worker = worker
         if worker.recorder != nil, backend == nil { start = .now() }
@@ -131,20 +136,27 @@ final class Exchange {
                 (request, addedHeaders, policy) = (original, nil, nil)
                 ruleState?.responseHeaders = []
             }
-            if try attemptRoute() { return }
-            guard origin.servesIngresses else { return refuse(Refusal(404, "no route matches")) }
-            guard let backend = try worker.router.route(host: request.host, path: request.path)
-            else { return refuse(Refusal(404, "no Ingress rule matches this host and path")) }
-            self.backend = backend
-            policy = backend.policy
-            if backend.isClosed { return refuse(RoutePolicy.closed) }
-            if policy != nil || backend.canary != nil {
-                try attempt(annotated: backend)
-            } else if let pool = nextPool(of: backend, preferring: nil) {
-                connect(pool, of: backend)
+            if let mirroredTo { return try connect(to: mirroredTo) }
+            switch try worker.routes.choose(original, from: origin) {
+            case .route(let candidate)?: try attempt(candidate)
+            case .ingress(let backend)?: try attempt(backend)
+            case nil where origin.servesIngresses:
+                refuse(Refusal(404, "no Ingress rule matches this host and path"))
+            case nil: refuse(Refusal(404, "no route matches"))
             }
         } catch {
             refuse(error)
+        }
+    }
+
+    private func attempt(_ backend: Backend) throws(Refusal) {
+        self.backend = backend
+        policy = backend.policy
+        if backend.isClosed { throw RoutePolicy.closed }
+        if policy != nil || backend.canary != nil {
+            try attempt(annotated: backend)
+        } else if let pool = nextPool(of: backend, preferring: nil) {
+            connect(pool, of: backend)
         }
     }
 
@@ -162,7 +174,7 @@ final class Exchange {
         endpoint = pool.endpoint
         usesHTTP2 =
             backend.list.speaksHTTP2
-            && (!request.isWebSocket || pool.endpoint.tlsProtocol != nil)
+            && (!request.isUpgrade || pool.endpoint.tlsProtocol != nil)
         if usesHTTP2 {
             pool.connectHTTP2(self)
         } else {
@@ -225,7 +237,7 @@ final class Exchange {
         idleSeconds = 0
         for mirror in ruleState?.mirrors ?? [] { mirror.requestBody(bytes) }
         bodyBytes += bytes.readableBytes
-        if let policy, bodyBytes > policy.bodyBytesMax, !request.isWebSocket {
+        if let policy, bodyBytes > policy.bodyBytesMax, status != 101 {
             return refuse(.tooLarge)
         }
         let total = (body?.readableBytes ?? 0) + bytes.readableBytes
@@ -256,6 +268,7 @@ final class Exchange {
         idleSeconds = 0
         hasResponse = true
         status = head.status
+        isStream = head.framing == .chunked || head.framing == .untilClose
         forgetBody()
         var head: ResponseHead = addedHeaders.map(head.adding) ?? head
         if let ruleState {
@@ -315,6 +328,10 @@ final class Exchange {
 
     /// The backend's timeouts count only while the proxy waits for the backend.
     func tick() {
+        // Other requests end by themselves, and a pod that only left its Service may finish them.
+        if isStream || usesHTTP2 && !hasResponse, let endpoint, worker.hasRetired(endpoint) {
+            return refuse(Refusal(502, "the endpoint has left its Service"))
+        }
         guard wantsResponseBody else {
             idleSeconds = 0
             blockedSeconds += 1
@@ -325,7 +342,7 @@ final class Exchange {
         // A gRPC stream may send its headers only with its first message.
         let standard = hasResponse || usesHTTP2 ? Timeouts.stream : Timeouts.response
         let asked = upstream?.isWritable == false ? policy?.sendSeconds : policy?.readSeconds
-        if !hasRequestEnded, wantsRequestBody, !request.isWebSocket {
+        if !hasRequestEnded, wantsRequestBody, status != 101 {
             guard idleSeconds > max(asked ?? 0, standard) else { return }
             refuse(Refusal(408, "the request body did not arrive in time"))
         } else if idleSeconds > asked ?? standard, ruleState?.hasTimeouts != true || status == 101 {

@@ -63,7 +63,10 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
                 try reader.checkPartialHead()
                 return false
             }
-            begin(try RequestHead(head, from: origin))
+            let origin: Origin =
+                self.origin.isTrustedProxy
+                ? self.origin.forwarding(head.withWindow { HTTPHeaders(lines: $0) }) : self.origin
+            begin(try RequestHead(head, from: origin), origin)
         case .body:
             switch try reader.nextBodyPart() {
             case nil: return false
@@ -96,7 +99,7 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
         return false
     }
 
-    private func begin(_ request: RequestHead) {
+    private func begin(_ request: RequestHead, _ origin: Origin) {
         state = .body
         reader.beginBody(request.framing)
         keepsAlive = request.keepsAlive
@@ -121,8 +124,9 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
 
     func sendHead(_ head: ResponseHead) {
         output.writeImmutableBuffer(head.dated(worker.dateText()).text)
-        if head.status == 101 {
-            output.writeStaticString("Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
+        if let protocols = head.upgrade {
+            output.writeUpgrade(protocols)
+            output.writeStaticString("\r\n")
             keepsAlive = false
             state = .body
             reader.beginBody(.untilClose)

@@ -61,8 +61,10 @@ final class HTTP1Upstream: HTTP1Connection, Upstream {
     }
 
     private func receive(_ head: ResponseHead, _ exchange: Exchange) throws {
-        if head.status == 101 {
-            guard exchange.request.isWebSocket else { throw Refusal(502, "unrequested upgrade") }
+        if let answer = head.upgrade {
+            guard let offer = exchange.request.upgrade, Upgrade.isAnswer(answer, to: offer) else {
+                throw Refusal(502, "unrequested upgrade")
+            }
             isTunnel = true
         } else if head.status < 200 {
             return

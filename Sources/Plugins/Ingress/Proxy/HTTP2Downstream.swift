@@ -31,6 +31,8 @@ final class HTTP2Frontend: HTTPHandler, Supervised, @unchecked Sendable {
     ) -> any HTTPRequestReceiver {
         idleSeconds = 0
         let downstream = HTTP2Downstream(stream, worker: worker)
+        let origin: Origin =
+            self.origin.isTrustedProxy ? self.origin.forwarding(head.headers) : self.origin
         do {
             downstream.begin(
                 try RequestHead(head, isBodyless: stream.isBodyless, from: origin), origin)

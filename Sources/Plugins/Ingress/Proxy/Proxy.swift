@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 import HTTP
 package import Logging
 package import NIOCore
@@ -12,8 +12,16 @@ package final class Proxy: Sendable {
     private let group: any EventLoopGroup
     private let workers: [Worker]
     private let log: Logger
+    private let trustedProxies: [IPNetwork]
+    private let readsProxyHeader: Bool
 
-    package init(group: any EventLoopGroup, recorder: RequestRecorder? = nil, log: Logger) {
+    /// With `readsProxyHeader`, each connection from `trustedProxies` must start with one.
+    package init(
+        group: any EventLoopGroup, trustedProxies: [IPNetwork] = [],
+        readsProxyHeader: Bool = false, recorder: RequestRecorder? = nil, log: Logger
+    ) {
+        self.trustedProxies = trustedProxies
+        self.readsProxyHeader = readsProxyHeader
         let throttled = ThrottledLog(log)
         let log = Logger(lines: throttled.line)
         self.group = group
@@ -62,12 +70,33 @@ package final class Proxy: Sendable {
         guard let worker = workers.first(where: { $0.loop === channel.eventLoop }) else {
             preconditionFailure("a connection on an event loop of another group")
         }
-        if worker.gateways.ports[channel.localAddress?.port ?? 0]?.isTLS == true {
+        let peer: String = channel.remoteAddress?.ipAddress ?? "unknown"
+        guard readsProxyHeader, IPAddress(peer).map(trustedProxies.covers) == true else {
+            let client = Origin.Client(peer, trusting: trustedProxies)
+            return try serve(channel, of: client, on: worker, tls: tls, servesIngresses)
+        }
+        let reader = ProxyHeaderReader(worker: worker) { [self] header in
+            // Without a source, the requests may still be a stranger's, so no field is believed.
+            let client = Origin.Client(
+                header.source?.description ?? peer, port: header.destinationPort,
+                trusting: header.source == nil ? [] : trustedProxies)
+            try serve(channel, of: client, on: worker, tls: tls, servesIngresses)
+        }
+        try channel.pipeline.syncOperations.addHandler(reader)
+    }
+
+    private func serve(
+        _ channel: any Channel, of client: Origin.Client, on worker: Worker, tls: NIOSSLContext?,
+        _ servesIngresses: Bool
+    ) throws {
+        if worker.routes.gateways.ports[channel.localAddress?.port ?? 0]?.isTLS == true {
             return try TLSFrontend(
-                channel: channel, worker: worker, ingress: tls.map { ($0, certificates) }
+                channel: channel, client: client, worker: worker,
+                ingress: tls.map { ($0, certificates) }
             ).start()
         }
-        let origin = Origin(channel, isTLS: tls != nil, servesIngresses: servesIngresses)
+        let origin = Origin(
+            channel, client: client, isTLS: tls != nil, servesIngresses: servesIngresses)
         let pipeline = channel.pipeline.syncOperations
         if let tls { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
         try pipeline.addHandler(HTTP1Downstream(origin: origin, worker: worker))
@@ -80,6 +109,11 @@ package final class Proxy: Sendable {
 
     func update(_ gateways: GatewayRouter) async {
         for worker in workers { try? await worker.loop.submit { worker.update(gateways) }.get() }
+    }
+
+    /// Streams to these endpoints end after `Timeouts.removal`, unless a route uses them then.
+    package func retire(_ removed: RemovedEndpoints) async {
+        for worker in workers { try? await worker.loop.submit { worker.retire(removed) }.get() }
     }
 
     /// Advances every timeout by one second.

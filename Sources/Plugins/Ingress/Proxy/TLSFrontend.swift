@@ -6,6 +6,7 @@ import NIOTLS
 /// A new connection to a TLS port with Gateway listeners. Its server name decides what it becomes.
 struct TLSFrontend {
     let channel: any Channel
+    let client: Origin.Client
     let worker: Worker
     /// On a port that Ingresses are served on too.
     let ingress: (context: NIOSSLContext, certificates: CertificateSelector)?
@@ -25,23 +26,25 @@ struct TLSFrontend {
         try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(reader))
     }
 
-    /// False if nothing serves the name.
+    /// False if nothing serves the name. A name for which an Ingress has a certificate stays its.
     private func serve(_ name: String) throws -> Bool {
         let port: Int = channel.localAddress?.port ?? 0
-        guard let entrance = worker.gateways.ports[port]?.entrance(for: name) else {
-            return try serveHTTP(name, with: ingress?.context)
-        }
-        let certificate: ListenerCertificate? =
-            entrance.certificates.first { $0.isFor(name) } ?? entrance.certificates.first
+        let isIngressHost: Bool = ingress != nil && worker.routes.ingresses.names(name)
+        let hasAnyName: Bool = ingress?.certificates.servesAnyName == true
+        guard ingress?.certificates.names(name) != true, !(isIngressHost && hasAnyName),
+            let entrance = worker.routes.gateways.ports[port]?.entrance(for: name)
+        else { return try serveHTTP(name, with: ingress?.context) }
+        let fitting: ListenerCertificate? = entrance.certificates.first { $0.isFor(name) }
+        let certificate: ListenerCertificate? = fitting ?? entrance.certificates.first
         if entrance.mode == .https {
-            let isIngress: Bool = !entrance.isNamed && ingress?.certificates.names(name) == true
+            let isIngress: Bool = hasAnyName && fitting == nil
             return try serveHTTP(name, with: isIngress ? ingress?.context : certificate?.http)
         }
         let table: RuleTable? = entrance.tables.first(matching: name) { $0 }
         let isNamed: Bool = entrance.isNamed || table?.isNamed == true
-        guard let rule = table?.root.first?.rule,
-            isNamed || ingress == nil || !worker.router.names(name)
-        else { return try !isNamed && serveHTTP(name, with: ingress?.context) }
+        guard let rule = table?.root.first?.rule, isNamed || !(isIngressHost || hasAnyName) else {
+            return try serveHTTP(name, with: ingress?.context)
+        }
         guard let index = rule.target(at: rule.draw()),
             let backend = rule.compiled.targets[index].backend.id
         else { return false }
@@ -57,7 +60,8 @@ struct TLSFrontend {
 
     private func serveHTTP(_ name: String, with context: NIOSSLContext?) throws -> Bool {
         guard let context else { return false }
-        let origin = Origin(channel, isTLS: true, serverName: name, servesIngresses: ingress != nil)
+        let origin = Origin(
+            channel, client: client, isTLS: true, serverName: name, servesIngresses: ingress != nil)
         try channel.pipeline.syncOperations.addHandlers(
             NIOSSLServerHandler(context: context), HTTP1Downstream(origin: origin, worker: worker))
         return true

@@ -7,6 +7,8 @@ final class Tunnel: HTTP1Connection {
     private static let attemptsMax: Int = 8
 
     private var peer: Tunnel?
+    /// On the backend's side.
+    private var endpoint: Endpoint?
     private var idleSeconds: Int = 0
 
     override init(worker: Worker) {
@@ -17,14 +19,16 @@ final class Tunnel: HTTP1Connection {
     /// Finds the other side for a client, among the endpoints of a backend.
     func connect(to backend: Int, isPassthrough: Bool, excluding failed: [Endpoint] = []) {
         guard !isClosing, failed.count < Self.attemptsMax,
-            let list = worker.gateways.backends[backend],
+            let list = worker.routes.gateways.backends[backend],
             let chosen = worker.nextPool(of: list, excluding: failed)
         else { return close() }
         let endpoint: Endpoint = chosen.endpoint
         let bare = Endpoint(address: endpoint.address, port: endpoint.port)
-        (isPassthrough ? worker.pool(for: bare) : chosen).dial(seconds: nil) { [self] result in
+        let pool: EndpointPool = isPassthrough ? worker.pool(for: bare) : chosen
+        pool.dial(seconds: nil) { [self] result in
             do {
                 let other = Tunnel(worker: worker)
+                other.endpoint = pool.endpoint
                 try result.get().pipeline.syncOperations.addHandler(other)
                 guard !isClosing else { return other.close() }
                 (peer, other.peer) = (other, self)
@@ -60,6 +64,6 @@ final class Tunnel: HTTP1Connection {
     override func tick() {
         super.tick()
         idleSeconds += 1
-        if idleSeconds > Timeouts.stream { close() }
+        if idleSeconds > Timeouts.stream || endpoint.map(worker.hasRetired) == true { close() }
     }
 }

@@ -23,6 +23,8 @@ enum Timeouts {
     /// For the rest of a request that has been answered.
     static let linger = 10
     static let drain: Int64 = 2
+    /// For a stream from an endpoint that has left its Service.
+    static let removal: Int = 20
 }
 
 /// Something with timeouts. One sweep each second is cheaper than timers for each request.
@@ -41,11 +43,12 @@ final class Worker: @unchecked Sendable {
     let passwords: PasswordFiles
     let recorder: RequestRecorder?
     let passwordChecks: PasswordChecks
-    private(set) var router = Router()
-    private(set) var gateways: GatewayRouter = GatewayRouter()
+    private(set) var routes: Routes = Routes(ingresses: Router(), gateways: GatewayRouter())
     var openMirrors: Int = 0
     private var date: (seconds: Int, text: String) = (0, "")
     private var pools: [Endpoint: EndpointPool] = [:]
+    /// The seconds that are left for the streams of removed endpoints.
+    private var retiring: [Endpoint: Int] = [:]
     private var members: [ObjectIdentifier: any Supervised] = [:]
     private var drained: EventLoopPromise<Void>?
     private(set) var isDraining = false
@@ -60,22 +63,30 @@ final class Worker: @unchecked Sendable {
 
     /// Open exchanges keep their backend connections.
     func update(_ router: Router) {
-        self.router = router
+        routes.ingresses = router
         cancelDialling()
     }
 
     func update(_ gateways: GatewayRouter) {
-        self.gateways = gateways
+        routes.gateways = gateways
         cancelDialling()
     }
 
     /// A deleted pod's address is silent, so connecting to it would last until the timeout.
     private func cancelDialling() {
-        for pool in pools.values.filter(\.isDialling)
-        where !router.routes(to: pool.endpoint) && !gateways.routes(to: pool.endpoint) {
+        for pool in pools.values.filter(\.isDialling) where !routes.uses(pool.endpoint) {
             pool.cancelDialling()
         }
     }
+
+    func retire(_ removed: RemovedEndpoints) {
+        for endpoint in pools.keys where removed.contains(endpoint) {
+            retiring[endpoint] = Timeouts.removal
+        }
+    }
+
+    /// Whether the endpoint's streams have to end.
+    func hasRetired(_ endpoint: Endpoint) -> Bool { !retiring.isEmpty && retiring[endpoint] == 0 }
 
     /// Round robin. An endpoint that was just unreachable is the last resort.
     func nextPool(of backend: Backend, excluding failed: [Endpoint]) -> EndpointPool? {
@@ -116,6 +127,10 @@ final class Worker: @unchecked Sendable {
     }
 
     func tick() {
+        for (endpoint, seconds) in retiring {
+            let isOver: Bool = pools[endpoint] == nil || seconds <= 1 && routes.uses(endpoint)
+            retiring[endpoint] = isOver ? nil : max(seconds - 1, 0)
+        }
         for member in Array(members.values) { member.tick() }
         for pool in Array(pools.values) { pool.tick() }
         pools = pools.filter { !$0.value.isUnused }
@@ -146,7 +161,9 @@ extension HTTPLimits {
         limits.concurrentStreamsMax = 128
         limits.streamWindowBytes = 256 * 1024
         limits.writeTimeoutSeconds = Int64(Timeouts.write)
-        limits.pingSeconds = nil
+        // By default, gRPC servers disconnect a client that pings more often than every 5 minutes.
+        limits.pingSeconds = 310
+        limits.pingAnswerSeconds = 20
         return limits
     }()
 }

@@ -70,6 +70,7 @@ package final class Backend: Sendable {
 
     package var endpoints: [Endpoint] { list.endpoints }
     package var isClosed: Bool { self === Self.closed }
+    var restrictsAccess: Bool { isClosed || policy?.restrictsAccess == true }
 
     /// The index of the next endpoint in round-robin order. There must be one.
     func nextTurn() -> Int {

@@ -9,7 +9,7 @@ final class RouteOwner: Sendable, Equatable {
     /// Only the metadata that an Event needs.
     let identity: Object
     let usesNginxAnnotations: Bool
-    private let createdSeconds: Int64
+    let createdSeconds: Int64
     private let reference: ObjectReference
 
     init(_ object: Object, usesNginxAnnotations: Bool) {
@@ -80,8 +80,7 @@ struct CompiledIngress: Sendable {
     init(_ object: Object) {
         let ingress = NetworkingV1.Ingress(object.json)
         let (rules, tls) = (ingress.spec.rules, ingress.spec.tls)
-        className =
-            ingress.spec.ingressClassName ?? object.annotation("kubernetes.io/ingress.class")
+        className = Self.className(of: object)
         var reader = AnnotationReader(ingress.metadata.annotations)
         owner = RouteOwner(object, usesNginxAnnotations: reader.hasNginxAnnotations)
         canary = Canary(&reader)
@@ -100,6 +99,11 @@ struct CompiledIngress: Sendable {
         hasLongPath = texts.contains { $0.utf8.count > IngressLimits.pathBytes }
         cost = IngressCost(
             entries: 1 + rules.count + texts.count + certificates.reduce(0) { $0 + $1.hosts.count })
+    }
+
+    static func className(of object: Object) -> String? {
+        NetworkingV1.Ingress(object.json).spec.ingressClassName
+            ?? object.annotation("kubernetes.io/ingress.class")
     }
 
     var identity: Object { owner.identity }

@@ -137,7 +137,8 @@ final class HostRoutes: Sendable {
         for index in locations.indices {
             let isMatch: Bool
             if let pattern = locations[index].pattern {
-                isMatch = pattern.matches(path, steps: &steps)
+                isMatch = pattern.matches(
+                    path, isBroad: locations[index].backend.restrictsAccess, steps: &steps)
             } else {
                 let length: Int = locations[index].key.path.count
                 guard

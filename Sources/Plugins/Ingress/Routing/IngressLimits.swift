@@ -9,6 +9,8 @@ package enum IngressLimits {
     package static let endpoints: Int = 100_000
     /// Regular expressions in routes of the Gateway API.
     package static let routePatterns: Int = 1_000
+    /// Routes and matches of the Gateway API, counted for each hostname on each listener.
+    package static let routePlacements: Int = 100_000
     package static let listenerPorts: Int = 64
 
     package static let pathBytes: Int = 1_024

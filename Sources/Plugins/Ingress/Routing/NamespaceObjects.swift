@@ -29,8 +29,12 @@ package struct NamespaceObjects: Sendable {
 
     func serves(class name: String?) -> Bool {
         guard let name else { return true }
-        return classes[name].map { $0.controller == Self.controllerName }
-            ?? (name == Self.className)
+        return Self.serves(class: name, controller: classes[name]?.controller)
+    }
+
+    /// `controller` is nil if the class does not exist.
+    static func serves(class name: String, controller: String?) -> Bool {
+        controller.map { $0 == controllerName } ?? (name == className)
     }
 
     func hasParameters(class name: String) -> Bool { classes[name]?.parameters.exists == true }

@@ -47,15 +47,17 @@ final class PathPattern: Sendable {
     var startText: String { start.isEmpty ? "/" : String(decoding: start, as: UTF8.self) }
 
     /// Takes the work from `steps`. The result means nothing once they are negative.
-    func matches(_ path: Bytes, steps: inout Int) -> Bool {
+    ///
+    /// In nginx, `$` also matches before a final line feed. `isBroad` asks for that, so that a
+    /// restriction covers all that it covers there.
+    func matches(_ path: Bytes, isBroad: @autoclosure () -> Bool, steps: inout Int) -> Bool {
         guard path.count >= start.count else { return false }
         for index in start.indices {
             steps -= 1
             if start[index] != path[index].lowered, start[index] != Self.anyByte { return false }
         }
         guard let expression else { return true }
-        // In nginx, `$` also matches before a final line feed.
-        for end in path.count - (path.last == .lineFeed ? 1 : 0)...path.count {
+        for end in path.count - (path.last == .lineFeed && isBroad() ? 1 : 0)...path.count {
             let text = String(decoding: path[..<end], as: UTF8.self)
             steps -= expression.instructions * text.utf8.count
             if steps < 0 || expression.matches(text) { return true }

@@ -23,6 +23,11 @@ struct HostTable<Value: Sendable>: Sendable {
         values[host].flatMap(find) ?? wildcard(covering: host).flatMap { values[$0] }.flatMap(find)
             ?? values[""].flatMap(find)
     }
+
+    /// The same without the pattern for all.
+    func first<Found>(naming host: String, _ find: (Value) -> Found?) -> Found? {
+        values[host].flatMap(find) ?? wildcard(covering: host).flatMap { values[$0] }.flatMap(find)
+    }
 }
 
 /// Chooses the backend for a host and path. Pure.
@@ -30,6 +35,8 @@ package struct Router: Sendable {
     /// For redirects.
     var tlsPort: Int?
     var hosts: HostTable<HostRoutes> = HostTable()
+    /// The keys of `hosts` that start with `*`.
+    var wildcards: Set<String> = []
     var lastResort: Backend?
     /// Of all backends, by namespace.
     var endpoints: [String: Set<Endpoint>] = [:]
@@ -38,41 +45,32 @@ package struct Router: Sendable {
     package func route(host: String, path: Bytes) throws(Refusal) -> Backend? {
         var steps: Int = IngressLimits.matchSteps
         let found: Backend? = hosts.first(matching: host) { $0.backend(for: path, steps: &steps) }
-        guard steps >= 0 else { throw Refusal(414, "the path is too long for this host's rules") }
+        guard steps >= 0 else { throw Self.tooLong }
         return found ?? hosts.first(matching: host) { $0.defaultBackend } ?? lastResort
     }
 
-    func names(_ host: String) -> Bool { hosts.names(host) }
+    /// The same, if an Ingress that names the host has a rule or a default backend for the path.
+    func namedRoute(host: String, path: Bytes) throws(Refusal) -> Backend? {
+        var steps: Int = IngressLimits.matchSteps
+        let found: Backend? = hosts.first(naming: host) { $0.backend(for: path, steps: &steps) }
+        guard steps >= 0 else { throw Self.tooLong }
+        if let found { return found }
+        if hosts.first(naming: host, { $0.defaultBackend }) == nil { return nil }
+        return try route(host: host, path: path)
+    }
+
+    func names(_ host: String) -> Bool {
+        wildcards.isEmpty ? !host.isEmpty && hosts.values[host] != nil : hosts.names(host)
+    }
+
+    /// Whether some requests get a backend whatever their host is.
+    var servesAnyHost: Bool { lastResort != nil || hosts.values[""] != nil }
+
+    private static var tooLong: Refusal {
+        Refusal(414, "the path is too long for this host's rules")
+    }
 
     func routes(to endpoint: Endpoint) -> Bool {
         endpoints.values.contains { $0.contains(endpoint) }
     }
-}
-
-/// Decodes percent escapes, merges slashes and resolves dot segments, so that a path is routed
-/// as a backend will understand it. Nil for a bad escape, NUL, or a path above the root.
-package func normalizedPath(_ path: Bytes) -> Bytes? {
-    let (percent, dot) = (UInt8(ascii: "%"), UInt8(ascii: "."))
-    var previous: UInt8 = 0
-    let isNormal = path.allSatisfy { byte in
-        defer { previous = byte }
-        if previous == .slash, byte == .slash || byte == dot { return false }
-        return byte != percent
-    }
-    if isNormal { return path }
-    guard let decoded = PercentCoding.decodeStrictly(path), !decoded.contains(0) else { return nil }
-    var segments: [ArraySlice<UInt8>] = []
-    var isDirectory = true
-    for segment in decoded.split(separator: .slash, omittingEmptySubsequences: false) {
-        isDirectory = segment.count <= 2 && segment.allSatisfy { $0 == dot }
-        if !isDirectory {
-            segments.append(segment)
-        } else if segment.count == 2, segments.popLast() == nil {
-            return nil
-        }
-    }
-    if isDirectory { segments.append([]) }
-    var result: Bytes = [.slash]
-    result.append(contentsOf: segments.joined(separator: [.slash]))
-    return result
 }

@@ -40,6 +40,15 @@ struct NetworkFlags: ParsableArguments {
     @Option(help: "Ingress HTTPS port. By default 8443 on loopback, or 443 on a joined host.")
     var ingressTlsPort: Int?
 
+    @Option(
+        help: ArgumentHelp(
+            "Load balancers whose X-Forwarded-For, -Proto and -Port the ingress believes.",
+            valueName: "cidr,..."))
+    var ingressTrustedProxies: String?
+
+    @Flag(help: "Require a PROXY protocol header on connections from --ingress-trusted-proxies.")
+    var ingressProxyProtocol: Bool = false
+
     @Option(help: "Port of the proxy's /healthz and /livez; 0 turns it off. By default 10256.")
     var proxyHealthPort: Int?
 
@@ -89,6 +98,14 @@ struct NetworkFlags: ParsableArguments {
         if let ingressPort, ingressPort == ingressTlsPort {
             throw ValidationError("--ingress-port and --ingress-tls-port must differ")
         }
+        if let ingressTrustedProxies, parsed.trustedProxies.isEmpty {
+            throw ValidationError(
+                "--ingress-trusted-proxies \(ingressTrustedProxies) is not a list of addresses"
+                    + " or ranges")
+        }
+        if ingressProxyProtocol, ingressTrustedProxies == nil {
+            throw ValidationError("--ingress-proxy-protocol needs --ingress-trusted-proxies")
+        }
     }
 
     private static func hint(_ text: String) -> String {
@@ -111,6 +128,8 @@ struct NetworkFlags: ParsableArguments {
         options.dnsUpstreams = dnsUpstream.compactMap(DNSUpstream.init)
         options.ingressPort = ingressPort
         options.ingressTLSPort = ingressTlsPort
+        options.trustedProxies = ingressTrustedProxies.flatMap(NetworkOptions.trustedProxies) ?? []
+        options.readsProxyHeader = ingressProxyProtocol
         return options
     }
 
@@ -119,6 +138,8 @@ struct NetworkFlags: ParsableArguments {
         let ports: [String] = options.ingressPortFlags.map { "\($0)=\($1)" }
         let nodePorts: [String] = nodeportAddresses.map { ["--nodeport-addresses=\($0)"] } ?? []
         let health: [String] = proxyHealthPort.map { ["--proxy-health-port=\($0)"] } ?? []
-        return ports + nodePorts + health + dnsUpstream.map { "--dns-upstream=\($0)" }
+        var proxies: [String] = ingressProxyProtocol ? ["--ingress-proxy-protocol"] : []
+        proxies += ingressTrustedProxies.map { ["--ingress-trusted-proxies=\($0)"] } ?? []
+        return ports + nodePorts + health + proxies + dnsUpstream.map { "--dns-upstream=\($0)" }
     }
 }

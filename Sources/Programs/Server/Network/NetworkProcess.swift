@@ -127,6 +127,8 @@ package struct NetworkProcess: Sendable {
             ? RequestRecorder(accessLog: kubernetes.logsIngressRequests ? log : nil) : nil
         var options: IngressOptions = joinedIngressOptions(settings) ?? local
         options.joinedAddress = joined == nil ? nil : host
+        options.trustedProxies = kubernetes.network.trustedProxies
+        options.readsProxyHeader = kubernetes.network.readsProxyHeader
         for port in settings.servedPorts(layout, joined, kubernetes)
         where !port.isUDP && port.isOpen(at: joined == nil ? IPAddress(host) : nil) {
             options.reservedPorts.insert(Int(port.number))

@@ -2,6 +2,7 @@ import Basics
 import Controllers
 import Glibc
 import Host
+import Ingress
 import Joining
 import Kinds
 import Logging
@@ -91,6 +92,7 @@ package struct PluginsProcess: Sendable {
         controllers.servesLoadBalancers =
             NetworkSettings.hasHostAddress && kubernetes.isEnabled(.proxy)
             && kubernetes.isEnabled(.loadBalancer)
+        controllers.guests = [AddressController()]
         controllers.providesLocalStorage = kubernetes.isEnabled(.localStorage)
         var scheduler = SchedulerService.Configuration()
         scheduler.environment = environment

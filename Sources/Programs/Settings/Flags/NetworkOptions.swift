@@ -13,6 +13,9 @@ package struct NetworkOptions: Sendable {
     package var dnsUpstreams: [DNSUpstream] = []
     package var ingressPort: Int?
     package var ingressTLSPort: Int?
+    /// The load balancers in front of the ingress, and whether they use the PROXY protocol.
+    package var trustedProxies: [IPNetwork] = []
+    package var readsProxyHeader: Bool = false
     /// 0 turns it off.
     package var healthPort: Int = 10_256
 
@@ -41,6 +44,15 @@ package struct NetworkOptions: Sendable {
         if text == "primary" { return [] }
         let parts: [Substring] = text.split(separator: ",", omittingEmptySubsequences: false)
         let ranges: [IPNetwork] = parts.compactMap { IPNetwork(String($0)) }
+        return ranges.count == parts.count ? ranges : nil
+    }
+
+    /// Parses `--ingress-trusted-proxies`; nil if it is not valid.
+    package static func trustedProxies(_ text: String) -> [IPNetwork]? {
+        let parts: [Substring] = text.split(separator: ",", omittingEmptySubsequences: false)
+        let ranges: [IPNetwork] = parts.map(String.init).compactMap {
+            IPNetwork($0) ?? IPAddress($0).flatMap { IPNetwork($0, prefixLength: $0.bitWidth) }
+        }
         return ranges.count == parts.count ? ranges : nil
     }
 

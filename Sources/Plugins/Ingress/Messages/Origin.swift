@@ -1,0 +1,123 @@
+package import Basics
+package import HTTP
+import NIOCore
+
+/// The client's connection, as backends are told of it.
+package final class Origin: Sendable {
+    /// Who is at the other end of a connection or behind it.
+    package struct Client: Sendable {
+        /// The client first, then each trusted proxy that it came through.
+        var addresses: [String]
+        /// The port that the client chose and whether it used TLS, if a proxy says so.
+        var port: Int?
+        var isSecure: Bool?
+        /// If the connection is from one of these, its forwarding fields are believed.
+        var trusted: [IPNetwork]
+
+        package init(_ address: String, port: Int? = nil, trusting trusted: [IPNetwork] = []) {
+            addresses = [address]
+            self.port = port
+            self.trusted = trusted
+        }
+    }
+
+    private static let hopsMax: Int = 16
+
+    /// Stands in for the Host of an HTTP/1.0 request without one.
+    let authority: ByteBuffer
+    let fields: ByteBuffer
+    package let address: IPAddress?
+    /// Of the connection to this proxy.
+    let isTLS: Bool
+    let port: Int
+    /// From the TLS handshake, on a port with Gateways.
+    let serverName: String?
+    let servesIngresses: Bool
+    /// Whether each request needs `forwarding`.
+    package let isTrustedProxy: Bool
+    private let client: Client
+    private let local: String
+
+    convenience init(
+        _ channel: any Channel, client: Client, isTLS: Bool, serverName: String? = nil,
+        servesIngresses: Bool
+    ) {
+        self.init(
+            client, local: channel.localAddress?.ipAddress ?? "localhost",
+            port: channel.localAddress?.port ?? 0, isTLS: isTLS, serverName: serverName,
+            servesIngresses: servesIngresses)
+    }
+
+    package convenience init(client: String, local: String, port: Int, isTLS: Bool) {
+        self.init(Client(client), local: local, port: port, isTLS: isTLS)
+    }
+
+    package init(
+        _ client: Client, local: String, port: Int, isTLS: Bool, serverName: String? = nil,
+        servesIngresses: Bool = true
+    ) {
+        self.client = client
+        self.local = local
+        self.port = port
+        self.serverName = serverName
+        self.servesIngresses = servesIngresses
+        self.isTLS = isTLS
+        let address: IPAddress? = IPAddress(client.addresses[0])
+        self.address = address
+        isTrustedProxy = address.map(client.trusted.covers) == true
+        let host: String = local.utf8.contains(.colon) ? "[\(local)]" : local
+        authority = ByteBuffer(string: "\(host):\(port)")
+        let chain: String = client.addresses.joined(separator: ", ")
+        let scheme: String = client.isSecure ?? isTLS ? "https" : "http"
+        fields = ByteBuffer(
+            string: "\r\nX-Forwarded-For: \(chain)\r\nX-Real-IP: \(client.addresses[0])\r\n"
+                + "X-Forwarded-Port: \(client.port ?? port)\r\nX-Forwarded-Proto: \(scheme)\r\n")
+    }
+
+    /// Whether the client used TLS, to this proxy or to a trusted one.
+    package var isSecure: Bool { client.isSecure ?? isTLS }
+    /// The port that the client chose.
+    var publicPort: Int { client.port ?? port }
+
+    /// The origin of one request of a trusted proxy. The client is the last address in
+    /// `X-Forwarded-For` that is no trusted proxy, because it may have forged those before.
+    package func forwarding(_ headers: HTTPHeaders) -> Origin {
+        func items(_ name: String) -> [Substring] {
+            headers.all(name).flatMap { $0.split { $0 == "," || $0.isWhitespace } }
+        }
+        var next: Client = client
+        for item in items("x-forwarded-for").suffix(Self.hopsMax).reversed() {
+            guard let hop = Self.address(item) else { break }
+            next.addresses.insert(hop.description, at: 0)
+            if !client.trusted.covers(hop) { break }
+        }
+        let schemes: [String?: Bool] = ["http": false, "https": true]
+        if let isSecure = schemes[items("x-forwarded-proto").last?.lowercased()] {
+            (next.isSecure, next.port) = (isSecure, isSecure ? 443 : 80)
+        }
+        if let number = items("x-forwarded-port").last.flatMap({ UInt16($0) }), number > 0 {
+            next.port = Int(number)
+        }
+        return Origin(
+            next, local: local, port: port, isTLS: isTLS, serverName: serverName,
+            servesIngresses: servesIngresses)
+    }
+
+    /// Some load balancers add the client's port.
+    private static func address(_ item: Substring) -> IPAddress? {
+        let bare: Substring =
+            item.first == "[" ? item.dropFirst().prefix { $0 != "]" } : item.prefix { $0 != ":" }
+        return (IPAddress(String(item)) ?? IPAddress(String(bare)))?.unmapped
+    }
+}
+
+extension IPAddress {
+    /// The IPv4 address in `::ffff:a.b.c.d`, as which a dual-stack proxy may report its client.
+    var unmapped: IPAddress {
+        isIPv6 && value >> 32 == 0xffff ? IPAddress(v4: UInt32(truncatingIfNeeded: value)) : self
+    }
+}
+
+extension [IPNetwork] {
+    func covers(_ address: IPAddress) -> Bool { contains { $0.contains(address) } }
+}

@@ -1,0 +1,82 @@
+import Basics
+
+/// Decides between the Ingresses and the Gateways of one host. Pure.
+package struct Routes: Sendable {
+    enum Choice {
+        case ingress(Backend)
+        case route(Candidate)
+
+        var identity: ObjectIdentifier {
+            switch self {
+            case .ingress(let backend): ObjectIdentifier(backend)
+            case .route(let candidate): ObjectIdentifier(candidate)
+            }
+        }
+    }
+
+    var ingresses: Router
+    var gateways: GatewayRouter
+
+    package init(ingresses: Router, gateways: GatewayRouter) {
+        self.ingresses = ingresses
+        self.gateways = gateways
+    }
+
+    /// On a port that both serve, the order is: Ingresses that name the host, routes that name it,
+    /// Ingresses for all hosts, routes for all hosts.
+    func choose(_ head: RequestHead, from origin: Origin) throws(Refusal) -> Choice? {
+        guard let port = gateways.port(of: origin) else {
+            guard origin.servesIngresses else { return nil }
+            return try ingresses.route(host: head.host, path: head.path).map(Choice.ingress)
+        }
+        let isNamed: Bool = origin.servesIngresses && ingresses.names(head.host)
+        if isNamed, let backend = try ingresses.namedRoute(host: head.host, path: head.path) {
+            return .ingress(backend)
+        }
+        if isNamed || origin.servesIngresses && ingresses.servesAnyHost {
+            if let found = try port.route(head, from: origin, needsHostname: true) {
+                return .route(found)
+            }
+            let backend: Backend? = try ingresses.route(host: head.host, path: head.path)
+            if backend != nil || isNamed { return backend.map(Choice.ingress) }
+        }
+        return try port.route(head, from: origin, needsHostname: false).map(Choice.route)
+    }
+
+    /// The request with a path that leads to the same rule however a backend reads it. The path
+    /// stays as it came if it does that already, so that an application can tell `%2F` from `/`.
+    package func unambiguous(_ head: RequestHead, from origin: Origin) -> RequestHead {
+        guard let literal = head.readLiterally else { return head }
+        if let one = try? choose(head, from: origin),
+            let other = try? choose(literal, from: origin),
+            one.identity == other.identity
+        {
+            return head
+        }
+        var normal: RequestHead = head
+        normal.forwardNormalPath()
+        return normal
+    }
+
+    func uses(_ endpoint: Endpoint) -> Bool {
+        ingresses.routes(to: endpoint) || gateways.routes(to: endpoint)
+    }
+
+    /// The Ingress backend, or the route with the endpoints of its rule, for comparisons.
+    package func describe(_ head: RequestHead, from origin: Origin) -> String {
+        do {
+            switch try choose(head, from: origin) {
+            case nil: return "none"
+            case .ingress(let backend)?: return backend.name
+            case .route(let candidate)?:
+                let name: RouteName = candidate.rule.names[0]
+                let endpoints: [[Endpoint]?] = candidate.rule.compiled.targets.map {
+                    $0.backend.id.flatMap { gateways.backends[$0]?.endpoints }
+                }
+                return "\(name.namespace)/\(name.ingress) \(endpoints)"
+            }
+        } catch {
+            return String(error.status)
+        }
+    }
+}
