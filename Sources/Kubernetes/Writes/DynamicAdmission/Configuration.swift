@@ -18,6 +18,8 @@ final class Configuration: Sendable {
 
     /// Of the object cache.
     let version: UInt64
+    /// What it was compiled from.
+    let objects: [Object]
     let mutators: [Mutator]
     let validatingPolicies: [PolicyBinding]
     let validatingWebhooks: [Webhook]
@@ -66,5 +68,6 @@ final class Configuration: Sendable {
         self.policies = policies
         self.webhooks = known
         self.version = version
+        self.objects = objects
     }
 }

@@ -44,7 +44,7 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
     public func mutate(
         _ request: inout AdmissionRequest, _ session: AdmissionSession
     ) async throws(APIError) {
-        let configuration: Configuration = try await current()
+        let configuration: Configuration = try await current(session)
         if configuration.mutators.isEmpty { return }
         let review: Review = begin(ReviewedRequest(request), session)
         let before: JSON = review.request.object
@@ -65,7 +65,7 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
     public func validate(
         _ request: AdmissionRequest, _ session: AdmissionSession
     ) async throws(APIError) {
-        let configuration: Configuration = try await current()
+        let configuration: Configuration = try await current(session)
         try await begin(ReviewedRequest(request), session).validate(configuration)
     }
 
@@ -83,6 +83,20 @@ public final class DynamicAdmission: MutatingAdmission, ValidatingAdmission {
 
     private func begin(_ request: ReviewedRequest, _ session: AdmissionSession) -> Review {
         Review(request, session, backends: backends, authorizer: authorizer, log: log)
+    }
+
+    private func current(_ session: AdmissionSession) async throws(APIError) -> Configuration {
+        let stored: Configuration = try await current()
+        guard !session.admissionOverrides.isEmpty else { return stored }
+        return session.memo {
+            let objects: [Object] = stored.objects.compactMap { (object: Object) -> Object? in
+                guard let other: Object? = session.admissionOverrides[object.key] else {
+                    return object
+                }
+                return other
+            }
+            return Configuration(objects, version: stored.version, reusing: stored)
+        }
     }
 
     private func current() async throws(APIError) -> Configuration {

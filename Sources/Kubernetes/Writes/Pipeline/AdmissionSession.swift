@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 import Kinds
 public import ObjectCache
 public import Objects
@@ -24,6 +24,12 @@ public final class AdmissionSession {
     var ledgers: [String: QuotaLedger] = [:]
     /// What this commit will write, by key. Reads see it in place of what is stored.
     private var staged: [ResourceKind: [Bytes: Object]] = [:]
+    /// The same objects in the order in which they were staged, for a plugin that indexes them.
+    package private(set) var stagedInOrder: [Object] = []
+    /// By key, webhook and policy configurations that apply in place of the stored ones; nil
+    /// stands for none. Set it before the first write.
+    package var admissionOverrides: [Bytes: Object?] = [:]
+    private var memos: [ObjectIdentifier: AnyObject] = [:]
     /// The latest result of `settings` for each kind.
     private var recent: [(kind: ResourceKind, namespace: String?, name: String?, found: [Object])] =
         []
@@ -83,9 +89,18 @@ public final class AdmissionSession {
         staged[kind].map { Array($0.values) } ?? []
     }
 
+    /// The session's one value of a type, for a plugin to keep what it derives between writes.
+    package func memo<Value: AnyObject>(_ make: () -> Value) -> Value {
+        if let known = memos[ObjectIdentifier(Value.self)] as? Value { return known }
+        let value: Value = make()
+        memos[ObjectIdentifier(Value.self)] = value
+        return value
+    }
+
     func stage(_ object: Object) async throws(APIError) {
         recent = []
         staged[object.kind, default: [:]][object.key] = object
+        stagedInOrder.append(object)
         if object.kind == .resourceQuota { try await QuotaLedger.adopt(object, self) }
     }
 

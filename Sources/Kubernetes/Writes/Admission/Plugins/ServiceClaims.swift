@@ -28,12 +28,23 @@ final class ServiceClaims {
     private var cache: ObjectCache { session.cache }
     private let name: String
 
-    /// By earlier writes of the same commit.
-    private let staged: Set<String>
+    /// What the earlier writes of the same commit claim.
+    private final class Staged {
+        var claims: Set<String> = []
+        /// How many of the session's objects have been read.
+        var count: Int = 0
+    }
+
+    private let staged: Staged
 
     init(_ session: AdmissionSession, request: AdmissionRequest) {
         self.session = session
-        staged = Set(session.stagedObjects(.service).flatMap { Self.claims(of: $0) })
+        let known: Staged = session.memo { Staged() }
+        for object in session.stagedInOrder[known.count...] where object.kind == .service {
+            known.claims.formUnion(Self.claims(of: object))
+        }
+        known.count = session.stagedInOrder.count
+        staged = known
         name = request.name
         held = Set(Self.claims(of: request.old))
     }
@@ -51,7 +62,7 @@ final class ServiceClaims {
             let found: CachedList = try await cache.list(
                 .service, index: Self.index, key: claim, revision == nil ? .current : .cached)
             revision = revision ?? found.revision
-            return !found.objects.isEmpty || staged.contains(claim)
+            return !found.objects.isEmpty || staged.claims.contains(claim)
         } catch {
             throw APIError(error)
         }
