@@ -113,7 +113,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Admission": ["HostState", "Pipeline"],
         "DynamicAdmission": ["Admission", "RBAC"],
         "CustomResources": ["Pipeline"],
-        "History": ["CustomResources", "Host"],
+        "Rewinding": ["FieldManagement", "Kinds"],
+        "History": ["CustomResources", "Host", "Rewinding"],
     ],
     "Kubernetes/Access": [
         "Identity": ["Objects"],
@@ -231,6 +232,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Recovery": ["Recovery", "TestSupport"],
     "ReplicaCore": ["TestSupport"],
     "Replica": ["PKI", "TestSupport"],
+    "Rewinding": ["Rewinding"],
     "Sandbox": ["MartletTesting", "Planning"],
     "Scheduler": ["Scheduler"],
     "ServiceProxy": ["ServiceProxy"],

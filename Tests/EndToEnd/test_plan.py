@@ -1,6 +1,7 @@
 """martlet plan, martlet fork and --runtime simulated."""
 
 import base64
+import http.server
 import json
 import os
 import pathlib
@@ -147,6 +148,68 @@ class PlanTests(Simulated):
                       ["fork", "--data-dir", self.cluster.scratch + "/stolen"]):
             done = self.martlet(*words, input=text(workload("x", namespace=other)), kubeconfig=ada)
             self.assertRegex(done.err, "forbidden", done)
+
+    def test_trouble_elsewhere_does_not_count(self):
+        calm, troubled = self.namespace("calm"), self.namespace("troubled")
+        self.apply(plain("v1", "ResourceQuota", "one", troubled, spec={"hard": {"pods": "1"}}),
+                   plain("v1", "Pod", "loop", calm,
+                         spec={"containers": [{"name": "a", "image": "a"}]}))
+        self.apply(workload("stuck", 3, namespace=troubled))
+        self.wait_ready(1, troubled)
+        self.wait_ready(1, calm)
+        owner = {"apiVersion": "v1", "kind": "Pod", "name": "loop", "controller": True,
+                 "uid": self.pods(calm)[0]["metadata"]["uid"]}
+        self.cluster.kubectl("-n", calm, "patch", "pod", "loop", "-p",
+                             json.dumps({"metadata": {"ownerReferences": [owner]}}))
+        for space in calm, troubled:
+            self.assertEqual(self.plan(objects=[plain("v1", "ConfigMap", "harmless", space)]), {})
+        self.plan(objects=[workload("stuck", 4, namespace=troubled)], code=1)
+
+    def test_deletions_and_warnings(self):
+        space = self.namespace("warned")
+        web = workload("web", 1, namespace=space, nodeName="node-1", volumes=[{"name": "cache"}])
+        self.apply(web, plain("v1", "Service", "web", space,
+                              spec={"selector": {"app": "web"}, "ports": [{"port": 80}]}))
+        wait_for("the endpoint", lambda: '"ready":true' in self.cluster.kubectl(
+            "get", "--raw", f"/apis/discovery.k8s.io/v1/namespaces/{space}/endpointslices").out)
+        out = self.martlet("plan", "--delete", "-f", "-", input=text(web)).out
+        self.assertRegex(out, r"deleted web-\S+ on node-1")
+        self.assertIn("warning: service/web in warned loses all its ready pods\n", out)
+        self.assertEqual(len(self.pods(space)), 1)
+        self.assertIn("warning: kubectl drain refuses without --delete-emptydir-data",
+                      self.martlet("plan", "--drain", "node-1").out)
+        absent = text(workload("absent", namespace=space))
+        self.assertIn("not found", self.martlet("plan", "--delete", "-f", "-", input=absent).err)
+
+    def test_a_helm_release_and_a_field_manager(self):
+        space = self.namespace("chart")
+        old = [workload("web", 1, namespace=space, hostname="dropped"),
+               workload("extra", 1, namespace=space)]
+        for one in old:
+            one["metadata"]["labels"] = {"app.kubernetes.io/managed-by": "Helm"}
+            one["metadata"]["annotations"] = {"meta.helm.sh/release-name": "shop",
+                                              "meta.helm.sh/release-namespace": space}
+        self.cluster.kubectl("create", "--field-manager=helm", "-f", "-", input=text(*old))
+        self.wait_ready(2, space)
+        new = [workload("web", 1, namespace=space)]
+        self.assertIn("--helm-release shop", self.martlet("plan", "-f", "-", input=text(*new)).out)
+        for words, expected in (
+                (["--field-manager", "helm"], {"web": ["restarted"]}),
+                (["--helm-release", "shop"], {"web": ["restarted"], "extra": ["deleted"]})):
+            plan = self.plan("-n", space, *words, objects=new)
+            self.assertEqual({name: self.effects(item) for name, item in plan.items()}, expected)
+        self.assertEqual(self.plan("-n", space, "--helm-release", "shop", objects=old), {})
+
+    def test_a_new_definition_with_its_objects(self):
+        schema = {"type": "object", "properties": {"size": {"type": "integer"}}}
+        hats = plain("apiextensions.k8s.io/v1", "CustomResourceDefinition", "hats.example.com",
+                     spec={"group": "example.com", "scope": "Namespaced",
+                           "names": {"kind": "Hat", "plural": "hats"},
+                           "versions": [{"name": "v1", "served": True, "storage": True,
+                                         "schema": {"openAPIV3Schema": schema}}]})
+        self.plan(objects=[plain("example.com/v1", "Hat", "top", size=1), hats])
+        wrong = text(hats, plain("example.com/v1", "Hat", "top", size="large"))
+        self.assertIn("size", self.martlet("plan", "-f", "-", input=wrong).err)
 
     def test_bad_input(self):
         for words, message in ((["--drain", "nowhere"], '"nowhere" not found'),
@@ -297,6 +360,45 @@ class ForkTests(Simulated):
             done = self.martlet("fork", "--data-dir", self.cluster.scratch + "/none", *words)
             self.assertIn(message, done.err)
             self.assertEqual(list(pathlib.Path(self.cluster.scratch).glob("none*")), [])
+
+
+class DenyOneNamespace(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        review = json.loads(self.rfile.read(int(self.headers["content-length"])))
+        asked = review["spec"].get("resourceAttributes", {})
+        review["status"] = {"allowed": False, "denied": (
+            review["spec"]["user"], asked.get("resource"), asked.get("namespace")
+        ) == ("ada", "configmaps", "kube-public")}
+        body = json.dumps(review).encode()
+        self.send_response(200)
+        self.send_header("content-length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class AuthorizerTests(unittest.TestCase):
+    def test_a_fork_asks_every_authorizer_about_what_it_reads(self):
+        hook = http.server.ThreadingHTTPServer(("127.0.0.1", 0), DenyOneNamespace)
+        self.addCleanup(hook.server_close)
+        threading.Thread(target=hook.serve_forever, daemon=True).start()
+        self.addCleanup(hook.shutdown)
+        cluster = Cluster(replicas=1, nodes=0)
+        self.addCleanup(cluster.close)
+        config = pathlib.Path(cluster.scratch, "hook")
+        config.write_text(json.dumps({"clusters": [
+            {"name": "hook", "cluster": {"server": f"http://127.0.0.1:{hook.server_port}/"}}]}))
+        cluster.flags = ["--authorization-mode", "Node,Webhook,RBAC",
+                         "--authorization-webhook-config-file", str(config)]
+        cluster.up()
+        cluster.kubectl("create", "configmap", "held", "-n", "kube-public")
+        cluster.kubectl("create", "clusterrolebinding", "all", "--clusterrole=cluster-admin",
+                        "--user=ada", "--user=bob")
+        export = ["get", "--raw", "/martlet/v1/export", "--as"]
+        wait_for("the binding", lambda: cluster.kubectl(*export, "bob"))
+        self.assertIn('"configmaps"', cluster.kubectl(*export, "ada", check=False).err)
 
 
 class RuntimeTests(unittest.TestCase):

@@ -113,6 +113,28 @@ class OnAnyStore(RewindTools):
         wait_for("the earlier schema", lambda: self.get("pin p")["size"] == 2)
         self.assertEqual(self.values("whole"), {"a": "good"})
 
+    def test_a_broken_webhook_does_not_block_its_undo(self):
+        self.start("hook", config("a", "hook"))
+        self.kubectl("-n hook create rolebinding bob --clusterrole=edit --user=bob")
+        name = "broken.example.com"
+        hook = manifest("ValidatingWebhookConfiguration", "broken", None,
+                        "admissionregistration.k8s.io/v1", webhooks=[{
+                            "name": name, "sideEffects": "None", "admissionReviewVersions": ["v1"],
+                            "clientConfig": {"service": {"namespace": "hook", "name": "absent"}},
+                            "rules": [{"apiGroups": [""], "apiVersions": ["v1"],
+                                       "operations": ["UPDATE"], "resources": ["configmaps"]}]}])
+        self.addCleanup(self.kubectl,
+                        "delete validatingwebhookconfiguration broken --ignore-not-found")
+        self.apply(config("a", "hook", "bad"), hook)
+        change = self.last_change("hook")["revision"]
+        wait_for("the webhook", lambda: self.kubectl(
+            "-n hook label cm a x=y --dry-run=server", check=False).code)
+        self.refused("undo -n hook cm/a -y --as bob", name)
+        self.assertIn(f"{name} fails, and is passed over",
+                      self.martlet("undo -n hook cm/a --dry-run").out)
+        self.martlet(f"undo --change {change} -y")
+        self.assertEqual(self.values("hook"), {"a": "good"})
+
 
 class OnEtcd(OnAnyStore, unittest.TestCase):
     @classmethod
@@ -168,6 +190,28 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
         self.assertEqual([[field["path"] for field in one["fields"]] for one in result["items"]],
                          [["spec.template.spec.containers[0].image"]])
         self.assertEqual(result["notes"], [])
+
+    def test_what_an_update_cannot_reach_is_replaced(self):
+        def web(app):
+            spec = json.loads(json.dumps(workload(IDLE, volumes=[{"name": "data"}]))
+                              .replace('"db"', f'"{app}"'))
+            return manifest("Deployment", "web", "swap", "apps/v1", spec=spec)
+
+        def apps():
+            return [pod["metadata"]["labels"]["app"] for pod in self.get("-n swap pods")["items"]]
+
+        then = self.start("swap", web("old"))
+        self.kubectl("replace --force --validate=false -f -", input=web("new"))
+        wait_for("the new pod", lambda: apps() == ["new"])
+        self.refused(f"undo -n swap --to {then} -y", "--prune replaces it")
+        self.assertIn("spec.selector cannot be changed",
+                      self.martlet(f"undo -n swap --to {then} --prune -y").out)
+        wait_for("the old pod", lambda: apps() == ["old"])
+
+    def test_nothing_to_undo_means_that_nothing_differs(self):
+        then = self.start("differs")
+        self.apply(config("newer", "differs"))
+        self.assertNotIn("nothing to undo", self.martlet(f"undo -n differs --to {then}").out)
 
     def test_a_provisioned_volume_is_not_pruned(self):
         then = self.start("driver")
@@ -326,3 +370,45 @@ class WithData(RewindTools, unittest.TestCase):
         self.assertIn("--prune replaces it", self.martlet(f"undo -n set --to {then} -y").out)
         self.martlet(f"undo -n set --to {then} --prune -y")
         self.assertEqual(self.shell("set", "db-0", "cat /d/rows"), "precious\n")
+
+    def test_claims_follow_their_set_in_both_directions(self):
+        self.start("owned")
+        self.apply(manifest("StatefulSet", "db", "owned", "apps/v1", spec={
+            **workload(IDLE), "persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete"},
+            "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": CLAIM}]}))
+        creation = self.last_change("owned")["revision"]
+        self.shell("owned", "db-0", "echo precious >/d/rows")
+        self.assertIn("data-db-0 keeps its data", self.martlet(f"undo --change {creation} -y").out)
+        self.kubectl("-n owned wait --for=delete pod/db-0")
+        self.martlet("undo -n owned sts/db -y")
+        self.assertEqual(self.shell("owned", "db-0", "cat /d/rows"), "precious\n")
+        wait_for("its owner", lambda: self.get("-n owned pvc data-db-0")["metadata"].get(
+            "ownerReferences"))
+        self.kubectl("-n owned delete sts db")
+        self.kubectl("-n owned wait --for=delete pvc/data-db-0")
+        self.assertIn("data-db-0 restored", self.martlet("undo -n owned sts/db -y").out)
+        self.assertEqual(self.shell("owned", "db-0", "cat /d/rows"), "precious\n")
+
+    def test_the_check_names_pods_and_restarts_them(self):
+        spec = workload(IDLE, volumes=[{"name": "data"}], serviceAccountName="robot")
+        spec["template"]["spec"]["containers"][0]["envFrom"] = [{"configMapRef": {"name": "env"}}]
+        self.start("check", config("env", "check"), manifest("ServiceAccount", "robot", "check"))
+        self.apply(config("env", "check", "bad"))
+        self.apply(manifest("StatefulSet", "db", "check", "apps/v1", spec=spec))
+        self.assertEqual(self.shell("check", "db-0", "echo $a"), "bad\n")
+        self.kubectl("-n check wait pod/db-0 --for=condition=Ready")
+        out = self.martlet("undo -n check cm/env", input="y\ny\n").out
+        self.assertIn("pod/db-0 keeps the values that it read from configmap/env", out)
+        wait_for("the good value", lambda: self.shell("check", "db-0", "echo $a") == "good\n")
+        self.kubectl("-n check wait pod/db-0 --for=condition=Ready")
+
+        self.kubectl("-n check delete sa robot")
+        self.assertIn("pod/db-0 keeps a token", self.martlet("undo -n check sa/robot -y").out)
+
+        name = spec["template"]["spec"]["containers"][0]["name"]
+        self.kubectl(f"-n check set image sts/db {name}=busybox:typo")
+        wait_for("a stuck pod", lambda: "ImagePull" in self.kubectl("-n check get pod db-0").out)
+        self.assertNotIn("db-0", self.martlet("undo -n check sts/db --dry-run --no-check").out)
+        self.assertIn("pod/db-0 stays on the template",
+                      self.martlet("undo -n check sts/db -y --restart").out)
+        self.assertEqual(self.shell("check", "db-0", "echo $a"), "good\n")

@@ -5,6 +5,7 @@ import Identity
 import Journal
 import Objects
 import Pipeline
+import Rewinding
 import Store
 import Testing
 
@@ -15,18 +16,6 @@ struct HistoryTests {
             "metadata": ["generation": 2], "ports": [["port": 81]], "data": ["colour": "red"],
         ]
         #expect(FieldChange.between(before, after).map(\.path) == ["ports[0].port", "data.colour"])
-    }
-
-    @Test func revertKeepsLaterChanges() {
-        let before: JSON = ["list": [["name": "a", "image": "one"]], "gone": 1]
-        let after: JSON = ["list": [["name": "a", "image": "two"]], "labels": ["x": "1"]]
-        let current: JSON = [
-            "list": [["name": "a", "image": "two", "tty": true]], "labels": ["x": "1", "y": "2"],
-        ]
-        let expected: JSON = [
-            "list": [["name": "a", "image": "one", "tty": true]], "labels": ["y": "2"], "gone": 1,
-        ]
-        #expect(FieldChange.revert(current, before: before, after: after) == expected)
     }
 
     @Test func moments() {

@@ -13,7 +13,7 @@ FOLDERS = {
     "Kubernetes/Model": "Views Objects CEL CustomSchemas PodRules GatewayKinds Kinds Migration "
                         "ClusterMutants",
     "Kubernetes/Writes": "FieldManagement Journal Pipeline Admission DynamicAdmission "
-                         "CustomResources History",
+                         "CustomResources Rewinding History",
     "Kubernetes/Access": "Identity Tokens SignIn RBAC Audit Encryption Fairness GateCalls "
                          "NodeGate",
     "Kubernetes/PluginKit": "ObjectCache HostState PluginSettings ClusterView Reconciling",
@@ -38,7 +38,7 @@ LAYERS = [
     "CEL PodRules GatewayKinds Identity Journal FieldManagement",
     "CustomSchemas",
     "Kinds",
-    "ObjectCache HostState PluginSettings Audit Encryption Migration",
+    "ObjectCache HostState PluginSettings Audit Encryption Migration Rewinding",
     "Pipeline GateCalls ClusterView",
     "Admission CustomResources Tokens SignIn Fairness",
     "RBAC",

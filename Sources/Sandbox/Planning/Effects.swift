@@ -5,7 +5,7 @@ import ObjectCache
 import Objects
 import Sandbox
 
-/// Follows a rehearsal's commits, and tells what happened to each workload.
+/// Follows a trial's commits, and tells what happened to each workload.
 final class Effects {
     /// A pod's topmost controller, or a pod without one.
     private final class Workload {
@@ -35,9 +35,9 @@ final class Effects {
         self.lostNodes = lostNodes
     }
 
-    /// Takes the sandbox's pods as the state before.
-    func begin() {
-        for pod in sandbox.all(.pod) {
+    /// Takes these pods as the state before.
+    func begin(_ pods: [Object]) {
+        for pod in pods {
             let workload: Workload = workload(of: pod)
             (workload.first[pod.uid], workload.present[pod.uid]) = (pod, pod)
             let ready: Int = workload.ready.now + (pod.serves ? 1 : 0)
@@ -99,7 +99,10 @@ final class Effects {
     private func workload(of object: Object) -> Workload {
         if let known: Workload = workloads[object.uid] { return known }
         var result: Workload?
-        if let owner = object.controllerOwner, object.kind == .pod || object.kind == .replicaSet {
+        // Each step goes up a level, so that owners which form a circle end the walk.
+        if let owner = object.controllerOwner, object.kind == .pod || object.kind == .replicaSet,
+            owner.kind != "Pod", owner.kind != object.kind.kind
+        {
             result = workloads[owner.uid]
             if result == nil, let found: Object = find(owner, in: object.namespace),
                 found.kind.custom == nil, found.kind != .node
@@ -237,7 +240,7 @@ extension Object {
     fileprivate var node: String? {
         spec["nodeName"]?.stringValue.flatMap { $0.isEmpty ? nil : $0 }
     }
-    fileprivate var hasEnded: Bool { status["phase"] == "Succeeded" || status["phase"] == "Failed" }
+    var hasEnded: Bool { status["phase"] == "Succeeded" || status["phase"] == "Failed" }
 
     fileprivate var restarts: Int64 {
         (status["containerStatuses"]?.elements ?? []).reduce(0) {

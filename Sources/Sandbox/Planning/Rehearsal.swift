@@ -1,32 +1,25 @@
-import AgentCore
 import Basics
-import Controllers
 package import Documents
 package import History
-import Identity
 import Kinds
-import ObjectCache
 import Objects
-import Pipeline
-import PodRules
-import Sandbox
+import Rewinding
 package import Scheduler
-import Store
 
-/// Runs a change on a copy of a cluster until that settles. See docs/reference/history.md.
-package final class Rehearsal {
+/// Tells what a change does to a cluster: the difference between a trial with it and one without.
+/// See docs/reference/history.md.
+package struct Rehearsal {
     package struct Settings {
         package var serviceRange: String?
         package var scheduler: SchedulerConfiguration = SchedulerConfiguration()
         package var providesLocalStorage: Bool = true
         package var writesMax: Int = 100_000
+        /// Asked now and then; true stops the trial.
+        package var isOutOfMemory: () -> Bool = { false }
 
         package init() {}
     }
 
-    /// Longer than a pod tolerates a lost node by default.
-    private static let quietSeconds: UInt64 = 330
-    private static let simulatedSecondsMax: UInt64 = 7_200
     package static let realSecondsMax: UInt64 = 40
     private static let assumptions: [JSON] = [
         "containers that start become ready and keep running; running pods stay as they are",
@@ -37,108 +30,95 @@ package final class Rehearsal {
 
     private let question: PlanQuestion
     private let settings: Settings
-    private let sandbox: Sandbox
-    private let effects: Effects
-    private let admin = WriteOptions(user: .system("plan"), fieldManager: "kubectl")
     private let deadline: MonotonicTime = .now().advanced(milliseconds: realSecondsMax * 1_000)
-    private var writes: Int = 0
-    /// The budget that has run out.
-    private var spent: String?
 
-    package init(_ question: PlanQuestion, _ settings: Settings = Settings()) throws {
+    package init(_ question: PlanQuestion, _ settings: Settings = Settings()) {
         self.question = question
         self.settings = settings
-        sandbox = try Sandbox(seed: 1, start: .now(), serviceRange: settings.serviceRange)
-        effects = Effects(sandbox, lostNodes: Set(question.lost))
     }
 
-    /// The report, before it is cut down to what the user may read. Call it once.
+    /// The report, before it is cut down to what the user may read.
     package func run() async throws -> JSON {
-        let webhooks: [Bytes] = [
-            ResourceKind.mutatingWebhookConfiguration, .validatingWebhookConfiguration,
-        ]
-        .map { $0.prefix().start }
-        func isUsed(_ stored: PlanQuestion.Stored) -> Bool {
-            !webhooks.contains(where: stored.key.hasPrefix)
+        var reach = Reach(question)
+        var result: Trial.Result = try await trial(question, reach)
+        if result.leavesReach {
+            reach = .everything
+            result = try await trial(question, reach)
         }
-        try await sandbox.load(question.objects.filter(isUsed))
-        effects.begin()
-        sandbox.store.onCommit = { [unowned self] batch, _ in record(batch) }
-        defer { sandbox.timeline.clear() }
-        start()
-        await sandbox.run(milliseconds: 100)
-        try await sandbox.load(question.changes.filter(isUsed))
-        for name in question.drained {
-            guard let node: Object = sandbox.object(.node, "", name) else { continue }
-            try await sandbox.edit(node, as: admin) { $0.spec["unschedulable"] = true }
+        let own: Set<[String]> = Set(
+            (question.changes + question.deletions).compactMap { ObjectName(key: $0.key) }
+                .map { [$0.kind.qualifiedPlural, $0.namespace, $0.name] })
+        let isInDoubt: Bool =
+            result.unfinished != nil || !result.outages.isEmpty
+            || result.items.contains { !own.contains(Self.place($0)) && mayHaveOtherCause($0) }
+        if isInDoubt, !result.isCutShort {
+            var plain = PlanQuestion()
+            plain.objects = question.objects
+            let baseline: Trial.Result = try await trial(plain, reach)
+            if !baseline.isCutShort { Self.subtract(baseline, from: &result, keeping: own) }
         }
-        await evict(question.drained.flatMap(sandbox.pods).filter(Self.isDrained))
-        let isQuiet: Bool = await sandbox.settle(
-            quietSeconds: Self.quietSeconds, limitSeconds: Self.simulatedSecondsMax)
-        let budget: String = spent ?? "\(Self.simulatedSecondsMax) simulated seconds"
-        return [
-            "quiet": .bool(isQuiet),
-            "seconds": .integer(Int64(sandbox.store.lastChange.nanoseconds / 1_000_000_000)),
-            "items": .array(effects.items()), "assumptions": .array(Self.assumptions),
-            "notes": isQuiet ? [] : [.string("the cluster was still changing after \(budget)")],
-        ]
+        let notes: [JSON] =
+            result.unfinished.map { [.string("the cluster was still changing after \($0)")] } ?? []
+        var report: JSON = result.leftovers
+        report["quiet"] = .bool(result.unfinished == nil)
+        report["seconds"] = .integer(result.seconds)
+        report["items"] = .array(result.items)
+        report["warnings"] = .array(result.warnings + result.outages)
+        report["assumptions"] = .array(Self.assumptions)
+        report["notes"] = .array(notes)
+        return report
     }
 
-    private func record(_ batch: CacheBatch) {
-        effects.observe(batch)
-        writes += batch.events.count { $0.kind != .lease }
-        if writes > settings.writesMax { spent = "\(settings.writesMax) writes" }
-        if MonotonicTime.now() > deadline { spent = "\(Self.realSecondsMax) seconds of computing" }
-        if spent != nil { sandbox.timeline.isHalted = true }
+    private func trial(_ question: PlanQuestion, _ reach: Reach) async throws -> Trial.Result {
+        try await Trial(question, reach, settings, deadline: deadline).run()
     }
 
-    private func start() {
-        var controllers = ControllerService.Configuration()
-        controllers.providesLocalStorage = settings.providesLocalStorage
-        sandbox.addControllers(
-            controllers, omitting: ["cronjob-controller", "horizontal-pod-autoscaler"])
-        sandbox.addScheduler(settings.scheduler.withoutExtenders)
-        let lost: Set<String> = Set(question.lost)
-        for (index, node) in sandbox.all(.node).enumerated()
-        where node.isReady && !lost.contains(node.name) {
-            var profile = NodeProfile(of: node, number: index + 1)
-            profile.renewMilliseconds = 45_000
-            profile.behavior = { pod, container in
-                var behavior = ContainerBehavior(ideal: container, of: pod)
-                if !container.isInit { behavior.exit = nil }
-                return behavior
+    private static func place(_ item: JSON) -> [String] {
+        ["resource", "namespace", "name"].map { item[$0]?.stringValue ?? "" }
+    }
+
+    /// False if all that happens to the item is plainly the work of a drain or a lost node.
+    private func mayHaveOtherCause(_ item: JSON) -> Bool {
+        let nodes: [String] = question.drained + question.lost
+        return item["settles"] != true
+            || (item["pods"]?.elements ?? []).contains {
+                $0["already"] == nil && !nodes.contains($0["from"]?.stringValue ?? "")
             }
-            sandbox.addHost(profile).node.inherit(
-                sandbox.pods(onNode: node.name).filter(Self.isSteady))
-        }
     }
 
-    /// A pod that is just starting goes on. One that is stuck stays so.
-    private static func isSteady(_ pod: Object) -> Bool {
-        let statuses: [JSON] = ["initContainerStatuses", "containerStatuses"].flatMap {
-            pod.status[$0]?.elements ?? []
-        }
-        return pod.status["phase"] != "Pending"
-            || statuses.compactMap { $0.path("state", "waiting", "reason") }
-                .contains { $0 != "ContainerCreating" && $0 != "PodInitializing" }
-    }
-
-    private static func isDrained(_ pod: Object) -> Bool {
-        pod.controllerOwner?.kind != "DaemonSet" && StaticPod.mirrored(by: pod) == nil
-    }
-
-    /// As `kubectl drain` does, it tries again every five seconds.
-    private func evict(_ pods: [Object]) async {
-        var refused: [Object] = []
-        effects.refusals = [:]
-        for pod in pods where sandbox.object(.pod, pod.namespace, pod.name)?.uid == pod.uid {
-            do { try await sandbox.evict(pod, as: admin) } catch {
-                let cause: String? = error.details?["causes"]?[0]?["message"]?.stringValue
-                effects.refusals[pod.uid] = cause ?? error.message
-                refused.append(pod)
+    /// Drops what happens without the change too, and forgives the trouble that a workload has
+    /// anyway. The change answers for all that happens to its `own` objects.
+    private static func subtract(
+        _ baseline: Trial.Result, from result: inout Trial.Result, keeping own: Set<[String]>
+    ) {
+        // Pods' names and nodes are left to chance.
+        func counts(_ item: JSON) -> [String: Int] {
+            var counts: [String: Int] = [:]
+            for pod in item["pods"]?.elements ?? [] {
+                counts[pod["effect"]?.stringValue ?? "", default: 0] += 1
             }
+            if item["blocked"]?.elements.isEmpty == false { counts["refused"] = 1 }
+            return counts
         }
-        guard !refused.isEmpty else { return }
-        sandbox.timeline.after(5_000) { [unowned self, refused] in await evict(refused) }
+        func ready(_ item: JSON) -> Int64 { item.path("ready", "after")?.intValue ?? 0 }
+        let others: [[String]: JSON] = Dictionary(baseline.items.map { (place($0), $0) }) { $1 }
+        var items: [JSON] = []
+        for var item in result.items {
+            if !own.contains(place(item)), let other: JSON = others[place(item)] {
+                let (with, without): ([String: Int], [String: Int]) = (counts(item), counts(other))
+                let waitsAlready: Bool =
+                    item["settles"] == true
+                    && (item["pods"]?.elements ?? []).allSatisfy { $0["already"] != nil }
+                if with == without, ready(item) == ready(other), !waitsAlready { continue }
+                let isNoWorse: Bool = ["pending", "unready", "blocked", "lost", "refused"]
+                    .allSatisfy { with[$0, default: 0] <= without[$0, default: 0] }
+                if isNoWorse, ready(item) >= ready(other) { item["settles"] = true }
+            }
+            items.append(item)
+        }
+        result.items = items
+        let outages: Set<JSON> = Set(baseline.outages)
+        result.outages.removeAll { outages.contains($0) }
+        if baseline.unfinished != nil { result.unfinished = nil }
     }
 }

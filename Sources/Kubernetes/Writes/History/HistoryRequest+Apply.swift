@@ -1,15 +1,19 @@
 import Basics
+import CustomResources
 import Documents
 import FieldManagement
 import Identity
 import Kinds
 import Objects
 import Pipeline
+import Rewinding
 import Store
 
 extension HistoryRequest {
+    typealias Placed = (kind: ResourceKind, name: ObjectName, json: JSON)
+
     /// Shared with `kubectl apply --server-side`, so the two can be used in turn.
-    private static let applyManager: String = "kubectl"
+    static let applyManager: String = "kubectl"
 
     /// A forced server-side apply of all objects in one commit.
     func apply(_ manifests: [JSON]) async throws(APIError) -> JSON {
@@ -23,66 +27,90 @@ extension HistoryRequest {
         return try await applied(manifests, isDryRun: isDryRun).json(showsSecrets: showsSecrets)
     }
 
-    func applied(_ manifests: [JSON], isDryRun: Bool) async throws(APIError) -> StagedCommit {
+    /// `definesKinds` is for a dry run: the definitions among the manifests count for the others.
+    func applied(
+        _ manifests: [JSON], isDryRun: Bool, manager: String = applyManager,
+        definesKinds: Bool = false
+    ) async throws(APIError) -> StagedCommit {
         guard !manifests.isEmpty else { throw .badRequest("there are no objects to apply") }
         guard manifests.count <= StagedCommit.objectsMax else {
             throw .tooLarge("an atomic apply takes at most \(StagedCommit.objectsMax) objects")
         }
-        let objects: [(kind: ResourceKind, name: ObjectName, json: JSON)] = try place(manifests)
-        // An editor previews the whole object, which may lack fields of other managers.
+        func isLate(_ json: JSON) -> Bool { definesKinds && Self.kind(of: json, or: []) == nil }
+        let objects: [Placed] = try place(manifests.filter { !isLate($0) })
         let replaces: Bool = try flag("replace")
-        guard isDryRun || !replaces else { throw .badRequest("replace is only for a dry run") }
+        guard isDryRun || !replaces else {
+            throw .badRequest("replace is only for a dry run")
+        }
         for _ in 0..<StagedCommit.attemptsMax {
             let past = try await Past(store)
-            let commit = StagedCommit(self, manager: Self.applyManager, isDryRun: isDryRun)
+            let commit = StagedCommit(self, manager: manager, isDryRun: isDryRun)
             var budget: SizeBudget = .apply
-            for (kind, name, json) in objects {
-                guard !budget.isSpent else {
-                    throw .tooLarge(
-                        "the stored and new objects of an atomic apply are limited to "
-                            + "\(SizeBudget.apply.bytes >> 20) MiB and \(SizeBudget.apply.values) "
-                            + "values together")
-                }
-                do throws(APIError) {
-                    let mayRead: Bool = try await authorizer.allows(user, name.access("get"))
-                    touched?.add("patch", name) { $0.isAllowed = mayRead }
-                    guard mayRead else { throw name.access("get").refusal(user) }
-                    let old: Object? = try await past.object(name, at: past.newest)?
-                        .presented(as: kind)
-                    if old != nil { touched?.add("get", name) }
-                    if old != nil, try flag("createOnly") { throw .alreadyExists(kind, name.name) }
-                    let whole: JSON =
-                        replaces
-                        ? kind.toStorage(try RequestBody.conform(json, expected: kind).json)
-                        : try merge(json, kind, into: old)
-                    let new = Object(kind: name.kind, json: whole)
-                    try await commit.add(
-                        new, over: old, isApply: true, requestKind: kind, manifest: json)
-                    for object in [old, commit.changes.last?.after] {
-                        budget.charge(object?.json ?? .null)
-                    }
-                } catch {
-                    var named: APIError = error
-                    named.message = "\(name): \(error.message)"
-                    throw named
-                }
+            try await stage(objects, as: manager, past, in: commit, &budget)
+            if objects.count < manifests.count {
+                let defined: [ResourceKind] = commit.changes.compactMap(\.after)
+                    .filter { $0.kind == .customResourceDefinition }
+                    .flatMap { ResourceKind.unregistered($0) }
+                let late: [Placed] = try place(manifests.filter(isLate), defined: defined)
+                try await stage(late, as: manager, past, in: commit, &budget)
             }
             if try await commit.commit() { return commit }
         }
         throw StagedCommit.contended
     }
 
+    private func stage(
+        _ objects: [Placed], as manager: String, _ past: Past, in commit: StagedCommit,
+        _ budget: inout SizeBudget
+    ) async throws(APIError) {
+        // An editor previews the whole object, which may lack fields of other managers.
+        let replaces: Bool = try flag("replace")
+        for (kind, name, json) in objects {
+            guard !budget.isSpent else {
+                throw .tooLarge(
+                    "the stored and new objects of an atomic apply are limited to "
+                        + "\(SizeBudget.apply.bytes >> 20) MiB and \(SizeBudget.apply.values) "
+                        + "values together")
+            }
+            do throws(APIError) {
+                let mayRead: Bool = try await authorizer.allows(user, name.access("get"))
+                touched?.add("patch", name) { $0.isAllowed = mayRead }
+                guard mayRead else { throw name.access("get").refusal(user) }
+                let old: Object? = try await past.object(name, at: past.newest)?.presented(as: kind)
+                if old != nil { touched?.add("get", name) }
+                if old != nil, try flag("createOnly") { throw .alreadyExists(kind, name.name) }
+                let whole: JSON =
+                    replaces
+                    ? kind.toStorage(try RequestBody.conform(json, expected: kind).json)
+                    : try merge(json, kind, into: old, as: manager)
+                let new = Object(kind: name.kind, json: whole)
+                try await commit.add(
+                    new, over: old, isApply: true, requestKind: kind, manifest: json)
+                for object in [old, commit.changes.last?.after] {
+                    budget.charge(object?.json ?? .null)
+                }
+            } catch {
+                var named: APIError = error
+                named.message = "\(name): \(error.message)"
+                throw named
+            }
+        }
+    }
+
+    private static func kind(of json: JSON, or defined: [ResourceKind]) -> ResourceKind? {
+        let (version, type) = (json["apiVersion"]?.stringValue, json["kind"]?.stringValue)
+        return Kinds.find(apiVersion: version ?? "", kind: type ?? "")
+            ?? defined.first { $0.apiVersion == version && $0.kind == type }
+    }
+
     /// Finds each object's kind and namespace, and sorts them for admission.
-    private func place(
-        _ manifests: [JSON]
-    ) throws(APIError) -> [(kind: ResourceKind, name: ObjectName, json: JSON)] {
+    func place(_ manifests: [JSON], defined: [ResourceKind] = []) throws(APIError) -> [Placed] {
         let fallback: String = try namespace()
         var seen: Set<Bytes> = []
-        var result: [(kind: ResourceKind, name: ObjectName, json: JSON)] = []
+        var result: [Placed] = []
         for var json in manifests {
             let (version, type) = (json["apiVersion"]?.stringValue, json["kind"]?.stringValue)
-            guard let kind = Kinds.find(apiVersion: version ?? "", kind: type ?? ""), kind.isStored
-            else {
+            guard let kind: ResourceKind = Self.kind(of: json, or: defined), kind.isStored else {
                 throw .badRequest(
                     "no matches for kind \"\(type ?? "")\" in version \"\(version ?? "")\"; "
                         + "a CustomResourceDefinition must be applied before its objects")
@@ -109,7 +137,7 @@ extension HistoryRequest {
     }
 
     private func merge(
-        _ manifest: JSON, _ kind: ResourceKind, into old: Object?
+        _ manifest: JSON, _ kind: ResourceKind, into old: Object?, as name: String
     ) throws(APIError) -> JSON {
         let version: String = manifest.path("metadata", "resourceVersion")?.stringValue ?? ""
         if let old, !version.isEmpty, version != String(old.revision) {
@@ -126,9 +154,9 @@ extension HistoryRequest {
                 .string(text), at: "metadata", "annotations", FieldChange.lastAppliedKey)
         }
         let manager = FieldManager(
-            kind: kind.storageKind, name: Self.applyManager, subresource: .none, now: .now())
+            kind: kind.storageKind, name: name, subresource: .none, now: .now())
         let merged: JSON = try manager.apply(
-            configuration, to: old.map(Self.adoptingClientSideFields), force: true)
+            configuration, to: old.map { Self.adoptingFields($0, for: name) }, force: true)
         let json: JSON = try RequestBody.conform(merged, expected: kind.storageKind).json
         guard kind.storageKind != kind else { return json }
         let errors: [FieldError] = Strategy.validateVersion(
@@ -139,15 +167,17 @@ extension HistoryRequest {
         return json
     }
 
-    /// Takes over what `kubectl apply` set, so that a field which left the file is removed.
-    private static func adoptingClientSideFields(_ object: Object) -> JSON {
+    /// Takes over what `kubectl apply`, or another manager's updates, have set, so that a field
+    /// which left the file is removed.
+    private static func adoptingFields(_ object: Object, for name: String) -> JSON {
+        let updater: String = name == applyManager ? "kubectl-client-side-apply" : name
         var entries: [JSON] = []
         var fields: JSON?
         var own: JSON?
         for entry in object.metadata["managedFields"]?.elements ?? [] {
             let manager: String? = entry["manager"]?.stringValue
-            let isOwn: Bool = manager == applyManager && entry["operation"] == "Apply"
-            guard isOwn || manager == "kubectl-client-side-apply", entry["subresource"] == nil
+            let isOwn: Bool = manager == name && entry["operation"] == "Apply"
+            guard isOwn || manager == updater, entry["subresource"] == nil
             else {
                 entries.append(entry)
                 continue
@@ -156,7 +186,7 @@ extension HistoryRequest {
             own = entry
         }
         guard var adopted: JSON = own else { return object.json }
-        adopted["manager"] = .string(applyManager)
+        adopted["manager"] = .string(name)
         adopted["operation"] = "Apply"
         adopted["fieldsV1"] = fields
         var json: JSON = object.json

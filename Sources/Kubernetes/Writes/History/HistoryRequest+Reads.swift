@@ -4,6 +4,7 @@ import Identity
 import Journal
 import Kinds
 import Objects
+import Rewinding
 import Store
 
 extension HistoryRequest {

@@ -6,6 +6,7 @@ import Kinds
 import ObjectCache
 public import Objects
 public import Pipeline
+import Rewinding
 import Store
 
 /// One call of the API under `/martlet/v1/`. See docs/reference/history.md.

@@ -4,31 +4,9 @@ import Identity
 import Journal
 import Kinds
 import Objects
+import Rewinding
 
-/// Where an object is or was.
-struct ObjectName: Sendable, CustomStringConvertible {
-    let kind: ResourceKind
-    let namespace: String
-    let name: String
-
-    init(_ kind: ResourceKind, namespace: String, name: String) {
-        self.kind = kind.storageKind
-        self.namespace = kind.isNamespaced ? namespace : ""
-        self.name = name
-    }
-
-    init(_ object: Object) {
-        self.init(object.kind, namespace: object.namespace, name: object.name)
-    }
-
-    init?(key: Bytes) {
-        guard let place = ResourceKind.parse(key: key) else { return nil }
-        self.init(place.kind, namespace: place.namespace, name: place.name)
-    }
-
-    var key: Bytes { kind.key(namespace: namespace, name: name) }
-    /// The namespace that it is in, or that it is.
-    var home: String { kind == .namespace ? name : namespace }
+extension ObjectName {
     var json: JSON {
         [
             "apiVersion": .string(kind.apiVersion), "kind": .string(kind.kind),
@@ -36,7 +14,6 @@ struct ObjectName: Sendable, CustomStringConvertible {
             "name": .string(name),
         ]
     }
-    var description: String { "\(kind.qualifiedKind.lowercased())/\(name)" }
 
     /// As the corresponding REST request is authorized.
     func access(_ verb: String) -> AccessRequest {

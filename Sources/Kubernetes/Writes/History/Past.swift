@@ -5,6 +5,7 @@ import Journal
 import Kinds
 import Objects
 import Pipeline
+import Rewinding
 import Store
 
 /// The retained revisions of the store, as one request sees them. It does not authorize.
@@ -14,6 +15,8 @@ struct Past: Sendable {
     private(set) var newest: Int64 = 0
     /// Whether revisions before `oldest` are retained but hidden.
     private(set) var isNarrowed: Bool = false
+    /// By revision. Each object of a large commit asks for its entry, which is as large.
+    private let largeEntries: Locked<[Int64: JournalEntry]> = Locked([:])
 
     init(_ store: any Store) async throws(APIError) {
         self.store = store
@@ -87,6 +90,15 @@ struct Past: Sendable {
             guard response.more, let last: KeyValue = found.last else { return found }
             request.range.start = last.key + [0]
         }
+    }
+
+    /// The present objects of a kind in a namespace or, for an empty name, in the cluster.
+    func objects(_ kind: ResourceKind, in namespace: String) async throws(APIError) -> [Object] {
+        var found: [Object] = []
+        for value in try await values(kind.prefix(namespace: namespace), at: newest) {
+            if let object: Object = try Self.decode(value, kind) { found.append(object) }
+        }
+        return found
     }
 
     func count(_ keys: KeyRange, at revision: Int64) async throws(APIError) -> Int64 {
@@ -170,13 +182,30 @@ struct Past: Sendable {
     @discardableResult
     func attribute(_ change: inout ObjectChange) async throws(APIError) -> Int64 {
         let slack: Int64 = store.commitsWhole ? 0 : 1
-        guard let found = try await value(JournalEntry.key, at: max(change.revision, oldest)),
-            let entry = JournalEntry(found.value), found.modRevision <= change.revision,
-            change.revision - found.modRevision + slack <= entry.count,
+        guard let (start, entry) = try await journalEntry(at: max(change.revision, oldest)),
+            start <= change.revision, change.revision - start + slack <= entry.count,
             let author: JournalEntry.Author = entry.author(of: change.subject.key)
         else { return change.revision }
         (change.time, change.author) = (entry.time, author)
-        return found.modRevision
+        return start
+    }
+
+    private func journalEntry(at revision: Int64) async throws(APIError) -> (Int64, JournalEntry)? {
+        var probe = RangeRequest(.key(JournalEntry.key), revision: revision)
+        probe.keysOnly = true
+        let known: [Int64: JournalEntry] = largeEntries.withLock { $0 }
+        if !known.isEmpty, let start: Int64 = try await range(probe).keyValues.first?.modRevision,
+            let entry: JournalEntry = known[start]
+        {
+            return (start, entry)
+        }
+        guard let found: KeyValue = try await value(JournalEntry.key, at: revision),
+            let entry = JournalEntry(found.value)
+        else { return nil }
+        if entry.count > 100, known.count < 64 {
+            largeEntries.withLock { $0[found.modRevision] = entry }
+        }
+        return (found.modRevision, entry)
     }
 
     // MARK: - Deletions

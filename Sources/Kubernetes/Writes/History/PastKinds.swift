@@ -2,6 +2,7 @@ import Basics
 import CustomResources
 import Kinds
 import Objects
+import Rewinding
 
 /// Names the objects of the past, also those whose definition has been deleted since.
 final class PastKinds {

@@ -1,11 +1,13 @@
 public import Basics
 public import Documents
 public import Objects
+import Rewinding
 
 /// Answers an encoded `PlanQuestion` with a report, in a process of its own. It asks for the
 /// question only once it has room for another, because that is a copy of the whole cluster.
 public typealias Planner =
-    @Sendable (_ question: () async throws(APIError) -> Bytes) async throws(APIError) -> JSON
+    @Sendable (_ tenant: String, _ question: () async throws(APIError) -> Bytes)
+    async throws(APIError) -> JSON
 
 /// A copy of a cluster's objects, and what is to happen to it. It passes only between two
 /// processes of one program, and so has no version.
@@ -15,6 +17,9 @@ package struct PlanQuestion: Sendable {
     package var objects: [Stored] = []
     /// The manifests, as admission has let them through.
     package var changes: [Stored] = []
+    package var deletions: [Stored] = []
+    /// Whether the report is to name the pods that the change replaces or leaves behind.
+    package var checksUndo: Bool = false
     /// Names of nodes.
     package var drained: [String] = []
     package var lost: [String] = []
@@ -29,16 +34,30 @@ package struct PlanQuestion: Sendable {
             switch part {
             case [0]: objects.append((key, value))
             case [1]: changes.append((key, value))
-            case [2]: drained.append(String(decoding: key, as: UTF8.self))
-            default: lost.append(String(decoding: key, as: UTF8.self))
+            case [2]: deletions.append((key, value))
+            case [3]: drained.append(String(decoding: key, as: UTF8.self))
+            case [4]: lost.append(String(decoding: key, as: UTF8.self))
+            default: checksUndo = true
+            }
+        }
+    }
+
+    mutating func add(_ admitted: [ObjectChange]) {
+        for change in admitted where change.after?.json != change.before?.json {
+            if let after: Object = change.after {
+                changes.append((change.subject.key, after.encodeStored()))
+            } else if let before: Object = change.before {
+                deletions.append((change.subject.key, before.encodeStored()))
             }
         }
     }
 
     var bytes: Bytes {
         var writer = ByteWriter()
-        let names: [[Stored]] = [drained, lost].map { $0.map { (Bytes($0.utf8), []) } }
-        for (part, entries) in ([objects, changes] + names).enumerated() {
+        let names: [[Stored]] = [drained, lost, checksUndo ? [""] : []].map { (part: [String]) in
+            part.map { (key: Bytes($0.utf8), value: []) }
+        }
+        for (part, entries) in ([objects, changes, deletions] + names).enumerated() {
             for (key, value) in entries {
                 for field in [[UInt8(part)], key, value] { writer.writeCounted(field) }
             }

@@ -6,6 +6,7 @@ import Kinds
 import ObjectCache
 import Objects
 import Pipeline
+import Rewinding
 import Store
 
 /// The admitted writes of one apply or undo.
@@ -18,7 +19,7 @@ final class StagedCommit {
 
     private let request: HistoryRequest
     private let options: WriteOptions
-    private let session: AdmissionSession
+    let session: AdmissionSession
     private var writes: [AdmittedWrite] = []
     private(set) var changes: [ObjectChange] = []
     private(set) var revision: Int64 = 0
@@ -144,6 +145,11 @@ final class StagedCommit {
                 return ownKeys.contains(definition)
             }
         }
+        let suffix: String = "/failed-open"
+        for key in annotations.all.keys.sorted()
+        where key.hasSuffix(suffix) && !session.admissionOverrides.isEmpty {
+            notes.append("the webhook \(key.dropLast(suffix.count)) fails, and is passed over")
+        }
         writes.append(write)
         result = write.object.json
         let after: Object? = verb == "delete" ? nil : try await write.object.presented(as: new.kind)
@@ -164,13 +170,13 @@ final class StagedCommit {
         return true
     }
 
-    func json(showsSecrets: Bool) -> JSON {
+    func json(showsSecrets: Bool, withItems: Bool = true) -> JSON {
         var seen: Set<String> = []
         var texts: [String] = (notes + session.warnings).filter { seen.insert($0).inserted }
         var items: [JSON] = []
         var budget: SizeBudget = .answer
         var detailed: Int = 0
-        for change in changes {
+        for change in changes where withItems {
             let item: JSON = change.json(showsSecrets: showsSecrets, withFields: !budget.isSpent)
             if !budget.isSpent { detailed += 1 }
             budget.charge(item)

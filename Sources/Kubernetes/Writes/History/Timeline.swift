@@ -1,5 +1,6 @@
 import Basics
 import Objects
+import Rewinding
 import Store
 
 /// The changes of one name, newest first, across deletions.

@@ -2,6 +2,7 @@ import Basics
 public import Documents
 public import Identity
 import Objects
+import Rewinding
 
 /// Collects the REST requests that one call stands for, so that each can be audited.
 public final class TouchedObjects: Sendable {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Basics
 import Documents
+import Host
 import Server
 import Supervisor
 
@@ -20,6 +21,18 @@ struct PlanCommand: AsyncParsableCommand {
     @Flag(name: [.customShort("R"), .long], help: "Include subfolders.")
     var recursive: Bool = false
 
+    @Flag(help: "Delete the objects of the manifests instead of applying them.")
+    var delete: Bool = false
+
+    @Option(help: ArgumentHelp("Apply as this manager, and not as kubectl.", valueName: "name"))
+    var fieldManager: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Take the manifests as the output of `helm template` for an upgrade of this release.",
+            valueName: "name"))
+    var helmRelease: String?
+
     @Option(help: ArgumentHelp("Drain this node; repeatable.", valueName: "node"))
     var drain: [String] = []
 
@@ -35,6 +48,11 @@ struct PlanCommand: AsyncParsableCommand {
         if filename.isEmpty, drain.isEmpty, lose == nil {
             throw ValidationError("give -f, --drain or --lose")
         }
+        let options: Int = [delete, fieldManager != nil, helmRelease != nil].count { $0 }
+        guard options <= (filename.isEmpty ? 0 : 1) else {
+            throw ValidationError(
+                "-f takes at most one of --delete, --field-manager and --helm-release")
+        }
     }
 
     func run() async throws {
@@ -45,11 +63,19 @@ struct PlanCommand: AsyncParsableCommand {
             }
             let list: JSON = ["apiVersion": "v1", "kind": "List", "items": .array(items)]
             let api = try await APIConnection(connection)
-            var query: [String: String] = ["enforceNamespace": String(connection.namespace != nil)]
+            // A chart may have objects in other namespaces than its release.
+            let enforces: Bool = connection.namespace != nil && helmRelease == nil
+            var query: [String: String] = ["enforceNamespace": String(enforces)]
+            (query["fieldManager"], query["helmRelease"]) = (fieldManager, helmRelease)
+            if delete { query["delete"] = "true" }
             (query["namespace"], query["lose"]) = (api.namespace, lose)
             query["drain"] = drain.isEmpty ? nil : drain.joined(separator: ",")
             let report: JSON = try await api.call(
                 "POST", "/martlet/v1/plan", query, body: list.bytes())
+            // A server of release 0.3 would plan a plain apply instead.
+            if report["warnings"] == nil, delete || fieldManager != nil || helmRelease != nil {
+                throw CommandError("the server is too old for this kind of plan")
+            }
             output.print(report) { Self.lines(report).map(ChangeText.printable) }
             settles = report["settles"] == true
         }
@@ -81,6 +107,7 @@ struct PlanCommand: AsyncParsableCommand {
             lines += (item["blocked"]?.elements ?? []).map { "  blocked: \($0.stringValue ?? "")" }
         }
         if lines.isEmpty { lines = ["no pod changes"] }
+        lines += (report["warnings"]?.elements ?? []).map { "warning: \($0.stringValue ?? "")" }
         lines += (report["notes"]?.elements ?? []).map { "note: \($0.stringValue ?? "")" }
         lines += (report["assumptions"]?.elements ?? []).map { "assumed: \($0.stringValue ?? "")" }
         return lines + [report["settles"] == true ? "everything settles" : "not everything settles"]

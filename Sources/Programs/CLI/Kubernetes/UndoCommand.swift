@@ -29,11 +29,17 @@ struct UndoCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Take back the action with this revision.", valueName: "revision"))
     var change: Int64?
 
-    @Flag(help: "Also remove the objects that are newer.")
+    @Flag(help: "Also remove the objects that are newer, and allow the loss of their data.")
     var prune: Bool = false
 
     @Option(help: ArgumentHelp("Leave this out of a rewind; repeatable.", valueName: "kind[/name]"))
     var exclude: [String] = []
+
+    @Flag(help: "Evict the pods that would keep old values, an old template or a dead token.")
+    var restart: Bool = false
+
+    @Flag(help: "Do not check the result in a trial run.")
+    var noCheck: Bool = false
 
     @Flag(name: .shortAndLong, help: "Do not ask.")
     var yes: Bool = false
@@ -55,11 +61,19 @@ struct UndoCommand: AsyncParsableCommand {
         guard !allNamespaces || change != nil || (to != nil && connection.namespace == nil) else {
             throw ValidationError("-A goes with --to, in place of -n")
         }
+        if restart, noCheck { throw ValidationError("--restart does not go with --no-check") }
         guard !object.isEmpty else { return }
         let kind: String = try ObjectArgument.query(object)["resource"]?.lowercased() ?? ""
         let isNamespace: Bool = ["ns", "namespace", "namespaces"].contains(kind)
-        guard isNamespace || (!prune && exclude.isEmpty) else {
-            throw ValidationError("--prune and --exclude go with --to, --change or a namespace")
+        guard isNamespace || exclude.isEmpty else {
+            throw ValidationError("--exclude goes with --to, --change or a namespace")
+        }
+        let hasData: Bool = ["sts", "statefulset", "pv", "persistentvolume"].contains {
+            kind.hasPrefix($0)
+        }
+        guard isNamespace || hasData || !prune else {
+            throw ValidationError(
+                "--prune goes with --to, --change, or a namespace, StatefulSet, claim or volume")
         }
     }
 
@@ -68,13 +82,22 @@ struct UndoCommand: AsyncParsableCommand {
             let api = try await APIConnection(connection)
             var query: [String: String] = try selection(api)
             let path: String = "/martlet/v1/" + (object.isEmpty ? "rewind" : "undo")
+            query["check"] = String(!noCheck)
+            var restarts: [JSON]?
             if dryRun || !yes {
                 query["dryRun"] = "true"
                 let preview: JSON = try await api.call("POST", path, query)
                 output.print(preview) { lines(preview, tense: "will be ") }
                 if dryRun || preview["items"] == [] { return }
-                try confirm()
+                guard agrees("Continue?") else {
+                    throw CommandError(
+                        "not confirmed, so nothing was changed; --yes skips the question")
+                }
+                let pods: [JSON] = preview["restarts"]?.elements ?? []
+                let question: String = "Restart \(counted(pods.count, "pod")) too?"
+                restarts = restart || (!pods.isEmpty && agrees(question)) ? pods : []
                 query["dryRun"] = nil
+                query["check"] = nil
                 query["plan"] = preview["plan"]?.stringValue
                 // A duration would count from the answer to the question.
                 if to != nil { query["to"] = preview.path("to", "revision")?.description }
@@ -82,7 +105,30 @@ struct UndoCommand: AsyncParsableCommand {
             let result: JSON = try await api.call("POST", path, query)
             let count: String = counted(result["items"]?.elements.count ?? 0, "object")
             output.print(result) { (yes ? lines(result, tense: "") : []) + ["\(count) written"] }
+            try await evict(restarts ?? (restart ? result["restarts"]?.elements ?? [] : []), api)
         }
+    }
+
+    /// An eviction respects disruption budgets, and spares a pod that has been replaced meanwhile.
+    private func evict(_ pods: [JSON], _ api: APIConnection) async throws {
+        var failures: [String] = []
+        for pod in pods {
+            let namespace: String = ChangeText.text(pod["namespace"])
+            let name: String = ChangeText.text(pod["name"])
+            let path: String = "/api/v1/namespaces/\(namespace)/pods/\(name)"
+            var eviction: JSON = ["apiVersion": "policy/v1", "kind": "Eviction"]
+            eviction["metadata"] = ["name": .string(name), "namespace": .string(namespace)]
+            eviction.set(pod["uid"], at: "deleteOptions", "preconditions", "uid")
+            do {
+                _ = try await api.call("POST", path + "/eviction", body: eviction.bytes())
+                if output.output == .text { say("pod/\(name) evicted (namespace \(namespace))") }
+            } catch {
+                failures.append("pod/\(name) in \(namespace): \(error)")
+            }
+        }
+        guard !failures.isEmpty else { return }
+        throw CommandError(
+            "the undo is done, but these were not restarted: " + failures.joined(separator: "; "))
     }
 
     private func selection(_ api: APIConnection) throws -> [String: String] {
@@ -102,13 +148,11 @@ struct UndoCommand: AsyncParsableCommand {
         return query
     }
 
-    private func confirm() throws {
-        let question: String = "Continue? [y/N] "
-        _ = unsafe write(STDERR_FILENO, question, question.utf8.count)
+    private func agrees(_ question: String) -> Bool {
+        let prompt: String = question + " [y/N] "
+        _ = unsafe write(STDERR_FILENO, prompt, prompt.utf8.count)
         let answer: String = (readLine() ?? "").lowercased().filter { !$0.isWhitespace }
-        guard answer == "y" || answer == "yes" else {
-            throw CommandError("not confirmed, so nothing was changed; --yes skips the question")
-        }
+        return answer == "y" || answer == "yes"
     }
 
     private func lines(_ result: JSON, tense: String) -> [String] {
@@ -119,7 +163,10 @@ struct UndoCommand: AsyncParsableCommand {
                 "revision \(ChangeText.text(point["revision"])) (\(ChangeText.time(point)))"
             let command: String? = result["command"].map { ChangeText.text($0) }
             out.append(command.map { "taking back \($0), after \(place)" } ?? "back to \(place)")
-            if changes.isEmpty { out.append("nothing to undo") }
+            let differs: Bool = result["leftOut"]?.intValue ?? 0 > 0
+            if changes.isEmpty {
+                out.append(differs ? "what differs is not taken back" : "nothing to undo")
+            }
         }
         let words: [String: String] = [
             "created": "restored", "deleted": "removed", "replaced": "replaced",
@@ -127,8 +174,14 @@ struct UndoCommand: AsyncParsableCommand {
         for change in changes {
             let word: String? = words[ChangeText.text(change["operation"])]
             out.append(ChangeText.heading(change, tense + (word ?? "reverted")))
-            if changes.count == 1 || word == nil { out += ChangeText.diff(change) }
+            if changes.count == 1 || word == nil || word == "replaced" {
+                out += ChangeText.diff(change)
+            }
         }
-        return out + ChangeText.notes(result)
+        out += ChangeText.notes(result)
+        if yes || dryRun, !restart, result["restarts"]?.elements.isEmpty == false {
+            out.append("note: --restart evicts such pods as part of an undo")
+        }
+        return out
     }
 }

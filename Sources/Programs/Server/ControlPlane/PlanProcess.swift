@@ -12,26 +12,21 @@ import Supervisor
 /// Runs each plan in a child of the server, so that neither its memory nor its crash reaches it.
 package enum PlanProcess {
     package static let name: String = "plan-worker"
-    private static let concurrentMax: Int = 2
+    /// A child may hold this much, and so many times the size of its copy of the cluster.
+    private static let memory: (bytes: Int, perByte: Int) = (768 << 20, 24)
     /// Ends a child that is stuck in one step, and so cannot stop at its own budget.
     private static let secondsMax: UInt32 = UInt32(Rehearsal.realSecondsMax) + 10
 
     /// The server's side.
     static func planner(serviceRange: String, _ kubernetes: KubernetesOptions) -> Planner {
-        let running: Locked<Int> = Locked(0)
+        let slots = PlanSlots()
         let arguments: [String] =
             [name, "--service-cidr", serviceRange]
             + (kubernetes.schedulerFile.map { ["--scheduler-file", $0] } ?? [])
             + (kubernetes.isEnabled(.localStorage) ? ["--local-storage"] : [])
-        return { question async throws(APIError) in
-            let count: Int = running.withLock { count in
-                count += 1
-                return count
-            }
-            defer { running.withLock { $0 -= 1 } }
-            guard count <= concurrentMax else {
-                throw .tooManyRequests("\(concurrentMax) plans are running; try again")
-            }
+        return { tenant, question async throws(APIError) in
+            try await slots.acquire(for: tenant)
+            defer { slots.release(for: tenant) }
             let input: Bytes = try await question()
             let ended: Subprocess.Result
             do {
@@ -60,10 +55,20 @@ package enum PlanProcess {
             settings.scheduler = try SchedulerConfiguration(file: schedulerFile)
         }
         let question = try PlanQuestion(try Files.read("/proc/self/fd/0", bytesMax: .max))
-        let rehearsal = try Rehearsal(question, settings)
-        say(try await rehearsal.run().description)
+        let share: Int = question.objects.reduce(memory.bytes) {
+            $0 + memory.perByte * $1.value.count
+        }
+        settings.isOutOfMemory = { residentBytes() > share }
+        say(try await Rehearsal(question, settings).run().description)
         // Releasing the copy object by object would only take time.
         fflush(nil)
         _exit(0)
+    }
+
+    /// Zero where the kernel does not tell.
+    private static func residentBytes() -> Int {
+        let text: String = (try? Files.readTextIfPresent("/proc/self/statm")) ?? ""
+        let pages: Int? = text.split(separator: " ").dropFirst().first.flatMap { Int($0) }
+        return (pages ?? 0) * Int(getpagesize())
     }
 }

@@ -1,5 +1,6 @@
 import Basics
 import Journal
+import Rewinding
 
 /// The writes of one command, such as a `kubectl apply` or a Helm upgrade.
 struct Action: Sendable {

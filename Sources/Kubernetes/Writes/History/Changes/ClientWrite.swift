@@ -2,6 +2,7 @@ import Basics
 import Journal
 import Kinds
 import Objects
+import Rewinding
 
 /// What is kept of one write by a person or a pipeline. It holds no values.
 struct ClientWrite: Sendable {

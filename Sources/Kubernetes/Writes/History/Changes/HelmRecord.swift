@@ -1,8 +1,11 @@
 import Kinds
 import Objects
+import Rewinding
 
 /// The Secret or ConfigMap in which Helm keeps one revision of a release.
 struct HelmRecord: Sendable {
+    static let nameKey: String = "meta.helm.sh/release-name"
+    static let namespaceKey: String = "meta.helm.sh/release-namespace"
     private static let prefix: String = "sh.helm.release.v1."
     private static let verbs: [String: String] = [
         "pending-install": "install", "pending-upgrade": "upgrade",
@@ -39,8 +42,8 @@ struct HelmRecord: Sendable {
 
     /// The release that an object is part of, as `namespace/name`.
     static func release(of object: Object) -> String? {
-        guard let name: String = object.annotation("meta.helm.sh/release-name"),
-            let namespace: String = object.annotation("meta.helm.sh/release-namespace")
+        guard let name: String = object.annotation(nameKey),
+            let namespace: String = object.annotation(namespaceKey)
         else { return HelmRecord(object)?.release }
         return "\(namespace)/\(name)"
     }

@@ -2,6 +2,7 @@ import Basics
 import Documents
 import Journal
 import Objects
+import Rewinding
 
 extension HistoryRequest {
     private static let objectsShownMax: Int = 200
@@ -19,14 +20,14 @@ extension HistoryRequest {
         }
         let limit: Int = try limit(default: 200)
         var scan = WriteScan(past, from: until, namespace: try namespace())
-        let sight = Sight(self, past)
+        let access = ReadAccess(self, past)
         var items: [JSON] = []
         var goal: Int = limit
         // One action more than is shown, because the oldest may be cut off.
         while true {
             let hasMore: Bool = try await scan.advance(to: since)
             guard !hasMore || scan.count > goal else { continue }
-            items = try await describe(Action.group(scan.writes), limit: limit + 1, sight)
+            items = try await describe(Action.group(scan.writes), limit: limit + 1, access)
             if !hasMore || items.count > limit { break }
             goal = 2 * scan.count
         }
@@ -43,7 +44,7 @@ extension HistoryRequest {
     }
 
     private func describe(
-        _ actions: [Action], limit: Int, _ sight: Sight
+        _ actions: [Action], limit: Int, _ access: ReadAccess
     ) async throws(APIError) -> [JSON] {
         var items: [JSON] = []
         for action in actions.reversed() where items.count < limit {
@@ -52,7 +53,7 @@ extension HistoryRequest {
             let all: [[ClientWrite]] = action.writesByObject
             for writes in all.filter({ $0[0].record == nil }) + all.filter({ $0[0].record != nil })
             {
-                guard let (oldest, verb) = try await sight.reach(writes[0].subject),
+                guard let (oldest, verb) = try await access.reach(writes[0].subject),
                     oldest < writes[0].start
                 else { continue }
                 touched?.add(verb, writes[0].subject)

@@ -2,6 +2,7 @@ import Basics
 import Journal
 import Kinds
 import Objects
+import Rewinding
 import Store
 
 /// Finds the writes of API clients, going back from a revision. It reads the journal first, and

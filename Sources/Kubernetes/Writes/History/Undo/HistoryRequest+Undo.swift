@@ -5,6 +5,7 @@ import Journal
 import Kinds
 import Objects
 import Pipeline
+import Rewinding
 import Store
 
 extension HistoryRequest {
@@ -16,65 +17,70 @@ extension HistoryRequest {
         for _ in 0..<StagedCommit.attemptsMax {
             let whole = try await Past(store)
             let past: Past = try await visible(whole, for: subject.access("get"))
-            let plan: UndoPlan = try await plan(subject, past, try Rewind(self, whole))
-            if let result: JSON = try await perform(plan) { return result }
+            let reader = try StateReader(self, whole)
+            if let current: Object = try await past.object(subject, at: past.newest) {
+                try await read(live: current, past, into: reader)
+            } else {
+                try await read(deleted: subject, past, into: reader)
+            }
+            let outcome: Outcome = try await reader.decide()
+            if outcome.writes.isEmpty, outcome.remainders.isEmpty, reader.omissions.isEmpty {
+                throw Self.refusal("nothing to undo: \(subject) already has these values")
+            }
+            if let result: JSON = try await perform(outcome, reader, advice: nil) { return result }
         }
         throw StagedCommit.contended
     }
 
-    private func plan(
-        _ subject: ObjectName, _ past: Past, _ rewind: Rewind
-    ) async throws(APIError) -> UndoPlan {
-        guard let current: Object = try await past.object(subject, at: past.newest) else {
-            return try await planRestoration(subject, past, rewind)
-        }
-        if current.isBeingDeleted {
-            guard [.persistentVolumeClaim, .persistentVolume].contains(subject.kind) else {
-                throw Self.stillDeleting(subject)
+    private func read(live now: Object, _ past: Past, into reader: StateReader)
+        async throws(APIError)
+    {
+        let name = ObjectName(now)
+        if now.isBeingDeleted {
+            guard [.persistentVolumeClaim, .persistentVolume].contains(name.kind) else {
+                throw Self.stillDeleting(name)
             }
-            try await requireHome(of: subject, past)
-            try await rewind.rescue(current, over: current, at: past.newest)
-        } else if subject.kind == .namespace,
-            let (_, revision) = try await requestedVersion(subject, past)
-        {
-            try await rewind.consider(namespace: subject.name, at: revision)
+            try await requireHome(of: name, past)
+            return try await reader.add(
+                Subject(name, .version, then: now, at: past.newest, now: now))
+        }
+        var subject: Subject
+        if let (version, revision) = try await requestedVersion(name, past) {
+            if name.kind == .namespace {
+                return try await reader.add(namespace: name.name, at: revision)
+            }
+            subject = Subject(name, .version, then: version, at: revision, now: now)
+            subject.edits = [Subject.Edit(before: version, after: now)]
+            subject.editTime = try await past.time(at: revision)
         } else {
-            let target: Object = try await revertedObject(current, past)
-            let change = ObjectChange(subject: subject, before: current, after: target)
-            if !change.fields.isEmpty {
-                rewind.plan.add(
-                    .update(target, over: current),
-                    identity: change.json(showsSecrets: true).bytes())
-            }
+            subject = try await editToRevert(now, past)
         }
-        let plan: UndoPlan = try await rewind.finish()
-        guard plan.isEmpty, !plan.leavesOut else { return plan }
-        throw Self.refusal("nothing to undo: \(subject) already has these values")
+        try await reader.add(subject)
+        try await reader.addDependents(at: subject.revision)
     }
 
-    private func planRestoration(
-        _ subject: ObjectName, _ past: Past, _ rewind: Rewind
-    ) async throws(APIError) -> UndoPlan {
-        let (object, revision) = try await deletedObject(subject, past)
-        guard try await authorizer.allows(user, subject.access("create")) else {
-            touched?.add("create", subject) { $0.isAllowed = false }
-            throw subject.access("create").refusal(user)
+    private func read(deleted name: ObjectName, _ past: Past, into reader: StateReader)
+        async throws(APIError)
+    {
+        let (object, revision) = try await deletedObject(name, past)
+        guard try await authorizer.allows(user, name.access("create")) else {
+            touched?.add("create", name) { $0.isAllowed = false }
+            throw name.access("create").refusal(user)
         }
-        guard [.namespace, .customResourceDefinition].contains(subject.kind) else {
-            try await requireHome(of: subject, past)
-            var restoration = Restoration(self, past, rewind.plan)
-            try await restoration.add([Restoration.Item(object: object, revision: revision)])
-            return rewind.plan
+        let subject = Subject(name, .edit, then: object, at: revision, now: nil)
+        guard [.namespace, .customResourceDefinition].contains(name.kind) else {
+            try await requireHome(of: name, past)
+            try await reader.add(subject)
+            return try await reader.addDependents(at: revision)
         }
         var action: Action?
         do {
             if query("toRevision") == nil { action = try await past.action(at: revision + 1) }
         } catch {
             guard error.code == 413 else { throw error }
-            rewind.plan.notes.append("what the same command had deleted before is left out")
+            reader.omissions.append("what the same command had deleted before is left out")
         }
-        try await rewind.consider(deleted: object, at: revision, by: action)
-        return try await rewind.finish()
+        try await reader.add(container: subject, deletedBy: action)
     }
 
     private func requireHome(of subject: ObjectName, _ past: Past) async throws(APIError) {
@@ -87,7 +93,7 @@ extension HistoryRequest {
     }
 
     static func stillDeleting(_ name: ObjectName) -> APIError {
-        let advice: String = name.kind == .namespace ? "\(Restoration.retainAdvice), and " : ""
+        let advice: String = name.kind == .namespace ? "\(Rewind.retainAdvice), and " : ""
         return refusal("\(name) is still being deleted; \(advice)undo it once it is gone")
     }
 
@@ -123,53 +129,26 @@ extension HistoryRequest {
         return (object, asked)
     }
 
-    private func revertedObject(_ current: Object, _ past: Past) async throws(APIError) -> Object {
-        var target: Object = current
-        let managers: JSON?
-        if let (version, _) = try await requestedVersion(ObjectName(current), past) {
-            target.json = try await current.kind.presented(version.json)
-            managers = ManagerReversal.entries(
-                current: current.json, before: version.json, after: current.json)
-            // Past owners may be gone, in which case the object would be collected.
-            for key in ["ownerReferences", "finalizers"] {
-                target.metadata[key] = current.metadata[key]
-            }
-        } else {
-            let change: ObjectChange = try await changeToRevert(ObjectName(current), past)
-            let before: Object? = try await change.before?.presented(as: current.kind)
-            let after: Object? = try await change.after?.presented(as: current.kind)
-            let reverted: JSON? = FieldChange.revert(
-                current.json, before: before?.json, after: after?.json)
-            target.json = reverted ?? current.json
-            managers = ManagerReversal.entries(
-                current: current.json, before: before?.json ?? [:], after: after?.json ?? [:])
-        }
-        target.metadata["managedFields"] = managers
-        for key in ["uid", "deletionTimestamp", "deletionGracePeriodSeconds"] {
-            target.metadata[key] = current.metadata[key]
-        }
-        if current.kind.hasSubresource(.status) { target.json["status"] = current.json["status"] }
-        return target
-    }
-
     /// The change that `revision` names, or else the last one that an API client made.
-    private func changeToRevert(
-        _ subject: ObjectName, _ past: Past
-    ) async throws(APIError) -> ObjectChange {
+    private func editToRevert(_ now: Object, _ past: Past) async throws(APIError) -> Subject {
+        let subject = ObjectName(now)
         let asked: Int64? = try await retained("revision", past)
         var timeline = Timeline(past, subject, from: asked)
-        let hasStatus: Bool = subject.kind.hasSubresource(.status)
         while let change: ObjectChange = try await timeline.next(), !change.isOldest {
             if let asked, asked != change.revision || change.after == nil {
                 throw Self.refusal("\(subject) was not updated at revision \(asked)")
             }
-            guard change.before != nil else {
+            guard let before: Object = change.before, let after: Object = change.after else {
                 throw Self.refusal(
                     "nothing to undo: \(subject) has not been edited since it was created")
             }
-            if asked != nil { return change }
-            if change.author?.isController == true { continue }
-            if change.fields.contains(where: { !hasStatus || !$0.isStatus }) { return change }
+            if asked == nil, change.author?.isController == true || change.edits.isEmpty {
+                continue
+            }
+            var result = Subject(subject, .edit, then: before, at: timeline.position, now: now)
+            result.edits = [Subject.Edit(before: before, after: after)]
+            result.editTime = change.time
+            return result
         }
         let limit: String = try await retentionText(past)
         throw .expired("nothing to undo: no earlier version of \(subject) is retained; \(limit)")

@@ -1,10 +1,11 @@
-public import Documents
+package import Documents
+package import Objects
 
 /// One field that differs between two versions of an object.
-public struct FieldChange: Sendable, Equatable {
-    public var path: String
-    public var before: JSON?
-    public var after: JSON?
+package struct FieldChange: Sendable, Equatable {
+    package var path: String
+    package var before: JSON?
+    package var after: JSON?
 
     private static let bookkeeping: [String] = [
         "name", "namespace", "uid", "creationTimestamp", "generation", "resourceVersion",
@@ -13,13 +14,13 @@ public struct FieldChange: Sendable, Equatable {
     /// For the paths of one comparison. Every path repeats the keys above it.
     private static let pathBytesMax: Int = 4 << 20
     private static let overheadBytes: Int = 64
-    static let lastAppliedKey: String = "kubectl.kubernetes.io/last-applied-configuration"
+    package static let lastAppliedKey: String = "kubectl.kubernetes.io/last-applied-configuration"
 
-    var isStatus: Bool { path == "status" || path.hasPrefix("status.") }
+    package var isStatus: Bool { path == "status" || path.hasPrefix("status.") }
 
     /// Leaves out bookkeeping and kubectl's copy of the object, which would also expose Secrets.
     /// If there are too many changes to list, each top-level field that differs counts as one.
-    public static func between(_ before: JSON?, _ after: JSON?) -> [FieldChange] {
+    package static func between(_ before: JSON?, _ after: JSON?) -> [FieldChange] {
         let (old, new): (JSON?, JSON?) = (before.map(visible), after.map(visible))
         var changes: [FieldChange] = []
         var room: Int = pathBytesMax
@@ -30,24 +31,10 @@ public struct FieldChange: Sendable, Equatable {
         }
     }
 
-    /// `current` with the change from `before` to `after` taken back. Other fields keep their
-    /// current values.
-    public static func revert(_ current: JSON?, before: JSON?, after: JSON?) -> JSON? {
-        if before == after { return current }
-        if current == after { return before }
-        if var members: JSONObject = current?.objectValue, let keys = keys(before, after) {
-            for key in keys {
-                let value: JSON? = revert(members[key], before: before?[key], after: after?[key])
-                members[key] = value
-            }
-            return members.isEmpty && before == nil ? nil : .object(members)
-        }
-        guard let items: [JSON] = current?.arrayValue, let old: [JSON] = before?.arrayValue,
-            let new: [JSON] = after?.arrayValue, old.count == new.count,
-            items.map({ $0["name"] }) == new.map({ $0["name"] })
-        else { return before }
-        return .array(
-            items.indices.compactMap { revert(items[$0], before: old[$0], after: new[$0]) })
+    /// The fields that differ, without the status.
+    package static func edits(from before: Object, to after: Object) -> [FieldChange] {
+        let fields: [FieldChange] = between(before.json, after.json)
+        return after.kind.hasSubresource(.status) ? fields.filter { !$0.isStatus } : fields
     }
 
     private static func visible(_ object: JSON) -> JSON {

@@ -4,35 +4,24 @@ import Identity
 import Kinds
 import Objects
 import Pipeline
+import Rewinding
 import Store
 
-/// The calls that copy the whole cluster: `plan` and `export`.
 extension HistoryRequest {
-    private static let copyBytesMax: Int = 512 << 20
-
     /// What would happen after the manifests, a drain or a loss of nodes. Writes nothing.
     func plan(_ manifests: [JSON]) async throws(APIError) -> JSON {
-        guard let planner else { throw .unknownPath }
         var question = PlanQuestion()
         let past = try await Past(store)
         question.drained = try await drainedNodes(past)
         question.lost = try await lostNodes(past)
         var notes: [JSON] = []
-        if !manifests.isEmpty {
-            let commit: StagedCommit = try await applied(manifests, isDryRun: true)
-            notes = commit.json(showsSecrets: false)["notes"]?.elements ?? []
-            for change in commit.changes where change.after?.json != change.before?.json {
-                guard let after: Object = change.after else { continue }
-                question.changes.append((change.subject.key, after.encodeStored()))
-            }
+        if let commit: StagedCommit = try await dryRun(of: manifests, past) {
+            notes = commit.json(showsSecrets: false, withItems: false)["notes"]?.elements ?? []
+            question.add(commit.changes)
         } else if question.drained.isEmpty, question.lost.isEmpty {
             throw .badRequest("there is nothing to plan: give manifests, drain or lose")
         }
-        var report: JSON = try await planner { [question] () async throws(APIError) in
-            var whole: PlanQuestion = question
-            whole.objects = try await copy(past, at: past.newest, hidesSecrets: true)
-            return whole.bytes
-        }
+        var report: JSON = try await rehearse(question, past)
         let items: [JSON] = report["items"]?.elements ?? []
         let shown: [JSON] = try await readable(items)
         if shown.count < items.count { notes.append("objects that you may not read are left out") }
@@ -40,23 +29,66 @@ extension HistoryRequest {
         report["settles"] = .bool(
             report["quiet"] == true && shown.allSatisfy { $0["settles"] == true })
         report["notes"] = .array(notes + (report["notes"]?.elements ?? []))
+        let warnings: [JSON] = try await readable(report["warnings"]?.elements ?? [])
+        report["warnings"] = .array(warnings.compactMap { $0["message"] })
         report["revision"] = .integer(past.newest)
         return report
     }
 
-    /// Every object at one revision, for `martlet fork`.
-    func export(_ past: Past) async throws(APIError) -> JSON {
-        for verb in ["get", "list"] {
-            try await authorizer.require(user, AccessRequest(verb: verb, group: "*", resource: "*"))
+    /// The report on a copy of the cluster, which is not yet cut down to what the user may read.
+    func rehearse(_ question: PlanQuestion, _ past: Past) async throws(APIError) -> JSON {
+        guard let planner else { throw .unknownPath }
+        return try await planner(user.tenant) { () async throws(APIError) in
+            var whole: PlanQuestion = question
+            whole.objects = try await copy(past, at: past.newest, hidesSecrets: true)
+            return whole.bytes
         }
-        var notes: [JSON] = []
-        let revision: Int64 = try await resolve("at", past, &notes)
-        if let problem: String = notes.first?.stringValue { throw .badRequest(problem) }
-        for kind in Kinds.all { touched?.add("list", ObjectName(kind, namespace: "", name: "")) }
-        let items: [JSON] = try await copy(past, at: revision, hidesSecrets: false).map {
-            ["key": .string(Base64.encode($0.key)), "value": .string(Base64.encode($0.value))]
+    }
+
+    /// The admitted writes of the manifests, if there are any.
+    private func dryRun(of manifests: [JSON], _ past: Past) async throws(APIError) -> StagedCommit?
+    {
+        let deletes: Bool = try flag("delete")
+        let (manager, release): (String?, String?) = (query("fieldManager"), query("helmRelease"))
+        let options: Int = [deletes, manager != nil, release != nil].count { $0 }
+        guard options <= 1 else {
+            throw .badRequest("give at most one of delete, fieldManager and helmRelease")
         }
-        return ["revision": .integer(revision), "items": .array(items)]
+        guard !manifests.isEmpty else {
+            if options == 0 { return nil }
+            throw .badRequest("delete, fieldManager and helmRelease need manifests")
+        }
+        if deletes { return try await deletion(of: manifests, past) }
+        if let release { return try await upgrade(of: release, to: manifests, past) }
+        guard (1...128).contains(manager?.utf8.count ?? 1) else {
+            throw .badRequest("fieldManager must have 1 to 128 bytes")
+        }
+        let commit: StagedCommit = try await applied(
+            manifests, isDryRun: true, manager: manager ?? Self.applyManager, definesKinds: true)
+        if manager != Self.helmManager {
+            for name in commit.changes.compactMap({ $0.before?.annotation(HelmRecord.nameKey) }) {
+                commit.notes.append(
+                    "fields that Helm set stay, even if the manifests lack them; "
+                        + "--helm-release \(name) plans an upgrade")
+            }
+        }
+        return commit
+    }
+
+    private func deletion(of manifests: [JSON], _ past: Past) async throws(APIError) -> StagedCommit
+    {
+        guard manifests.count <= StagedCommit.objectsMax else {
+            throw .tooLarge("a plan takes at most \(StagedCommit.objectsMax) objects")
+        }
+        let commit = StagedCommit(self, manager: Self.applyManager, isDryRun: true)
+        for (kind, name, _) in try place(manifests) {
+            try await requireRead("get", name)
+            guard let object: Object = try await past.object(name, at: past.newest) else {
+                throw .notFound(kind, name.name)
+            }
+            try await commit.delete(object)
+        }
+        return commit
     }
 
     private func drainedNodes(_ past: Past) async throws(APIError) -> [String] {
@@ -89,49 +121,8 @@ extension HistoryRequest {
         return names
     }
 
-    private func scan(
-        _ keys: KeyRange, _ past: Past, at revision: Int64, _ visit: (KeyValue) -> Void
-    )
-        async throws(APIError)
-    {
-        var request = RangeRequest(keys, limit: 500, revision: revision)
-        request.isSerializable = past.isLocal
-        var bytes: Int = 0
-        while true {
-            let page: RangeResponse
-            do { page = try await store.range(request) } catch { throw APIError(error) }
-            bytes += page.keyValues.reduce(0) { $0 + $1.value.count }
-            guard bytes <= Self.copyBytesMax else {
-                throw .tooLarge("the cluster's objects take over \(Self.copyBytesMax >> 20) MiB")
-            }
-            page.keyValues.forEach(visit)
-            guard page.more, let last: KeyValue = page.keyValues.last else { return }
-            request.range.start = last.key + [0]
-        }
-    }
-
-    /// All objects but Events. A hidden Secret keeps its keys, on which pods depend.
-    private func copy(_ past: Past, at revision: Int64, hidesSecrets: Bool) async throws(APIError)
-        -> [PlanQuestion.Stored]
-    {
-        let (events, secrets) = (ResourceKind.event.prefix(), ResourceKind.secret.prefix())
-        var objects: [PlanQuestion.Stored] = []
-        try await scan(.prefix(Bytes("/registry/".utf8)), past, at: revision) { stored in
-            if events.contains(stored.key) { return }
-            guard hidesSecrets, secrets.contains(stored.key) else {
-                return objects.append((stored.key, stored.value))
-            }
-            guard var secret = try? Object.decode(stored, as: .secret) else { return }
-            for key in secret.json["data"]?.objectValue?.keys ?? [] {
-                secret.json.set("", at: "data", key)
-            }
-            objects.append((stored.key, secret.encodeStored()))
-        }
-        return objects
-    }
-
     /// An item needs `get` on its object, and `list` on pods if it names any.
-    private func readable(_ items: [JSON]) async throws(APIError) -> [JSON] {
+    func readable(_ items: [JSON]) async throws(APIError) -> [JSON] {
         var known: [AccessRequest: Bool] = [:]
         var shown: [JSON] = []
         for item in items {

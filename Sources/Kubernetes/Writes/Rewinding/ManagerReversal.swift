@@ -33,6 +33,8 @@ enum ManagerReversal {
 
     private static func reverted(_ current: JSON?, before: JSON?, after: JSON?) -> JSON? {
         // A manager that has lost all its fields since regains only those of this change.
-        FieldChange.revert(current ?? (before == after ? nil : [:]), before: before, after: after)
+        var merge = InverseMerge()
+        return merge.revert(
+            current ?? (before == after ? nil : [:]), before: before, after: after, shape: nil)
     }
 }

@@ -1,8 +1,9 @@
 import Identity
 import Objects
+import Rewinding
 
 /// How far back the caller may read each object.
-final class Sight {
+final class ReadAccess {
     private let request: HistoryRequest
     private let past: Past
     private var known: [AccessRequest: Int64?] = [:]

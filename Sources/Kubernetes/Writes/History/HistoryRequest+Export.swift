@@ -1,0 +1,91 @@
+import Basics
+import Documents
+import Identity
+import Kinds
+import Objects
+import Pipeline
+import Rewinding
+import Store
+
+/// Copies of the whole cluster.
+extension HistoryRequest {
+    private static let copyBytesMax: Int = 512 << 20
+
+    /// Every object at one revision, for `martlet fork`.
+    func export(_ past: Past) async throws(APIError) -> JSON {
+        for verb in ["get", "list"] {
+            try await authorizer.require(user, AccessRequest(verb: verb, group: "*", resource: "*"))
+        }
+        var notes: [JSON] = []
+        let revision: Int64 = try await resolve("at", past, &notes)
+        if let problem: String = notes.first?.stringValue { throw .badRequest(problem) }
+        let objects: [PlanQuestion.Stored] = try await copy(past, at: revision, hidesSecrets: false)
+        try await authorizeExport(of: objects.map { $0.key }, past, at: revision)
+        for kind in Kinds.all { touched?.add("list", ObjectName(kind, namespace: "", name: "")) }
+        let items: [JSON] = objects.map {
+            ["key": .string(Base64.encode($0.key)), "value": .string(Base64.encode($0.value))]
+        }
+        return ["revision": .integer(revision), "items": .array(items)]
+    }
+
+    /// To a webhook `*` is just a name, and it may deny a kind, a namespace or one Secret.
+    private func authorizeExport(of keys: [Bytes], _ past: Past, at revision: Int64)
+        async throws(APIError)
+    {
+        let kinds = PastKinds(past)
+        var asked: Set<AccessRequest> = []
+        for key in keys {
+            guard let name: ObjectName = try await kinds.name(of: key, at: revision) else {
+                continue
+            }
+            let all = ObjectName(name.kind, namespace: name.namespace, name: "")
+            for (verb, place) in [("list", all), ("get", name.kind == .secret ? name : all)]
+            where asked.insert(place.access(verb)).inserted {
+                if try await authorizer.allows(user, place.access(verb)) { continue }
+                touched?.add(verb, place) { $0.isAllowed = false }
+                throw place.access(verb).refusal(user)
+            }
+        }
+    }
+
+    func scan(
+        _ keys: KeyRange, _ past: Past, at revision: Int64, _ visit: (KeyValue) -> Void
+    )
+        async throws(APIError)
+    {
+        var request = RangeRequest(keys, limit: 500, revision: revision)
+        request.isSerializable = past.isLocal
+        var bytes: Int = 0
+        while true {
+            let page: RangeResponse
+            do { page = try await store.range(request) } catch { throw APIError(error) }
+            bytes += page.keyValues.reduce(0) { $0 + $1.value.count }
+            guard bytes <= Self.copyBytesMax else {
+                throw .tooLarge("the cluster's objects take over \(Self.copyBytesMax >> 20) MiB")
+            }
+            page.keyValues.forEach(visit)
+            guard page.more, let last: KeyValue = page.keyValues.last else { return }
+            request.range.start = last.key + [0]
+        }
+    }
+
+    /// All objects but Events. A hidden Secret keeps its keys, on which pods depend.
+    func copy(_ past: Past, at revision: Int64, hidesSecrets: Bool) async throws(APIError)
+        -> [PlanQuestion.Stored]
+    {
+        let (events, secrets) = (ResourceKind.event.prefix(), ResourceKind.secret.prefix())
+        var objects: [PlanQuestion.Stored] = []
+        try await scan(.prefix(Bytes("/registry/".utf8)), past, at: revision) { stored in
+            if events.contains(stored.key) { return }
+            guard hidesSecrets, secrets.contains(stored.key) else {
+                return objects.append((stored.key, stored.value))
+            }
+            guard var secret = try? Object.decode(stored, as: .secret) else { return }
+            for key in secret.json["data"]?.objectValue?.keys ?? [] {
+                secret.json.set("", at: "data", key)
+            }
+            objects.append((stored.key, secret.encodeStored()))
+        }
+        return objects
+    }
+}

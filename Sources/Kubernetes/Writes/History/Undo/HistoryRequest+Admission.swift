@@ -1,0 +1,57 @@
+import Basics
+import Documents
+import Identity
+import Kinds
+import Objects
+import Rewinding
+
+extension HistoryRequest {
+    /// Keeps a webhook or policy from blocking the undo that repairs it, for a user who could
+    /// delete it anyway.
+    ///
+    /// One that the undo removes does not apply, and one that it reverts applies as reverted. The
+    /// failure of such a webhook is ignored, as is that of one whose Service is in a namespace in
+    /// which the undo restores or reverts something.
+    func admissionOverrides(for writes: [Outcome.Write], _ past: Past) async throws(APIError)
+        -> [Bytes: Object?]
+    {
+        let webhookKinds: [ResourceKind] = [
+            .mutatingWebhookConfiguration, .validatingWebhookConfiguration,
+        ]
+        let policyKinds: [ResourceKind] = [
+            .mutatingAdmissionPolicy, .mutatingAdmissionPolicyBinding, .validatingAdmissionPolicy,
+            .validatingAdmissionPolicyBinding,
+        ]
+        var wanted: [ObjectName: Object?] = [:]
+        var repaired: Set<String> = []
+        for write in writes {
+            var object: Object? = write.object
+            if case .delete = write {
+                object = nil
+            } else {
+                repaired.insert(write.object.namespace)
+            }
+            guard (webhookKinds + policyKinds).contains(write.object.kind) else { continue }
+            object?.json.updateEach("webhooks") { $0["failurePolicy"] = "Ignore" }
+            wanted.updateValue(object, forKey: ObjectName(write.object))
+        }
+        for kind in webhookKinds {
+            for stored in try await past.objects(kind, in: "")
+            where wanted.index(forKey: ObjectName(stored)) == nil {
+                var lenient: Object = stored
+                lenient.json.updateEach("webhooks") { webhook in
+                    let home: JSON? = webhook.path("clientConfig", "service", "namespace")
+                    guard home?.stringValue.map(repaired.contains) == true else { return }
+                    webhook["failurePolicy"] = "Ignore"
+                }
+                if lenient != stored { wanted.updateValue(lenient, forKey: ObjectName(stored)) }
+            }
+        }
+        var overrides: [Bytes: Object?] = [:]
+        for (name, object) in wanted where try await authorizer.allows(user, name.access("delete"))
+        {
+            overrides.updateValue(object, forKey: name.key)
+        }
+        return overrides
+    }
+}

@@ -1,0 +1,253 @@
+import Basics
+import CustomResources
+import Documents
+import Identity
+import Journal
+import Kinds
+import Objects
+import Pipeline
+import Rewinding
+import Store
+
+/// Reads the states that an undo is about, and answers the questions of the `Rewind`.
+final class StateReader {
+    /// Reads of versions in one call.
+    private static let stepsMax: Int = 250_000
+
+    let request: HistoryRequest
+    let past: Past
+    let access: ReadAccess
+    let kinds: PastKinds
+    private(set) var rewind: Rewind = Rewind()
+    /// What could not be read.
+    var omissions: [String] = []
+    var notes: [String] = []
+    /// The deleted namespaces among the subjects.
+    private(set) var deletedNamespaces: Set<String> = []
+    private var seen: Set<ObjectName> = []
+    private var steps: Int = 0
+    private var budget: SizeBudget = .undo
+    private var surroundings: Surroundings = Surroundings()
+
+    init(_ request: HistoryRequest, _ past: Past) throws(APIError) {
+        (self.request, self.past) = (request, past)
+        (access, kinds) = (ReadAccess(request, past), PastKinds(past))
+        rewind.prunes = try request.flag("prune")
+        for text in request.query("exclude")?.split(separator: ",") ?? [] {
+            let kind: ResourceKind = try HistoryRequest.kind(
+                named: String(text.prefix { $0 != "/" }))
+            let name = String(text.drop { $0 != "/" }.dropFirst())
+            rewind.excluded.append(ObjectName(kind, namespace: "", name: name))
+        }
+    }
+
+    // MARK: - Subjects
+
+    /// Whether a rewind looks at the kind. Leases return only with their namespace.
+    func covers(_ kind: ResourceKind, in namespace: String) -> Bool {
+        guard kind == .lease else { return Rewind.covers(kind) }
+        return namespace.isEmpty
+            ? !deletedNamespaces.isEmpty : deletedNamespaces.contains(namespace)
+    }
+
+    func has(_ name: ObjectName) -> Bool { seen.contains(name) }
+
+    /// True the first time that it is asked about an object that a rewind may write.
+    func takes(_ name: ObjectName) -> Bool {
+        covers(name.kind, in: name.namespace) && seen.insert(name).inserted
+    }
+
+    func object(_ name: ObjectName, at revision: Int64) async throws(APIError) -> Object? {
+        try step()
+        return try await past.object(name, at: revision)
+    }
+
+    private func step() throws(APIError) {
+        steps += 1
+        guard steps > Self.stepsMax else { return }
+        throw .tooLarge(
+            "a rewind reads at most \(Self.stepsMax) versions; choose a later time or one "
+                + "namespace")
+    }
+
+    func subject(_ name: ObjectName, _ role: Subject.Role, at base: Int64) async throws(APIError)
+        -> Subject
+    {
+        let then: Object? = try await object(name, at: base)
+        return Subject(
+            name, role, then: then, at: base, now: try await object(name, at: past.newest))
+    }
+
+    /// Adds an object that goes back to its state at the revision.
+    func addState(_ name: ObjectName, at base: Int64) async throws(APIError) {
+        guard takes(name) else { return }
+        var subject: Subject = try await self.subject(name, .state, at: base)
+        guard subject.mayNeedRewind else { return }
+        if let then = subject.then, then.uid == subject.now?.uid, !rewind.excludes(name) {
+            try await readEdits(of: &subject, since: then)
+        } else if subject.then == nil, let record = subject.now.flatMap({ HelmRecord($0) }) {
+            subject.supersedesRelease = try await past.count(.prefix(record.stem.key), at: base) > 0
+        }
+        try await add(subject)
+    }
+
+    /// The edits of API clients. Those with no other edit between them count as one.
+    private func readEdits(of subject: inout Subject, since then: Object) async throws(APIError) {
+        var timeline = Timeline(past, subject.name)
+        var joins: Bool = false
+        var charged: SizeBudget = budget
+        while let change: ObjectChange = try await timeline.next(), change.revision > then.revision,
+            let before: Object = change.before, let after: Object = change.after
+        {
+            try step()
+            let edits: [FieldChange] = change.edits
+            if !change.isEcho(edits: edits) {
+                subject.editTime = change.time
+                if joins {
+                    subject.edits[subject.edits.count - 1].before = before
+                } else {
+                    try Self.hold(after, in: &charged)
+                    subject.edits.append(Subject.Edit(before: before, after: after))
+                }
+                joins = true
+            } else if !edits.isEmpty {
+                joins = false
+            }
+            if before.revision <= then.revision { break }
+        }
+    }
+
+    func add(_ given: Subject) async throws(APIError) {
+        var subject: Subject = given
+        seen.insert(subject.name)
+        if let now: Object = subject.now, now.uid != subject.then?.uid,
+            let value: KeyValue = try await past.value(now.key, at: past.newest)
+        {
+            var creation = ObjectChange(subject: subject.name, revision: value.createRevision)
+            try await past.attribute(&creation)
+            subject.isByComponent = creation.author?.isComponent == true
+            subject.editTime = subject.editTime ?? now.creationTimestamp
+        }
+        var isOnlyNamed: Bool = rewind.excludes(subject.name)
+        if case .state = subject.role, subject.then == nil, !subject.supersedesRelease {
+            isOnlyNamed = isOnlyNamed || !rewind.prunes
+        }
+        if isOnlyNamed {
+            subject.then = subject.then.map(Self.outline)
+            subject.now = subject.now.map(Self.outline)
+            subject.edits = []
+        }
+        for object in [subject.then, subject.now].compactMap({ $0 })
+            + subject.edits.dropFirst().map(\.after)
+        {
+            try Self.hold(object, in: &budget)
+        }
+        if subject.name.kind == .namespace, subject.then != nil, subject.now == nil {
+            deletedNamespaces.insert(subject.name.name)
+        }
+        rewind.subjects.append(subject)
+    }
+
+    private static func outline(_ object: Object) -> Object {
+        var outline: Object = object
+        outline.json = ["metadata": object.metadata]
+        outline.metadata["managedFields"] = nil
+        outline.setAnnotation(FieldChange.lastAppliedKey, nil)
+        return outline
+    }
+
+    private static func hold(_ object: Object, in budget: inout SizeBudget) throws(APIError) {
+        budget.charge(object.json)
+        guard budget.isSpent else { return }
+        throw .tooLarge(
+            "the objects of one undo are limited to \(SizeBudget.undo.bytes >> 20) MiB and "
+                + "\(SizeBudget.undo.values) values; rewind one namespace at a time, or in "
+                + "several steps with --exclude")
+    }
+
+    // MARK: - The decision
+
+    /// Call it once, when all subjects have been added.
+    func decide() async throws(APIError) -> Outcome {
+        try await readLastVersions()
+        try await presentSubjects()
+        rewind.isOneCommit = past.store.commitsWhole
+        var outcome: Outcome = try await answer(rewind)
+        if rewind.isOneCommit, !UndoWriter.fitsOneCommit(outcome.writes) {
+            rewind.isOneCommit = false
+            outcome = try await answer(rewind)
+        }
+        for case .create(let object) in outcome.writes
+        where object.kind == .customResourceDefinition && !has(ObjectName(object)) {
+            try await access.require(ObjectName(object), at: past.newest)
+        }
+        return outcome
+    }
+
+    private func answer(_ rewind: Rewind) async throws(APIError) -> Outcome {
+        while true {
+            switch rewind.decide(in: surroundings, seed: .random(in: 0 ... .max)) {
+            case .done(let outcome): return outcome
+            case .needs(let questions):
+                for question in questions {
+                    let found: Surroundings.Answer = try await answer(to: question)
+                    surroundings.answers[question] = found
+                }
+            }
+        }
+    }
+
+    private func answer(to question: Surroundings.Question) async throws(APIError)
+        -> Surroundings.Answer
+    {
+        switch question {
+        case .object(let name, let revision):
+            let found: Object? = try await object(name, at: revision ?? past.newest)
+            return .objects(found.map { [$0] } ?? [])
+        case .list(let kind, let namespace):
+            return .objects(try await past.objects(kind, in: namespace))
+        case .permission(let verb, let name):
+            return .isAllowed(try await request.authorizer.allows(request.user, name.access(verb)))
+        }
+    }
+
+    /// Puts each live custom resource into one version of the definition that it will have.
+    private func presentSubjects() async throws(APIError) {
+        var first: Rewind = rewind
+        first.subjects.removeAll { $0.name.kind != .customResourceDefinition || $0.then == nil }
+        let definitions = WrittenDefinitions(try await answer(first))
+        for index in rewind.subjects.indices {
+            var subject: Subject = rewind.subjects[index]
+            guard subject.name.kind.custom != nil, !rewind.excludes(subject.name),
+                let then: Object = subject.then, let now: Object = subject.now
+            else { continue }
+            let kind: ResourceKind = definitions.kind(of: now)
+            subject.then = try await then.presented(as: kind)
+            subject.now = try await now.presented(as: kind)
+            for (place, edit) in subject.edits.enumerated() {
+                let before: Object = try await edit.before.presented(as: kind)
+                let after: Object = try await edit.after.presented(as: kind)
+                subject.edits[place] = Subject.Edit(before: before, after: after)
+            }
+            rewind.subjects[index] = subject
+        }
+    }
+
+    private func readLastVersions() async throws(APIError) {
+        let open: [Int] = rewind.subjects.indices.filter { rewind.subjects[$0].needsLastVersion }
+        guard let start: Int64 = open.map({ rewind.subjects[$0].revision }).min() else { return }
+        let places: [Bytes: Int] = Dictionary(open.map { (rewind.subjects[$0].name.key, $0) }) {
+            $1
+        }
+        try await past.deletions(in: .prefix(Bytes("/registry/".utf8)), after: start) {
+            event throws(APIError) in
+            guard let index: Int = places[event.keyValue.key],
+                let then: Object = rewind.subjects[index].then,
+                let last: Object = try Past.decode(event.previous, then.kind), last.uid == then.uid,
+                // Deleting a pod ends its containers, which does not mean that it was done.
+                last.kind != .pod || (last.deletionGracePeriodSeconds == nil)
+            else { return }
+            rewind.subjects[index].last = last
+        }
+    }
+}

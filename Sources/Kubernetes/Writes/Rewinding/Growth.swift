@@ -1,0 +1,48 @@
+import Basics
+import Documents
+import Objects
+
+/// How the members of a StatefulSet change, and which claims are theirs.
+struct Growth {
+    let set: Object
+    private let before: Range<Int64>
+    private let after: Range<Int64>
+
+    /// Without `now`, all members of `target` are new.
+    init(_ target: Object, from now: Object?) {
+        func ordinals(_ set: Object) -> Range<Int64> {
+            let start: Int64 = max(0, set.spec.path("ordinals", "start")?.intValue ?? 0)
+            return start..<start.saturatingAdd(max(0, set.spec["replicas"]?.intValue ?? 1))
+        }
+        self.set = target
+        before = now.map(ordinals) ?? 0..<0
+        after = ordinals(target)
+    }
+
+    /// Whether a member's claims are deleted when the set is scaled down.
+    var deletesScaled: Bool {
+        self.set.spec.path("persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete"
+    }
+
+    var changesMembers: Bool { before != after }
+
+    /// Whether the claim belongs to a member that is added.
+    func adds(_ claim: ObjectName) -> Bool {
+        ordinal(of: claim).map { after.contains($0) && !before.contains($0) } ?? false
+    }
+
+    func removes(_ claim: ObjectName) -> Bool {
+        ordinal(of: claim).map { before.contains($0) && !after.contains($0) } ?? false
+    }
+
+    private func ordinal(of claim: ObjectName) -> Int64? {
+        guard claim.namespace == set.namespace else { return nil }
+        for template in set.spec["volumeClaimTemplates"]?.elements ?? [] {
+            let stem: String = template.path("metadata", "name")?.stringValue ?? ""
+            let prefix: String = "\(stem)-\(set.name)-"
+            guard claim.name.hasPrefix(prefix) else { continue }
+            if let ordinal = Int64(claim.name.dropFirst(prefix.count)) { return ordinal }
+        }
+        return nil
+    }
+}

@@ -1,0 +1,42 @@
+import Documents
+import FieldManagement
+import Objects
+
+/// A live object with some edits taken back.
+struct Reversal {
+    /// These describe the object's present life, and no edit of them is taken back.
+    private static let ownMetadata: [String] = [
+        "uid", "creationTimestamp", "generation", "deletionTimestamp",
+        "deletionGracePeriodSeconds", "managedFields",
+    ]
+
+    private(set) var target: Object
+    private(set) var conflicts: [InverseMerge.Conflict] = []
+
+    /// `edits` are newest first. Their fields return to their earlier managers. Owners and
+    /// finalizers stay, unless `revertsLinks`: a past owner may be gone, in which case the object
+    /// would be collected.
+    init(_ current: Object, without edits: [Subject.Edit], revertsLinks: Bool = false) {
+        let kept: [String] =
+            Self.ownMetadata + (revertsLinks ? [] : ["ownerReferences", "finalizers"])
+        func content(_ object: Object) -> JSON {
+            var json: JSON = object.json
+            for key in kept { json.set(current.metadata[key], at: "metadata", key) }
+            if current.kind.hasSubresource(.status) { json["status"] = current.json["status"] }
+            return json
+        }
+        var result: Object = current
+        var merge = InverseMerge()
+        for edit in edits {
+            let managers: JSON? = ManagerReversal.entries(
+                current: result.json, before: edit.before.json, after: edit.after.json)
+            let reverted: JSON? = merge.revert(
+                result.json, before: content(edit.before), after: content(edit.after),
+                shape: ValueShape(current.kind))
+            result.json = reverted ?? result.json
+            result.metadata["managedFields"] = managers
+        }
+        target = result
+        conflicts = merge.conflicts.filter { !$0.path.hasSuffix(FieldChange.lastAppliedKey) }
+    }
+}

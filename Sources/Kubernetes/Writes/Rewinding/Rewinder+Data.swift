@@ -1,0 +1,160 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+
+/// Keeps an undo from destroying a volume's data by way of a controller.
+extension Rewinder {
+    /// An object with data that the garbage collector would delete, and the writes that cause it.
+    private typealias Danger = (holder: Object, causes: [Object], isDirect: Bool)
+
+    private static let generationsMax: Int = 32
+
+    /// Leaves out the parts of an update that are impossible for a volume, or would delete one.
+    func keepData(_ target: inout Object, _ now: Object) {
+        let name = ObjectName(now)
+        if now.kind == .persistentVolumeClaim, target.spec != now.spec,
+            rejection(of: target, over: now) != nil
+        {
+            let isSize: Bool = target.spec["resources"] != now.spec["resources"]
+            target.spec = now.spec
+            outcome.addRemainder(
+                name, isSize ? "keeps its size: a volume cannot shrink" : "keeps its spec")
+        }
+        let policy: String = "persistentVolumeReclaimPolicy"
+        if now.kind == .persistentVolume, !rewind.prunes, target.spec[policy] == "Delete",
+            target.spec != now.spec, !staysBound(target)
+        {
+            for key in [policy, "claimRef"] { target.spec[key] = now.spec[key] }
+            outcome.addRemainder(
+                name,
+                "keeps its reclaim policy and claim, or it would be deleted; --prune allows it"
+            )
+        }
+        guard now.kind == .statefulSet else { return }
+        let growth = Growth(target, from: now)
+        guard growth.deletesScaled, growth.changesMembers else { return }
+        let claims: [Object] = list(.persistentVolumeClaim, in: now.namespace).filter {
+            growth.removes(ObjectName($0))
+        }
+        guard !rewind.prunes, let first: Object = claims.first else {
+            for claim in claims {
+                outcome.notes.append("\(shown(claim)) is deleted when \(name) is scaled down")
+            }
+            return
+        }
+        for key in ["replicas", "ordinals"] { target.spec[key] = now.spec[key] }
+        outcome.addRemainder(
+            name, "keeps its replicas: scaling down would delete \(shown(first)); --prune allows it"
+        )
+    }
+
+    /// False if the volume would count as released after the update.
+    private func staysBound(_ target: Object) -> Bool {
+        guard let holder: JSON = target.spec["claimRef"], let uid = holder["uid"]?.stringValue
+        else { return true }
+        let claim: Object? = object(
+            ObjectName(
+                .persistentVolumeClaim, namespace: holder["namespace"]?.stringValue ?? "",
+                name: holder["name"]?.stringValue ?? ""))
+        return claim?.uid == uid && claim?.isBeingDeleted == false
+    }
+
+    /// Follows the owners of claims to the objects that are removed or replaced. Such a claim is
+    /// set free or, where its controller could take it back first, the write is left out.
+    func protectData() {
+        let removedAt: [String: Int64] = Dictionary(
+            removals.map { ($0.now?.uid ?? "", $0.revision) }
+        ) { $1 }
+        func goes(_ danger: Danger) -> Bool {
+            guard rewind.prunes else { return false }
+            // Pruning is for what is newer.
+            return danger.causes.allSatisfy { cause in
+                guard let revision: Int64 = removedAt[cause.uid] else { return false }
+                return object(ObjectName(danger.holder), at: revision)?.uid != danger.holder.uid
+            }
+        }
+        var spared: Set<String> = []
+        for danger in dangers() where !goes(danger) {
+            if danger.isDirect, rewind.isOneCommit, may("update", ObjectName(danger.holder)) {
+                continue
+            }
+            for cause in danger.causes where spared.insert(cause.uid).inserted {
+                let isPrunable: Bool = !rewind.prunes && removedAt[cause.uid] != nil
+                outcome.leaveOut(
+                    ObjectName(cause),
+                    "\(shown(danger.holder)) would be deleted with it"
+                        + (isPrunable ? "; --prune removes both" : ""))
+                outcome.notes.removeAll { $0.hasPrefix("\(ObjectName(cause)) is replaced") }
+            }
+        }
+        removals.removeAll { spared.contains($0.now?.uid ?? "") }
+        returns.removeAll { spared.contains($0.replaced?.uid ?? "") }
+        for danger in dangers() {
+            let (name, cause) = (ObjectName(danger.holder), ObjectName(danger.causes[0]))
+            if goes(danger) {
+                outcome.notes.append("\(shown(danger.holder)) is deleted with \(cause)")
+                continue
+            }
+            var (freed, stored): (Object, Object) = (danger.holder, danger.holder)
+            if case .update(let new, let old)? = outcome.write(to: name) {
+                (freed, stored) = (new, old)
+            }
+            freed.metadata["ownerReferences"] = nil
+            outcome.add(.update(freed, over: stored), identity: Bytes(stored.uid.utf8))
+            outcome.notes.append("\(name) keeps its data, and no longer belongs to \(cause)")
+        }
+    }
+
+    private func dangers() -> [Danger] {
+        let doomed: [Object] = removals.compactMap(\.now) + returns.compactMap(\.replaced)
+        let byUID: [String: Object] = Dictionary(doomed.map { ($0.uid, $0) }) { $1 }
+        let namespaces: Set<String> = Set(doomed.map(\.namespace))
+        // Only an object of the cluster can own one of the cluster, or of any namespace.
+        let holders: [Object] =
+            namespaces.contains("")
+            ? [ResourceKind.persistentVolumeClaim, .persistentVolume, .namespace]
+                .flatMap { list($0, in: "") }
+            : namespaces.sorted().flatMap { list(.persistentVolumeClaim, in: $0) }
+        var known: [String: [Object]?] = [:]
+        // Nil if an owner stays.
+        func causes(_ dependent: Object, depth: Int) -> [Object]? {
+            if let found: [Object]? = known[dependent.uid] { return found }
+            guard !dependent.ownerReferences.isEmpty, depth < Self.generationsMax else {
+                return nil
+            }
+            // Objects that own each other keep each other.
+            known.updateValue(nil, forKey: dependent.uid)
+            var result: [Object] = []
+            for owner in dependent.ownerReferences {
+                var found: [Object]? = byUID[owner.uid].map { [$0] }
+                if found == nil, let name = ObjectName(owner, of: dependent) {
+                    let living: Object? = object(name).flatMap { $0.uid == owner.uid ? $0 : nil }
+                    if let living { found = causes(living, depth: depth + 1) } else { found = [] }
+                }
+                guard let found else { return nil }
+                result += found.filter { new in !result.contains { $0.uid == new.uid } }
+            }
+            known.updateValue(result, forKey: dependent.uid)
+            return result
+        }
+        return holders.compactMap { (holder: Object) -> Danger? in
+            // The data of a pod's ephemeral volume ends with the pod.
+            guard byUID[holder.uid] == nil, !holder.isBeingDeleted,
+                holder.controllerOwner?.kind != "Pod",
+                let found: [Object] = causes(holder, depth: 0), !found.isEmpty
+            else { return nil }
+            return (holder, found, holder.ownerReferences.allSatisfy { byUID[$0.uid] != nil })
+        }
+    }
+
+    /// The object's name, for a user who may know it.
+    private func shown(_ holder: Object) -> String {
+        let name = ObjectName(holder)
+        return may("list", name) ? name.description : "a \(holder.kind.kind)"
+    }
+}
+
+extension Rewinder.Return {
+    var replaced: Object? { if case .replace(let stored, _) = way { stored } else { nil } }
+}

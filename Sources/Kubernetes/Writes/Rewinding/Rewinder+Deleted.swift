@@ -1,0 +1,180 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+
+/// Which deleted objects come back.
+extension Rewinder {
+    /// Their controllers make them again, so their absence needs no note.
+    private static let routineKinds: [ResourceKind] = [
+        .replicaSet, .controllerRevision, .resourceClaim,
+    ]
+
+    /// For a deleted object in the scope of a rewind or an action.
+    func restore(_ subject: Subject) {
+        guard let then: Object = subject.then else { return }
+        if then.kind == .endpoints {
+            let service = ObjectName(.service, namespace: then.namespace, name: then.name)
+            if object(service, at: subject.revision)?.spec["selector"] != nil { return }
+        }
+        guard then.kind != .node else {
+            return outcome.leaveOut(subject.name, "its agent registers it")
+        }
+        // No controller can make a claim's data again, but that of a pod ends with the pod.
+        let owner: OwnerReference? = then.controllerOwner
+        let hasData: Bool = then.kind == .persistentVolumeClaim && owner?.kind != "Pod"
+        if owner == nil || hasData { bringBack(subject) } else { waiting.append(subject) }
+    }
+
+    func bringBack(_ subject: Subject) {
+        guard var object: Object = subject.then else { return }
+        let last: Object = subject.last ?? object
+        if last.hasFinished, !subject.isNamed {
+            guard !subject.isDependent else { return }
+            return outcome.leaveOut(subject.name, "it had finished and is not run again")
+        }
+        if let reason: String = obstacle(to: object, at: subject.revision) {
+            return outcome.leaveOut(subject.name, reason)
+        }
+        var revision: Int64 = subject.revision
+        // A claim that was bound later has data too.
+        if last.kind == .persistentVolumeClaim, last.revision > revision {
+            object.spec = last.spec
+            object.status = last.status
+            revision = last.revision
+        }
+        let identity = Bytes("\(object.uid) \(object.revision)".utf8)
+        returns.append(Return(object: object, revision: revision, way: .create, identity: identity))
+        if object.holdsData, !object.isStorage { restoredContainers.insert(subject.name) }
+        if object.kind == .statefulSet { growths.append(Growth(object, from: nil)) }
+    }
+
+    /// Why an object cannot be created now. Its definition is restored with it if it can be.
+    private func obstacle(to new: Object, at revision: Int64) -> String? {
+        let home = ObjectName(.namespace, namespace: "", name: new.namespace)
+        if new.kind.isNamespaced, !restoredContainers.contains(home) {
+            guard let found: Object = object(home) else { return "\(home) was deleted too" }
+            if found.isBeingDeleted { return "\(home) is being deleted" }
+        }
+        guard new.kind.custom != nil else { return nil }
+        let name = ObjectName(
+            .customResourceDefinition, namespace: "", name: new.kind.qualifiedPlural)
+        if restoredContainers.contains(name) { return nil }
+        if let definition: Object = object(name) {
+            if definition.isBeingDeleted { return "its definition is still being deleted" }
+            return definition.hasCondition("Established")
+                ? nil : "its definition is not established"
+        }
+        guard !refusedDefinitions.contains(name), !rewind.excludes(name), may("create", name),
+            may("list", name) || may("get", name), let then: Object = object(name, at: revision)
+        else { return "its definition is gone; undo crd/\(name.name)" }
+        bringBack(Subject(name, .dependent, then: then, at: revision, now: nil))
+        outcome.notes.append(
+            "\(name) is restored for these objects, without any others that it had")
+        return nil
+    }
+
+    /// Brings back what the garbage collector or a retention policy took with the objects that
+    /// return, generation by generation.
+    func returnDependents() {
+        var byOwner: [String: [Int]] = [:]
+        for (index, subject) in waiting.enumerated() {
+            for owner in subject.then?.ownerReferences ?? [] {
+                byOwner[owner.uid, default: []].append(index)
+            }
+        }
+        var handled: Set<Int> = []
+        var position: Int = 0
+        while position < returns.count {
+            for index in byOwner[returns[position].object.uid] ?? []
+            where handled.insert(index).inserted {
+                returnDependent(waiting[index])
+            }
+            position += 1
+        }
+        for (index, subject) in waiting.enumerated() where !handled.contains(index) {
+            if subject.name.kind == .persistentVolumeClaim,
+                let growth: Growth = growths.first(where: { $0.adds(subject.name) })
+            {
+                returnClaim(subject, of: growth)
+            } else if !subject.isDependent, !Self.routineKinds.contains(subject.name.kind) {
+                outcome.leaveOut(subject.name, "it belongs to a controller")
+            }
+        }
+    }
+
+    private func returnDependent(_ subject: Subject) {
+        let name: ObjectName = subject.name
+        guard !rewind.excludes(name) else { return outcome.leaveOut(name, "it is excluded") }
+        guard !subject.isDependent || may("create", name) else {
+            guard !Self.routineKinds.contains(name.kind) else { return }
+            return outcome.leaveOut(name, "it went with its owner, and you may not create it")
+        }
+        guard let now: Object = subject.now else { return bringBack(subject) }
+        guard name.kind == .persistentVolumeClaim else { return }
+        if now.uid != subject.then?.uid {
+            replaceClaim(subject)
+        } else if now.isBeingDeleted {
+            // Its owner may by now be a pod that is gone.
+            var target: Object = now
+            target.metadata["ownerReferences"] = subject.then?.metadata["ownerReferences"]
+            rescue(target, over: now, at: subject.revision)
+        }
+    }
+
+    /// For a claim of a member that a StatefulSet gets back.
+    private func returnClaim(_ subject: Subject, of growth: Growth) {
+        let wasOwned: Bool = subject.then?.controllerOwner?.name == growth.set.name
+        if growth.deletesScaled || wasOwned { return returnDependent(subject) }
+        guard subject.now?.uid != subject.then?.uid else { return }
+        outcome.leaveOut(
+            subject.name,
+            "it was deleted separately, so its pod starts without its data; undo that first")
+    }
+
+    // MARK: - Claims
+
+    /// Cancels the deletion of a claim that is still in use, or of a volume that is still bound.
+    func rescue(_ target: Object, over now: Object, at revision: Int64) {
+        if let reason: String = obstacle(to: now, at: revision) {
+            return outcome.leaveOut(ObjectName(now), "\(reason); \(Rewind.retainAdvice)")
+        }
+        let identity: Bytes = Outcome.identity(of: FieldChange.between(now.json, target.json))
+        returns.append(
+            Return(object: target, revision: revision, way: .revive(now), identity: identity))
+    }
+
+    /// A StatefulSet or the next deployment makes an empty claim in place of a deleted one.
+    func replaceClaim(_ subject: Subject) {
+        guard let then: Object = subject.then, let now: Object = subject.now else { return }
+        let name: ObjectName = subject.name
+        guard then.status["phase"] == "Bound", then.spec["volumeName"] != now.spec["volumeName"],
+            now.controllerOwner?.kind != "Pod"
+        else {
+            if now.isBeingDeleted { rescue(now, over: now, at: subject.revision) }
+            return
+        }
+        guard rewind.prunes else {
+            return outcome.leaveOut(
+                name, "it was created again; --prune replaces it with the earlier one and its data")
+        }
+        guard may("list", ObjectName(.pod, namespace: name.namespace, name: "")) else {
+            return outcome.leaveOut(name, "replacing it needs the permission to list pods")
+        }
+        let users: [Object] = list(.pod, in: name.namespace).filter { pod in
+            !pod.hasFinished
+                && (pod.spec["volumes"]?.elements ?? []).contains {
+                    $0.path("persistentVolumeClaim", "claimName")?.stringValue == name.name
+                }
+        }
+        if let pod: Object = users.first(where: { $0.controllerOwner == nil }) {
+            return outcome.leaveOut(
+                name, "\(ObjectName(pod)) uses the newer claim; delete that pod first")
+        }
+        let identity = Bytes("\(then.uid) \(then.revision) \(now.uid)".utf8)
+        returns.append(
+            Return(
+                object: then, revision: subject.revision, way: .replace(now, users: users),
+                identity: identity))
+    }
+}

@@ -1,0 +1,152 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+
+/// The way back for objects that exist now.
+extension Rewinder {
+    private static let pathsMax: Int = 5
+    /// Controllers change these all the time, and nobody expects an undo to take that back.
+    private static let controlledKinds: Set<ResourceKind> = [
+        .replicaSet, .controllerRevision, .endpoints, .endpointSlice, .node, .pod, .resourceClaim,
+        .persistentVolumeClaim, .persistentVolume, .clusterRole, .serviceAccount, .namespace,
+    ]
+
+    /// For an object that was deleted and created again.
+    func putBack(_ subject: Subject, _ then: Object, over now: Object) {
+        if now.kind == .persistentVolumeClaim { return replaceClaim(subject) }
+        guard wasAskedFor(subject, now) || now.isBeingDeleted, now.kind != .persistentVolume else {
+            return nameDifference(of: now, from: then)
+        }
+        let isToken: Bool = now.json["type"] == "kubernetes.io/service-account-token"
+        guard now.kind != .pod, now.kind != .job, !isToken else {
+            return outcome.leaveOut(subject.name, "it was created again, and cannot be edited")
+        }
+        var whole: Subject = subject
+        if whole.edits.isEmpty { whole.edits = [Subject.Edit(before: then, after: now)] }
+        revert(whole, now)
+    }
+
+    /// Takes back the subject's edits.
+    func revert(_ subject: Subject, _ now: Object) {
+        let name: ObjectName = subject.name
+        if now.isBeingDeleted, !now.isStorage {
+            return outcome.leaveOut(name, "it is still being deleted; undo again once it is gone")
+        }
+        var revertsLinks: Bool = false
+        if case .edit = subject.role { revertsLinks = true }
+        let reversal = Reversal(now, without: subject.edits, revertsLinks: revertsLinks)
+        var target: Object = reversal.target
+        if !subject.isState {
+            nameConflicts(reversal.conflicts, of: name)
+        } else if let then: Object = subject.then {
+            nameDifference(of: target, from: then)
+        }
+        keepLivingOwners(&target, now)
+        keepAddress(&target, now)
+        keepData(&target, now)
+        if now.isBeingDeleted { return rescue(target, over: now, at: subject.revision) }
+        if now.kind == .statefulSet {
+            let isAnother: Bool = now.uid != subject.then?.uid
+            growths.append(Growth(target, from: isAnother ? nil : now))
+        }
+        let fields: [FieldChange] = FieldChange.between(now.json, target.json)
+        guard !fields.isEmpty else { return }
+        let identity: Bytes = Outcome.identity(of: fields)
+        if isReplaceable(now), let reason: String = obstacleToUpdate(target, over: now) {
+            guard subject.isState, !rewind.prunes else {
+                target.metadata["uid"] = .string(subject.then?.uid ?? now.uid)
+                let item = Return(
+                    object: target, revision: subject.revision, way: .replace(now, users: []),
+                    identity: identity + Bytes(now.uid.utf8))
+                returns.append(item)
+                return outcome.notes.append(
+                    "\(name) is replaced by a new object, and what it owns is deleted, because an "
+                        + "update cannot take it back: \(reason)")
+            }
+            outcome.advice[name] = "--prune replaces it"
+        }
+        outcome.add(.update(target, over: now), identity: identity)
+    }
+
+    /// A replacement does not wait for finalizers, and would run a Job or a pod again.
+    private func isReplaceable(_ object: Object) -> Bool {
+        !object.holdsData && object.finalizers.isEmpty
+            && ![ResourceKind.pod, .job, .node].contains(object.kind)
+    }
+
+    /// Why the target is valid only as a new object.
+    private func obstacleToUpdate(_ target: Object, over now: Object) -> String? {
+        guard let error: APIError = rejection(of: target, over: now), error.code == 422 else {
+            return nil
+        }
+        let created: JSON? = try? Strategy.prepareCreate(
+            target.kind, target.json, namespace: target.namespace, now: WallTime(seconds: 0),
+            uid: now.uid, nameSuffix: "")
+        guard created != nil else { return nil }
+        // The message may quote a Secret's value.
+        let causes: [JSON] = error.details?["causes"]?.elements ?? []
+        let fields: [String] = causes.compactMap { $0["field"]?.stringValue }
+        return "\(fields.prefix(Self.pathsMax).joined(separator: ", ")) cannot be changed"
+    }
+
+    /// What the kind's own rules say against the update.
+    func rejection(of target: Object, over now: Object) -> APIError? {
+        do {
+            _ = try Strategy.prepareUpdate(
+                now.kind, old: now, new: target.json, now: WallTime(seconds: 0))
+            return nil
+        } catch {
+            return error
+        }
+    }
+
+    private func keepLivingOwners(_ target: inout Object, _ now: Object) {
+        for owner in target.ownerReferences where !now.ownerReferences.contains(owner) {
+            let found: Object? = ObjectName(owner, of: now).flatMap { object($0) }
+            if found?.uid == owner.uid, found?.isBeingDeleted == false { continue }
+            target.metadata["ownerReferences"] = now.metadata["ownerReferences"]
+            return outcome.addRemainder(
+                ObjectName(now), "does not return to the deleted \(owner.kind) \(owner.name)")
+        }
+    }
+
+    /// Clients know a Service by its present address.
+    private func keepAddress(_ target: inout Object, _ now: Object) {
+        guard now.kind == .service else { return }
+        for service in [target, now] {
+            let address: String = service.spec["clusterIP"]?.stringValue ?? ""
+            if address.isEmpty || address == "None" { return }
+        }
+        guard target.spec["clusterIP"] != now.spec["clusterIP"] else { return }
+        for key in ["clusterIP", "clusterIPs"] { target.spec[key] = now.spec[key] }
+        outcome.notes.append("\(ObjectName(now)) keeps its present address")
+    }
+
+    private func nameConflicts(_ conflicts: [InverseMerge.Conflict], of name: ObjectName) {
+        let overwritten: [String] = conflicts.filter(\.isOverwritten).map(\.path)
+        if !overwritten.isEmpty {
+            outcome.notes.append(
+                "\(name): a later change of \(Self.listed(overwritten)) is overwritten")
+        }
+        let removed: [String] = conflicts.filter { !$0.isOverwritten }.map(\.path)
+        guard !removed.isEmpty else { return }
+        outcome.addRemainder(name, "stays without \(Self.listed(removed)), removed later")
+    }
+
+    /// Names what an autoscaler or an operator has changed, such as a generated password.
+    private func nameDifference(of target: Object, from then: Object) {
+        guard !Self.controlledKinds.contains(then.kind) else { return }
+        let paths: [String] = FieldChange.between(then.json, target.json)
+            .filter { !$0.isStatus && !$0.path.hasPrefix("metadata") }.map(\.path)
+        guard !paths.isEmpty else { return }
+        outcome.addRemainder(
+            ObjectName(then),
+            "still differs in \(Self.listed(paths)), which a controller or an operator changed")
+    }
+
+    private static func listed(_ paths: [String]) -> String {
+        let rest: String = paths.count > pathsMax ? " and \(paths.count - pathsMax) more" : ""
+        return paths.prefix(pathsMax).map { String($0.prefix(300)) }.joined(separator: ", ") + rest
+    }
+}

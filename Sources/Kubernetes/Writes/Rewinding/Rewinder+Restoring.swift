@@ -1,0 +1,224 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+
+/// The writes that create objects again, with their owners and volumes.
+///
+/// Restored objects get new UIDs, so tokens that were bound to the old ones stay invalid.
+extension Rewinder {
+    private static let trashNote: String = "its data returns if it is still in the node's trash"
+
+    func writeReturns() {
+        for item in returns where !item.object.uid.isEmpty {
+            uids[item.object.uid] = item.object.uid
+            if case .revive = item.way { continue }
+            uids[item.object.uid] = Names.uid(using: &random)
+        }
+        // A claim brings its volume along.
+        for item in returns where item.object.kind != .persistentVolume { write(item) }
+        for item in returns
+        where item.object.kind == .persistentVolume
+            && outcome.write(to: ObjectName(item.object)) == nil
+        {
+            write(item)
+        }
+    }
+
+    private func write(_ item: Return) {
+        var object: Object = item.object
+        let name = ObjectName(object)
+        findOwners(of: &object)
+        if case .revive(let stored) = item.way {
+            object.metadata = renamed(object.metadata)
+            outcome.add(.revive(object, over: stored), identity: item.identity)
+            outcome.notes.append("\(name) is no longer being deleted, and keeps its data")
+            return reviveVolume(of: stored)
+        }
+        if let stored: Object = item.replaced, let volume: Object = volume(of: stored),
+            !Self.goesToTrash(volume), Self.policy(volume) != "Retain"
+        {
+            return outcome.leaveOut(
+                name, "the newer claim's data would be lost; \(Rewind.retainAdvice)")
+        }
+        if object.kind == .persistentVolumeClaim, !reattachVolume(&object, at: item.revision) {
+            guard item.replaced == nil else {
+                return outcome.leaveOut(name, "its earlier volume cannot be restored")
+            }
+            outcome.notes.append(
+                "\(name) comes back unbound: the data of a deleted volume cannot be restored")
+        }
+        clearRuntimeState(&object)
+        object.metadata = renamed(object.metadata)
+        object.metadata["uid"] = .string(uids[item.object.uid] ?? Names.uid(using: &random))
+        if object.json["spec"] != nil { object.spec = renamed(object.spec) }
+        guard case .replace(let stored, let users) = item.way else {
+            return outcome.add(.create(object), identity: item.identity)
+        }
+        outcome.add(.replace(object, over: stored), identity: item.identity)
+        for pod in users {
+            outcome.add(.delete(pod), identity: Bytes(pod.uid.utf8))
+            outcome.notes.append("\(ObjectName(pod)) is replaced, to get the earlier volume")
+        }
+    }
+
+    private func reviveVolume(of claim: Object) {
+        guard let volume: Object = volume(of: claim), volume.isBeingDeleted else { return }
+        let name = ObjectName(volume)
+        if mayWrite(name, over: volume) {
+            outcome.add(.revive(volume, over: volume), identity: [])
+        } else {
+            outcome.leaveOut(name, "it is being deleted too, which an administrator can undo")
+        }
+    }
+
+    private func volume(of claim: Object) -> Object? {
+        guard claim.kind == .persistentVolumeClaim,
+            let name: String = claim.spec["volumeName"]?.stringValue
+        else { return nil }
+        let volume: Object? = object(ObjectName(.persistentVolume, namespace: "", name: name))
+        return volume?.spec.path("claimRef", "uid")?.stringValue == claim.uid ? volume : nil
+    }
+
+    private func mayWrite(_ name: ObjectName, over stored: Object?) -> Bool {
+        guard let stored else { return may("create", name) }
+        return may("update", name) && (!stored.isBeingDeleted || may("create", name))
+    }
+
+    /// An object whose owner is gone would be collected at once.
+    private func findOwners(of dependent: inout Object) {
+        var kept: [OwnerReference] = []
+        for owner in dependent.ownerReferences {
+            if uids[owner.uid] == nil, let name = ObjectName(owner, of: dependent),
+                let found: Object = object(name), !found.isBeingDeleted
+            {
+                switch outcome.write(to: name) {
+                case .delete?: break
+                default: uids[owner.uid] = found.uid
+                }
+            }
+            if uids[owner.uid] != nil {
+                kept.append(owner)
+            } else {
+                outcome.notes.append(
+                    "\(ObjectName(dependent)) no longer belongs to the deleted \(owner.kind) "
+                        + owner.name)
+            }
+        }
+        dependent.ownerReferences = kept
+    }
+
+    /// False if the claim does not get a volume back.
+    private func reattachVolume(_ claim: inout Object, at revision: Int64) -> Bool {
+        let bindingKeys: [String] = [
+            "pv.kubernetes.io/bind-completed", "pv.kubernetes.io/bound-by-controller",
+            "volume.kubernetes.io/selected-node",
+        ]
+        for key in bindingKeys { claim.setAnnotation(key, nil) }
+        guard claim.status["phase"] != "Pending" else { return false }
+        let name = ObjectName(
+            .persistentVolume, namespace: "", name: claim.spec["volumeName"]?.stringValue ?? "")
+        if recoverLocalVolume(name, of: claim, at: revision) { return true }
+        guard let volume: Object = volume(of: claim), !volume.isBeingDeleted,
+            Self.policy(volume) == "Retain"
+        else {
+            claim.spec["volumeName"] = nil
+            return false
+        }
+        guard mayWrite(name, over: volume) else {
+            outcome.notes.append("\(name) was retained; an administrator must clear its claimRef")
+            return true
+        }
+        var rebound: Object = volume
+        rebound.spec = renamed(volume.spec)
+        outcome.add(.update(rebound, over: volume), identity: [])
+        outcome.notes.append("\(ObjectName(claim)) is bound again to the retained \(name)")
+        return true
+    }
+
+    /// Writes a local volume with the policy Delete again, for its node to take the directory out
+    /// of the trash. False if the volume is of another kind or cannot be written.
+    private func recoverLocalVolume(_ name: ObjectName, of claim: Object, at revision: Int64)
+        -> Bool
+    {
+        let current: Object? = object(name)
+        guard var volume: Object = current ?? object(name, at: revision), Self.goesToTrash(volume),
+            let holder: JSON = volume.spec["claimRef"],
+            holder["namespace"]?.stringValue == claim.namespace,
+            holder["name"]?.stringValue == claim.name,
+            [claim.uid, ""].contains(holder["uid"]?.stringValue ?? "")
+        else { return false }
+        guard mayWrite(name, over: current) else {
+            outcome.notes.append(
+                "an administrator can get \(name) back from its node's trash with undo")
+            return false
+        }
+        // Reserved by name, it is not released again before the claim exists.
+        volume.spec.set(nil, at: "claimRef", "uid")
+        if let current {
+            outcome.add(
+                current.isBeingDeleted
+                    ? .revive(volume, over: current) : .update(volume, over: current),
+                identity: [])
+        } else {
+            volume.metadata["uid"] = .string(Names.uid(using: &random))
+            volume.metadata["managedFields"] = nil
+            outcome.add(.create(volume), identity: [])
+        }
+        outcome.notes.append("\(ObjectName(claim)) is bound again to \(name); \(Self.trashNote)")
+        return true
+    }
+
+    private static func policy(_ volume: Object) -> String? {
+        volume.spec["persistentVolumeReclaimPolicy"]?.stringValue
+    }
+
+    private static func goesToTrash(_ volume: Object) -> Bool {
+        volume.annotation("pv.kubernetes.io/provisioned-by") == "martlet.io/local-path"
+            && policy(volume) == "Delete"
+    }
+
+    private func clearRuntimeState(_ object: inout Object) {
+        let name = ObjectName(object)
+        let managers: [JSON] = (object.metadata["managedFields"]?.elements ?? []).filter {
+            $0["subresource"] != "status"
+        }
+        object.metadata["managedFields"] = managers.isEmpty ? nil : .array(managers)
+        object.finalizers.removeAll { $0 == "foregroundDeletion" || $0 == "orphan" }
+        if object.kind == .pod {
+            // Only a node that the pod's author chose has a field manager.
+            if managers.allSatisfy({ $0.path("fieldsV1", "f:spec", "f:nodeName") == nil }) {
+                object.spec["nodeName"] = nil
+            }
+            object.spec["ephemeralContainers"] = nil
+            outcome.notes.append(
+                "\(name) starts again; its logs and local files cannot be restored")
+        } else if object.kind == .job {
+            outcome.notes.append("\(name) runs again from the start")
+        } else if object.kind == .persistentVolume {
+            object.spec.set(nil, at: "claimRef", "uid")
+            let lost: String = "data that was deleted with the volume cannot be restored"
+            outcome.notes.append("\(name): \(Self.goesToTrash(object) ? Self.trashNote : lost)")
+        } else if object.kind == .serviceAccount {
+            outcome.notes.append("service account tokens issued before the deletion stay invalid")
+        } else if object.kind == .secret,
+            object.json["type"] == "kubernetes.io/service-account-token"
+        {
+            object.json.set(nil, at: "data", "token")
+        }
+    }
+
+    /// Replaces old UIDs wherever they occur: in owner references, labels and selectors.
+    private func renamed(_ json: JSON) -> JSON {
+        switch json {
+        case .string(let text) where text.utf8.count == 36: return .string(uids[text] ?? text)
+        case .array(let items): return .array(items.map(renamed))
+        case .object(let object):
+            let members: [JSONObject.Member] = object.map {
+                JSONObject.Member(key: $0.key, value: renamed($0.value))
+            }
+            return .object(JSONObject(uniqueMembers: members))
+        default: return json
+        }
+    }
+}

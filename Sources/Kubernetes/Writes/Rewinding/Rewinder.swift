@@ -1,0 +1,154 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+
+/// The working state of one `Rewind.decide`. While a question is unanswered it goes on with a
+/// guess, only to find further questions.
+final class Rewinder {
+    /// An object that is created again, or whose deletion is cancelled.
+    struct Return {
+        enum Way {
+            case create
+            case revive(Object)
+            /// `users` are the pods that have to start again.
+            case replace(Object, users: [Object])
+        }
+
+        var object: Object
+        /// At which the object was as given.
+        var revision: Int64
+        var way: Way
+        var identity: Bytes
+    }
+
+    let rewind: Rewind
+    private let surroundings: Surroundings
+    private(set) var unanswered: Set<Surroundings.Question> = []
+    var outcome: Outcome = Outcome()
+    var random: SeededRandom
+    var removals: [Subject] = []
+    var returns: [Return] = []
+    /// Deleted objects that come back only with an owner.
+    var waiting: [Subject] = []
+    /// The StatefulSets that get members back.
+    var growths: [Growth] = []
+    /// The namespaces and definitions that are restored, and the definitions that cannot be.
+    var restoredContainers: Set<ObjectName> = []
+    var refusedDefinitions: Set<ObjectName> = []
+    /// From old to new.
+    var uids: [String: String] = [:]
+
+    init(_ rewind: Rewind, _ surroundings: Surroundings, seed: UInt64) {
+        self.rewind = rewind
+        self.surroundings = surroundings
+        random = SeededRandom(seed: seed)
+    }
+
+    func run() {
+        func isContainer(_ subject: Subject) -> Bool {
+            subject.name.kind == .namespace || subject.name.kind == .customResourceDefinition
+        }
+        for subject in rewind.subjects where isContainer(subject) { consider(subject) }
+        for subject in rewind.subjects where !isContainer(subject) { consider(subject) }
+        protectData()
+        returnDependents()
+        for object in removals.compactMap(\.now) {
+            var shown: Object = object
+            shown.json["status"] = nil
+            shown.metadata["managedFields"] = nil
+            outcome.add(.delete(object), identity: shown.json.bytes())
+        }
+        writeReturns()
+    }
+
+    // MARK: - Questions
+
+    private func objects(_ question: Surroundings.Question) -> [Object] {
+        if case .objects(let found)? = surroundings.answer(question) { return found }
+        unanswered.insert(question)
+        return []
+    }
+
+    func object(_ name: ObjectName, at revision: Int64? = nil) -> Object? {
+        objects(.object(name, at: revision)).first
+    }
+
+    func list(_ kind: ResourceKind, in namespace: String) -> [Object] {
+        objects(.list(kind, namespace: namespace))
+    }
+
+    func may(_ verb: String, _ name: ObjectName) -> Bool {
+        let isNamed: Bool = verb != "create" && verb != "list"
+        let question: Surroundings.Question = .permission(
+            verb: verb,
+            isNamed ? name : ObjectName(name.kind, namespace: name.namespace, name: ""))
+        if case .isAllowed(let isAllowed)? = surroundings.answer(question) { return isAllowed }
+        unanswered.insert(question)
+        return true
+    }
+
+    // MARK: - One subject
+
+    private func consider(_ subject: Subject) {
+        guard subject.isDependent || !rewind.excludes(subject.name) else {
+            refusedDefinitions.insert(subject.name)
+            return outcome.leaveOut(subject.name, "it is excluded")
+        }
+        switch subject.role {
+        case .state: considerState(subject)
+        case .action(let end, let deletes): considerAction(subject, end: end, deletes: deletes)
+        case .dependent: waiting.append(subject)
+        case .edit, .version:
+            guard let now: Object = subject.now else { return bringBack(subject) }
+            if now.kind == .persistentVolumeClaim, now.uid != subject.then?.uid {
+                return replaceClaim(subject)
+            }
+            revert(subject, now)
+        }
+    }
+
+    private func considerState(_ subject: Subject) {
+        guard subject.mayNeedRewind else { return }
+        guard let now: Object = subject.now else { return restore(subject) }
+        guard let then: Object = subject.then else {
+            guard wasAskedFor(subject, now) else { return }
+            // Helm would take the newest record for the present state of the release.
+            if rewind.prunes || subject.supersedesRelease { return removals.append(subject) }
+            return outcome.leaveOut(subject.name, "it is newer; --prune removes it")
+        }
+        if now.uid == then.uid { revert(subject, now) } else { putBack(subject, then, over: now) }
+    }
+
+    private func considerAction(_ subject: Subject, end: Object?, deletes: Bool) {
+        let name: ObjectName = subject.name
+        if subject.then?.isDerived == true {
+            return outcome.leaveOut(name, "it belongs to a controller")
+        }
+        guard let now: Object = subject.now else {
+            guard subject.then != nil else { return }
+            return deletes ? restore(subject) : outcome.leaveOut(name, "it was deleted later")
+        }
+        if let then: Object = subject.then, then.uid != now.uid,
+            now.uid == end?.uid || now.kind == .persistentVolumeClaim
+        {
+            return putBack(subject, then, over: now)
+        }
+        guard now.uid == end?.uid else {
+            return outcome.leaveOut(name, "it was created again later")
+        }
+        guard subject.then != nil else {
+            if now.isBeingDeleted { return }
+            if rewind.prunes || !now.holdsData { return removals.append(subject) }
+            return outcome.leaveOut(name, "it may hold newer data; --prune removes it")
+        }
+        if now.isBeingDeleted, !deletes { return outcome.leaveOut(name, "it was deleted later") }
+        revert(subject, now)
+    }
+
+    /// Whether a person or a pipeline created the object.
+    func wasAskedFor(_ subject: Subject, _ now: Object) -> Bool {
+        now.controllerOwner == nil && now.kind != .node && !now.isBeingDeleted
+            && now.annotation("pv.kubernetes.io/provisioned-by") == nil && !subject.isByComponent
+    }
+}

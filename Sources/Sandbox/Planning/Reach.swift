@@ -1,0 +1,70 @@
+import Basics
+import Documents
+import History
+import Kinds
+import Objects
+import Rewinding
+import Store
+
+/// The namespaces in which a trial lets things happen. The others only hold their places on nodes
+/// and volumes, so that their trouble costs nothing.
+struct Reach {
+    static var everything: Reach { Reach(namespaces: nil) }
+
+    /// What the scheduler reads, and what pods need in order to exist.
+    private static let placeKinds: Set<ResourceKind> = [
+        .pod, .persistentVolumeClaim, .resourceClaim, .podDisruptionBudget, .csiStorageCapacity,
+        .lease, .serviceAccount,
+    ]
+    /// Kinds of the cluster whose writes do nothing to the workloads of other namespaces.
+    private static let harmlessKinds: Set<ResourceKind> = [
+        .clusterRole, .clusterRoleBinding, .customResourceDefinition, .persistentVolume,
+        .mutatingWebhookConfiguration, .validatingWebhookConfiguration,
+    ]
+
+    /// Nil for all.
+    private let namespaces: Set<String>?
+
+    private init(namespaces: Set<String>?) { self.namespaces = namespaces }
+
+    init(_ question: PlanQuestion) {
+        var homes: Set<String> = []
+        for stored in question.changes {
+            let name = ObjectName(key: stored.key)
+            if name.map({ Self.harmlessKinds.contains($0.kind) }) == true { continue }
+            homes.insert(Self.home(stored.key))
+        }
+        for stored in question.deletions { homes.insert(Self.home(stored.key)) }
+        let nodes: Set<String> = Set(question.drained + question.lost)
+        let pods: KeyRange = ResourceKind.pod.prefix()
+        for stored in question.objects where !nodes.isEmpty && pods.contains(stored.key) {
+            let pod: JSON? = try? StoredValue(stored.value).decode()
+            let node: String = pod?.path("spec", "nodeName")?.stringValue ?? ""
+            if nodes.contains(node) { homes.insert(Self.home(stored.key)) }
+        }
+        namespaces = homes.contains("") ? nil : homes
+    }
+
+    func contains(_ namespace: String) -> Bool {
+        namespace.isEmpty || namespaces?.contains(namespace) ?? true
+    }
+
+    /// The object as a trial loads it, if at all.
+    func prepared(_ stored: PlanQuestion.Stored) -> PlanQuestion.Stored? {
+        if namespaces == nil || contains(Self.home(stored.key)) { return stored }
+        guard let kind: ResourceKind = ObjectName(key: stored.key)?.kind else { return nil }
+        if kind == .namespace { return stored }
+        guard Self.placeKinds.contains(kind), var json = try? StoredValue(stored.value).decode()
+        else { return nil }
+        // Its owners are not loaded, and it must not be collected for that.
+        json.set(nil, at: "metadata", "ownerReferences")
+        return (stored.key, StoredValue.encode(json))
+    }
+
+    /// Empty for an object of the cluster. Custom kinds are not registered before a trial.
+    private static func home(_ key: Bytes) -> String {
+        if let name = ObjectName(key: key) { return name.home }
+        let parts: [ArraySlice<UInt8>] = key.split(separator: UInt8(ascii: "/"))
+        return parts.count == 5 ? String(decoding: parts[3], as: UTF8.self) : ""
+    }
+}

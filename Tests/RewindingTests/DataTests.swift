@@ -1,0 +1,165 @@
+import Basics
+import Documents
+import Kinds
+import Objects
+import Rewinding
+import Testing
+
+/// Owners, retention policies and replacements.
+struct DataTests {
+    private func dependent(_ object: Object) -> Subject {
+        Subject(ObjectName(object), .dependent, then: object, at: 1, now: nil)
+    }
+
+    @Test func aDeletedSetReturnsWithItsClaimAndVolume() throws {
+        let set = try database()
+        let (claim, volume) = try storage("data-db-0", owner: set)
+        let subjects = [
+            Subject(ObjectName(set), .edit, then: set, at: 1, now: nil), dependent(claim),
+        ]
+        let outcome = try decide(subjects, then: [set, claim, volume], now: [])
+        #expect(outcome.summary == ["create data-db-0", "create db", "create vdata-db-0"])
+        let uid = try outcome.written("db").uid
+        #expect(try uid != set.uid && outcome.written("data-db-0").controllerOwner?.uid == uid)
+
+        let all = ObjectName(.persistentVolumeClaim, namespace: "shop", name: "")
+        let limited = try decide(
+            subjects, then: [set, claim, volume], now: [],
+            denying: [.permission(verb: "create", all)])
+        #expect(limited.summary == ["create db"] && limited.text.contains("data-db-0 is left out"))
+    }
+
+    @Test func aClaimThatWasDeletedSeparatelyIsNamed() throws {
+        let set = try database()
+        let (claim, volume) = try storage("data-db-0")
+        let outcome = try decide(
+            [Subject(action: set, nil, now: nil), dependent(claim)], then: [set, claim, volume],
+            now: [])
+        #expect(outcome.summary == ["create db"] && outcome.text.contains("deleted separately"))
+    }
+
+    @Test func undoingAScaleDownBringsTheClaimsBack() throws {
+        let (two, one) = (
+            try database(replicas: 2, policy: "whenScaled"), try database(policy: "whenScaled")
+        )
+        let (claim, volume) = try storage("data-db-1")
+        let outcome = try decide(
+            [Subject(action: two, one, now: one), dependent(claim)], then: [two, claim, volume],
+            now: [one])
+        #expect(outcome.summary == ["create data-db-1", "create vdata-db-1", "update db"])
+    }
+
+    @Test(arguments: [false, true])
+    func undoingAScaleUpNeedsPrune(prunes: Bool) throws {
+        let (two, one) = (
+            try database(replicas: 2, policy: "whenScaled"), try database(policy: "whenScaled")
+        )
+        let outcome = try decide(
+            [Subject(action: one, two, now: two)], then: [one],
+            now: [two, storage("data-db-1").claim], prunes: prunes)
+        #expect(outcome.summary == (prunes ? ["update db"] : []))
+        #expect(outcome.text.contains("data-db-1"))
+    }
+
+    @Test func undoingACreationKeepsTheClaim() throws {
+        let set = try database()
+        let now = [set, try storage("data-db-0", owner: set).claim]
+        let subjects = [try Subject(action: nil, set, now: set)]
+        #expect(
+            try decide(subjects, then: [], now: now).applied(to: now).map(\.name) == ["data-db-0"])
+        // Between two commits the set would take its claim back.
+        let stepwise = try decide(subjects, then: [], now: now, isOneCommit: false)
+        #expect(stepwise.writes.isEmpty && stepwise.text.contains("--prune removes both"))
+        let pruned = try decide(subjects, then: [], now: now, prunes: true)
+        #expect(
+            pruned.applied(to: now).isEmpty && pruned.text.contains("data-db-0 is deleted with"))
+    }
+
+    @Test func pruningSparesAnOlderClaimThatWasAdopted() throws {
+        let set = try database()
+        let now = [set, try storage("data-db-0", owner: set).claim]
+        let outcome = try decide(
+            [Subject(action: nil, set, now: set)], then: [storage("data-db-0").claim], now: now,
+            prunes: true)
+        #expect(outcome.applied(to: now).map(\.name) == ["data-db-0"])
+    }
+
+    @Test func aReleasedVolumeKeepsRetain() throws {
+        let volume = try storage("data").volume
+        let retained = volume.edited { $0.spec["persistentVolumeReclaimPolicy"] = "Retain" }
+        let outcome = try decide(then: [volume], now: [retained])
+        #expect(outcome.writes.isEmpty && outcome.text.contains("keeps its reclaim policy"))
+        let claim = try storage("data").claim
+        #expect(
+            try decide(then: [volume, claim], now: [retained, claim]).summary == ["update vdata"])
+    }
+
+    @Test func anImmutableFieldNeedsAReplacement() throws {
+        func binding(_ role: String) throws -> Object {
+            try make(.roleBinding, "team", "roleRef: {kind: ClusterRole, name: \(role)}", uid: role)
+        }
+        let (then, now) = (try binding("view"), try binding("admin"))
+        #expect(
+            try decide(then: [then], now: [now]).advice[ObjectName(now)] == "--prune replaces it")
+        for outcome in [
+            try decide(then: [then], now: [now], prunes: true),
+            try decide([Subject(action: then, now, now: now)], then: [then], now: [now]),
+        ] {
+            #expect(outcome.summary == ["replace team"] && outcome.text.contains("roleRef"))
+            #expect(try outcome.written("team").json["roleRef"] == then.json["roleRef"])
+        }
+    }
+
+    @Test func aReplacedSetKeepsItsClaim() throws {
+        let then = try database(service: "old")
+        let set = try make(.statefulSet, "db", "{spec: \(database().spec)}", uid: "new")
+        let claim = try storage("data-db-0", owner: set).claim
+        let outcome = try decide(then: [then], now: [set, claim], prunes: true)
+        #expect(outcome.summary == ["replace db", "update data-db-0"])
+        #expect(outcome.applied(to: [set, claim]).count == 2)
+    }
+
+    @Test func aRegeneratedPasswordIsNamed() throws {
+        let owner = try make(.configMap, "operator")
+        let then = try make(.secret, "login", "data: {password: YQ==}", owner: owner)
+        let now = try make(.secret, "login", "data: {password: Yg==}", uid: "new", owner: owner)
+        let outcome = try decide(then: [owner, then], now: [owner, now])
+        #expect(outcome.writes.isEmpty && outcome.text.contains("still differs in data.password"))
+    }
+
+    @Test func whatIsUnknownIsAskedFor() throws {
+        let map = try make(.configMap, "c")
+        let decision = Rewind(Subject.between([map], at: 1, and: [])).decide(in: .init(), seed: 1)
+        var questions: Set<Surroundings.Question> = []
+        if case .needs(let asked) = decision { questions = asked }
+        #expect(
+            questions == [.object(ObjectName(.namespace, namespace: "", name: "shop"), at: nil)])
+    }
+
+    /// The container started at second 100.
+    @Test(arguments: [
+        ("env: [{name: A, valueFrom: {secretKeyRef: {name: s, key: a}}}]", 50, true),
+        ("env: [{name: A, valueFrom: {secretKeyRef: {name: s, key: a}}}]", 150, false),
+        ("env: [{name: A, valueFrom: {secretKeyRef: {name: s, key: b}}}]", 50, false),
+        ("envFrom: [{secretRef: {name: s}}]", 50, true),
+        ("envFrom: [{configMapRef: {name: s}}]", 50, false),
+        ("volumeMounts: [{name: v, mountPath: /a, subPath: a}]", 50, true),
+        ("volumeMounts: [{name: v, mountPath: /a}]", 50, false),
+    ])
+    func podsThatKeepOldValues(use: String, editSecond: Int, isStale: Bool) throws {
+        let then = try make(.secret, "s", "data: {a: YQ==, b: YQ==}")
+        let now = then.edited { $0.json.set("Yg==", at: "data", "a") }
+        var subjects = Subject.between([then], at: 1, and: [now])
+        subjects[0].editTime = WallTime(seconds: Int64(editSecond))
+        let pod = try make(
+            .pod, "p",
+            """
+            spec:
+              containers: [{name: c, image: i, \(use)}]
+              volumes: [{name: v, secret: {secretName: s}}]
+            status: {containerStatuses: [{state: {running: {startedAt: "1970-01-01T00:01:40Z"}}}]}
+            """)
+        let stale = StaleInputs(try decide(subjects, then: [then], now: [now]), subjects)
+        #expect((stale.problem(of: pod) != nil) == isStale)
+    }
+}
