@@ -342,6 +342,10 @@ class Processes(StreamTests, unittest.TestCase):
             self.assertEqual(reader(path, **upgrade).status, 403, path)
         inner = "/api/v1/nodes/node-1/proxy/streams/pod/default/web/80"
         self.assertEqual([operator(inner, method).status for method in ("GET", "POST")], [404, 405])
+        for path in "martlet/", "%6dartlet/", "logs/../martlet/", "logs/%2e%2e/martlet/":
+            response = operator(f"/api/v1/nodes/node-1/proxy/{path}backup/volumes/node-1")
+            self.assertEqual(response.status, 404, path)
+            self.assertIn(b"serves only", response.read())
         for path, headers, text in [
                 (command, {}, b"Upgrade request required"),
                 (command, {**upgrade, "Sec-WebSocket-Protocol": "v9"}, b"supported are"),

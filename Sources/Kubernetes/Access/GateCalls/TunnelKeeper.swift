@@ -36,6 +36,12 @@ public final class TunnelKeeper: Sendable {
         func handle(
             _ head: HTTPRequestHead, _ stream: any HTTPServerStream
         ) -> any HTTPRequestReceiver {
+            if TunnelPaths.isForbidden(method: head.method, path: head.path) {
+                return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
+                    let reason: String = "this node serves that only to servers of 0.4 or later"
+                    writer.respond(status: 403, body: Bytes(reason.utf8))
+                }.handle(head, stream)
+            }
             guard head.path == TunnelParking.path else { return next.handle(head, stream) }
             return AsyncHTTPHandler(bodyBytesMax: 1024) { request, writer in
                 let isParked: Bool = request.body.isEmpty ? false : await park(request.body)

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import GateCalls
 import HTTP
 import Kinds
 import Objects
@@ -75,7 +76,12 @@ extension ResourceService {
         }
         // Streams into pods are POST requests, which this permission must not allow.
         guard context.info.verb == "get" else { throw APIError.methodNotAllowed() }
-        let response: NodeResponse = try await route.get(target.requestTarget)
+        guard let path: String = TunnelPaths.forProxy(target.path) else {
+            let served: String = TunnelPaths.proxied.joined(separator: ", ")
+            throw APIError(
+                code: 404, reason: "NotFound", message: "a node's proxy serves only \(served)")
+        }
+        let response: NodeResponse = try await route.get(path + target.query)
         defer { response.cancel() }
         writer.onCancel(response.cancel)
         writer.start(status: response.status, headers: Self.confined(response.headers, head))
