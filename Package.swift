@@ -221,6 +221,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Keyspace": ["TestSupport"],
     "Kinds": ["Kinds"],
     "LMDB": ["LMDB"],
+    "ManifestFolder": ["ManifestFolder"],
     "MartletStore": ["MartletStore", "PKI"],
     "NodeAgent": ["CRI", "NodeAgent", "ProcessRuntime"],
     "ObjectCache": ["Reconciling", "TestSupport"],

@@ -1,0 +1,65 @@
+import Basics
+import Documents
+import Host
+package import Settings
+
+/// The folder of manifests that this server has applied before, kept in `manifests.json`.
+///
+/// Only from that folder can an object be said to have left.
+package struct KnownFolder: Sendable, Equatable {
+    /// What the absence of listed objects from a folder without errors means.
+    package enum Absence: Equatable {
+        /// They were taken out, and are to be deleted.
+        case removed
+        /// They came from another folder, and are no longer this server's business.
+        case foreign
+        /// They may be in a part that is not mounted or not filled yet.
+        case unclear(reason: String)
+    }
+
+    package let root: String
+    /// Those that have had manifests.
+    package let subfolders: Set<String>
+
+    /// - Parameter earlier: the record to carry over, while listed objects are unaccounted for.
+    package init(_ scan: ManifestScan, adding earlier: KnownFolder? = nil) {
+        root = scan.root
+        let carried: Set<String> = earlier?.root == scan.root ? earlier?.subfolders ?? [] : []
+        subfolders = carried.union(scan.subfolders.filter(\.value).keys)
+    }
+
+    /// Nil if there is no record, or one that this release does not understand. Blocking.
+    package init?(readFrom directory: DataDirectory) throws {
+        guard let text = try Files.readTextIfPresent(Self.path(in: directory)),
+            let json = try? JSON.parse(Bytes(text.utf8)), json["format"] == 1,
+            let root = json["folder"]?.stringValue
+        else { return nil }
+        self.root = root
+        subfolders = Set((json["subfolders"]?.elements ?? []).compactMap(\.stringValue))
+    }
+
+    /// Blocking.
+    package func write(to directory: DataDirectory) throws {
+        let json: JSON = [
+            "format": 1, "folder": .string(root),
+            "subfolders": .array(subfolders.sorted().map(JSON.string)),
+        ]
+        try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
+    }
+
+    private static func path(in directory: DataDirectory) -> String {
+        directory.path + "/manifests.json"
+    }
+
+    package static func absence(from scan: ManifestScan, known: KnownFolder?) -> Absence {
+        guard !scan.files.isEmpty else {
+            return .unclear(reason: "\(scan.root) holds no manifests")
+        }
+        guard let known, known.root == scan.root else { return .foreign }
+        guard let empty = known.subfolders.sorted().first(where: { scan.subfolders[$0] == false })
+        else { return .removed }
+        return .unclear(
+            reason:
+                "\(scan.root)/\(empty) has lost all its manifests; remove it to delete its objects")
+    }
+}

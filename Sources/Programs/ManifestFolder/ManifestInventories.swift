@@ -1,0 +1,82 @@
+import Documents
+import Host
+import Joining
+import Settings
+import Supervisor
+
+/// The ConfigMaps in kube-system in which servers list what they have applied.
+struct ManifestInventories {
+    static let manager: String = "martlet-manifests"
+    /// Marks the inventories, and as an annotation the objects.
+    static let label: String = "martlet.io/manifests"
+    private static let collection: String = "/api/v1/namespaces/kube-system/configmaps"
+
+    private let api: AdminClient
+    private let name: String
+    let own: [ManifestTarget]
+    /// By the ConfigMap's name.
+    private let others: [String: [ManifestTarget]]
+
+    init(server: String, _ api: AdminClient) async throws {
+        let list: JSON? = try await api.call(
+            "GET", "\(Self.collection)?labelSelector=\(Self.label)")
+        guard let items: [JSON] = list?["items"]?.arrayValue else {
+            throw CommandError("cannot list the ConfigMaps with the label \(Self.label)")
+        }
+        var found: [String: [ManifestTarget]] = [:]
+        for item in items {
+            guard item.path("data", "format") == "1" else {
+                throw CommandError("a ConfigMap with the label \(Self.label) has an unknown format")
+            }
+            found[item.path("metadata", "name")?.stringValue ?? ""] =
+                (item.path("data", "objects")?.stringValue ?? "").split(separator: "\n")
+                .map { ManifestTarget(path: String($0)) }
+        }
+        let name: String = "\(Self.manager)-\(server)"
+        self.api = api
+        self.name = name
+        own = found.removeValue(forKey: name) ?? []
+        others = found
+    }
+
+    /// Replaces this server's list.
+    func write(_ targets: [ManifestTarget]) async throws {
+        var inventory: JSON = ["apiVersion": "v1", "kind": "ConfigMap"]
+        var labels: JSON = [:]
+        labels[Self.label] = "true"
+        inventory["metadata"] = ["name": .string(name), "labels": labels]
+        let paths: String = Set(targets.map(\.path)).sorted().joined(separator: "\n")
+        inventory["data"] = ["format": "1", "objects": .string(paths)]
+        try await api.apply(inventory, at: "\(Self.collection)/\(name)")
+    }
+
+    /// The inventory of another server that lists an object, by the object's id.
+    ///
+    /// A server that is not among `servers` and has no Node was removed, and its inventory is
+    /// deleted. Either sign alone is also that of a server that is joining or recovering.
+    func holders(among servers: [String]) async throws -> [String: String] {
+        var holders: [String: String] = [:]
+        for (name, targets) in others {
+            let server = String(name.trimmingPrefix(Self.manager + "-"))
+            if server != name, !servers.contains(server),
+                try await api.call("GET", "/api/v1/nodes/\(server)") == nil
+            {
+                _ = try await api.call("DELETE", "\(Self.collection)/\(name)")
+                say("manifests: dropped the inventory of \(server), which is no longer a server")
+            } else {
+                for target in targets { holders[target.id] = name }
+            }
+        }
+        return holders
+    }
+}
+
+extension AdminClient {
+    /// Server-side apply, which takes over conflicting fields.
+    func apply(_ object: JSON, at path: String) async throws {
+        _ = try await call(
+            "PATCH",
+            "\(path)?fieldManager=\(ManifestInventories.manager)&force=true&fieldValidation=Strict",
+            type: "application/apply-patch+yaml", body: object)
+    }
+}
