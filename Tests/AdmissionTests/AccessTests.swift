@@ -128,7 +128,7 @@ import Views
                 logs[number % 2], .anonymous, AccessRequest(verb: "get", path: "/"), version: "",
                 uri: "/\(number)", userAgent: nil, source: nil)?.write(.complete)
         }
-        let kept: [String?] = try Host.Files.list(folder).sorted().map { name in
+        let kept: [String?] = try Host.Files.entries(folder).map { name in
             try JSON.parse(Host.Files.read("\(folder)/\(name)", bytesMax: 4096))["requestURI"]?
                 .stringValue
         }

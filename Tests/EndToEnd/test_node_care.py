@@ -322,6 +322,18 @@ class NodeCare(PodTools, unittest.TestCase):
         self.cluster.kubectl("delete", "pod", name)
         self.ready(name)
         self.assertEqual(self.main(name), before)
+        # A manifest that cannot be read keeps its pod, also for an agent that has never read it.
+        link = manifest.with_name(".link")
+        link.symlink_to(".away")
+        link.rename(manifest)
+        self.kill_agent()
+        self.event("node-1", "InvalidStaticPod: open .*fixed.json")
+        self.until(name, lambda: name not in self.cluster.kubectl("get", "pods").out)
+        manifest.with_name(".new").write_text(
+            json.dumps(pod("fixed", container("echo second; " + IDLE))))
+        manifest.with_name(".new").rename(manifest)
+        self.ready(name)
+        self.assertEqual(self.main(name), before)
         manifest.unlink()
         self.until(name, lambda: name not in self.cluster.kubectl("get", "pods").out)
 

@@ -9,8 +9,12 @@ enum Samples {
     static let manifests: [Object] = {
         let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(3)
         let folder = (root + ["tools/comparisons/manifests"]).joined(separator: "/")
-        return Files.list(folder).sorted().flatMap {
-            parse(Files.readText("\(folder)/\($0)") ?? "")
+        do {
+            return try Files.entries(folder).flatMap {
+                parse(String(decoding: try Files.read("\(folder)/\($0)"), as: UTF8.self))
+            }
+        } catch {
+            fatalError("cannot read the manifests: \(error)")
         }
     }()
 

@@ -145,9 +145,9 @@ struct HostStateTests {
         let running = Task { await second.run(sweepingEvery: .milliseconds(10)) }
         defer { running.cancel() }
         await #expect(throws: StoreError.self) { try await idle.next() }
-        for _ in 0..<3_000 where !Files.list(folder.path + "/kept").isEmpty {
+        for _ in 0..<3_000 where try !Files.entriesIfPresent(folder.path + "/kept").isEmpty {
             try await Task.sleep(for: .milliseconds(10))
         }
-        #expect(Files.list(folder.path + "/kept").isEmpty)
+        #expect(try Files.entriesIfPresent(folder.path + "/kept").isEmpty)
     }
 }

@@ -30,8 +30,25 @@ import Testing
             """
         try #require(try Subprocess.runBlocking("python3", ["-c", script, root]).status == 0)
         Files.remove(root + "/deep")
-        #expect(Files.list(root) == ["outside"])
-        #expect(Files.list(root + "/outside") == ["keep"])
+        #expect(try Files.entries(root) == ["outside"])
+        #expect(try Files.entries(root + "/outside") == ["keep"])
+    }
+
+    @Test func `Only a missing path is an empty answer`() throws {
+        let root = String(try Subprocess.runBlocking("mktemp", ["-d"]).outputText.dropLast())
+        defer { Files.remove(root) }
+        #expect(try Files.entriesIfPresent(root + "/none").isEmpty)
+        #expect(try Files.readTextIfPresent(root + "/none") == nil)
+        #expect(try Files.resolvedIfPresent(root + "/none") == nil)
+        try Files.makeDirectories(root + "/folder")
+        try Files.write([], to: root + "/file")
+        try Files.symbolicLink(root + "/dangling", to: "none")
+        #expect(try Files.directories(in: root) == ["folder"])
+        try Files.symbolicLink(root + "/loop", to: "loop")
+        #expect(throws: FileError.self) { try Files.directories(in: root) }
+        #expect(throws: FileError.self) { try Files.entriesIfPresent(root + "/loop") }
+        #expect(throws: FileError.self) { try Files.entriesIfPresent(root + "/file") }
+        #expect(throws: FileError.self) { try Files.readTextIfPresent(root + "/folder") }
     }
 
     @Test(.enabled(if: (try? Subprocess.runBlocking("id", ["-u"]))?.outputText == "0\n"))
@@ -43,7 +60,7 @@ import Testing
         try #require(try Subprocess.runBlocking("mount", ["--bind", data, point]).status == 0)
         defer { _ = try? Subprocess.runBlocking("umount", [point]) }
         Files.remove(root + "/pod")
-        #expect(Files.list(data) == ["keep"])
-        #expect(Files.list(root + "/pod") == ["mounted"])
+        #expect(try Files.entries(data) == ["keep"])
+        #expect(try Files.entries(root + "/pod") == ["mounted"])
     }
 }

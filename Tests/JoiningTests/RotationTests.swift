@@ -48,6 +48,6 @@ struct RotationTests {
             #expect(try before.issue(request, now: .now()).isSigned(by: try directory.apiTrust()))
             #expect(try after.issue(request, now: .now()).isSigned(by: trustedBefore))
         }
-        #expect(!Files.list(directory.pkiPath).contains { $0.hasSuffix(".next.key") })
+        #expect(try !Files.entries(directory.pkiPath).contains { $0.hasSuffix(".next.key") })
     }
 }

@@ -59,7 +59,7 @@ import Testing
 
     @Test func aSecretIsPrivateAndGoesWithItsLastPod() async throws {
         let known = try await filled()
-        for name in Files.list(directory) + ["."] {
+        for name in try Files.entries(directory) + ["."] {
             var status = stat()
             #expect(unsafe stat(directory + "/" + name, &status) == 0)
             #expect(status.st_mode & 0o077 == 0)
@@ -67,10 +67,10 @@ import Testing
         known.forget("a")
         _ = try await read(known, for: "a")
         try known.flush()
-        #expect(Files.list(directory).map { $0.prefix(5) } == ["pod-b", "read-"])
+        #expect(try Files.entries(directory).map { $0.prefix(5) } == ["pod-b", "read-"])
         known.release("b")
         try known.flush()
-        #expect(Files.list(directory) == ["pod-b"])
+        #expect(try Files.entries(directory) == ["pod-b"])
     }
 
     @Test func damagedFilesAreDroppedWithWhatTheyNeeded() async throws {
@@ -78,6 +78,6 @@ import Testing
         for name in ["pod-a", "pod-b", ".new"] { try Files.write([], to: directory + "/" + name) }
         let known = LastKnown(directory: directory)
         try known.flush()
-        #expect(known.pods.isEmpty && Files.list(directory).isEmpty)
+        #expect(try known.pods.isEmpty && Files.entries(directory).isEmpty)
     }
 }

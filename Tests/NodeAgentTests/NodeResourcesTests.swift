@@ -139,8 +139,8 @@ import Views
         let view = CoreV1.Pod(pod("p", ["requests": ["cpu": "1"], "limits": ["cpu": "1500m"]]))
         let cgroups = PodCgroups(name: "n", isPrivate: true, root: root)
         try cgroups.limit(view)
-        let written: [String?] = ["../cpu.weight", "cpu.weight", "cpu.max", "memory.max"].map {
-            Files.readText(folder + $0)
+        let written: [String?] = try ["../cpu.weight", "cpu.weight", "cpu.max", "memory.max"].map {
+            try Files.readTextIfPresent(folder + $0)
         }
         #expect(written == ["39", "39", "150000", "max"])
         let usage = Cgroup(membership: "0::" + cgroups.parent(of: view), root: root).usage()

@@ -66,7 +66,7 @@ struct RuntimeFeatureTests {
         #expect(b == a + HostIDRanges.length)
         #expect(try two.claim(for: "/a") == a)
         #expect(throws: RuntimeError.self) { try one.claim(for: "/c") }
-        one.release("/a")
+        try one.release("/a")
         #expect(try one.claim(for: "/b") == b)
         #expect(try one.claim(for: "/c") == a)
     }

@@ -48,7 +48,7 @@ import Testing
                 directory: directory, nodeName: "node-1", clusterID: "test \(getpid())",
                 shimPath: shim, hiddenPaths: [directory], isIsolated: isIsolated),
             group: MultiThreadedEventLoopGroup.singleton)
-        let agent = NodeAgent(
+        let agent = try NodeAgent(
             NodeAgent.Configuration(
                 nodeName: "node-1", directory: directory, hiddenPaths: [directory]),
             store: store, runtime: runtime)

@@ -44,8 +44,9 @@ enum Assets {
         }
         if path == "vendor/xterm-modules.js" {
             if let known: Bytes = xtermModules.withLock({ $0 }) { return (type, known) }
-            let table: String = modules(in: library("xterm-lib"), "")
-            guard !table.isEmpty else { return nil }
+            guard let table = try? modules(in: library("xterm-lib"), ""), !table.isEmpty else {
+                return nil
+            }
             let script = Bytes("window.xtermModules = {\n\(table)};".utf8)
             xtermModules.withLock { $0 = script }
             return (type, script)
@@ -58,14 +59,14 @@ enum Assets {
     }
 
     /// Debian has xterm only as CommonJS files. This makes each a function for the browser.
-    private static func modules(in root: String, _ path: String) -> String {
+    private static func modules(in root: String, _ path: String) throws -> String {
         var out: String = ""
-        for name in Files.list(root + path).sorted() {
+        for name in try Files.entries(root + path) {
             let inner: String = path + "/" + name
             if Files.isDirectory(root + inner) {
-                out += modules(in: root, inner)
+                out += try modules(in: root, inner)
             } else if name.split(separator: ".").dropFirst() == ["js"],
-                let source: String = Files.readText(root + inner)
+                let source: String = try Files.readTextIfPresent(root + inner)
             {
                 out += "\(JSON.string(inner))(require, exports, module) {\n\(source)\n},\n"
             }

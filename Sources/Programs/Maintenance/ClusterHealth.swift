@@ -82,8 +82,9 @@ package struct ClusterHealth {
         if !layout.isStoreOnly, try RuntimeSettings.read(directory).kind == .simulated {
             names = layout.replicas.map(\.name) + [DataDirectory.simulatedNodesName]
         }
-        let missing: [String] = names.filter { name in
-            let pid: String = (Files.readText(directory.pidPath(name)) ?? "").filter(\.isNumber)
+        let missing: [String] = try names.filter { name in
+            let pid: String = try (Files.readTextIfPresent(directory.pidPath(name)) ?? "").filter(
+                \.isNumber)
             return pid.isEmpty || !Files.exists("/proc/\(pid)")
         }
         try require(none: missing.map { "\($0) is not running" })

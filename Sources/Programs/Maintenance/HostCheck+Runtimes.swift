@@ -91,9 +91,9 @@ extension HostCheck {
 
     /// A flag's value for each cri-dockerd that runs; empty where the flag is not given.
     private static func dockerFlag(_ flag: String) -> [Substring] {
-        Files.list("/proc").filter { Int32($0) != nil }.compactMap { pid in
-            guard Files.readText("/proc/\(pid)/comm") == "cri-dockerd\n" else { return nil }
-            let words: [Substring] = (Files.readText("/proc/\(pid)/cmdline") ?? "")
+        Files.kernelEntries("/proc").filter { Int32($0) != nil }.compactMap { pid in
+            guard Files.kernelText("/proc/\(pid)/comm") == "cri-dockerd\n" else { return nil }
+            let words: [Substring] = (Files.kernelText("/proc/\(pid)/cmdline") ?? "")
                 .split { $0 == "\0" || $0 == "=" }
             return words.drop { $0 != flag }.dropFirst().first ?? ""
         }

@@ -53,7 +53,7 @@ package struct HostCheck {
     }
 
     private static func cgroup(_ controller: String) -> HostCheck {
-        let unified: String = Files.readText("/sys/fs/cgroup/cgroup.controllers") ?? ""
+        let unified: String = Files.kernelText("/sys/fs/cgroup/cgroup.controllers") ?? ""
         let isPresent: Bool =
             Files.exists("/sys/fs/cgroup/\(controller)/tasks")
             || unified.split(whereSeparator: \.isWhitespace).contains { $0 == controller }

@@ -23,7 +23,7 @@ package struct SupportBundle {
     package init(_ directory: DataDirectory) throws {
         self.directory = directory
         _ = try directory.readLayout()
-        add("version.txt", "\(MartletVersion.text)\n\(Files.readText("/proc/version") ?? "")")
+        add("version.txt", "\(MartletVersion.text)\n\(Files.kernelText("/proc/version") ?? "")")
         for name in Self.settings where Files.exists("\(directory.path)/\(name)") {
             let json: JSON? = try? JSON.parse(try Files.load("\(directory.path)/\(name)"))
             files[name] = json.map { Self.redacted($0).bytes() } ?? Bytes("not valid JSON".utf8)

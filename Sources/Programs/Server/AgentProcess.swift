@@ -77,7 +77,7 @@ package struct AgentProcess {
         }
         configuration.gate = GateCaller(store)
         configuration.log = log
-        let agent = NodeAgent(configuration, store: store, runtime: runtime)
+        let agent = try NodeAgent(configuration, store: store, runtime: runtime)
         let copier = VolumeCopier(directory, node: node, runtime: runtime) { agent.currentPods }
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await copier.recover() }

@@ -29,7 +29,7 @@ package struct JoinedHost {
         }
         let setup: HostSetup = try await prepare()
         let folder: String = setup.host.cniConfiguration
-        if setup.host.podNetwork == .cni, Files.list(folder).isEmpty {
+        if setup.host.podNetwork == .cni, (try? Files.entries(folder))?.isEmpty != false {
             say("the node stays NotReady until \(folder) holds a CNI configuration")
         }
         try RuntimeSettings.read(directory).lowerOOMScore()

@@ -42,7 +42,7 @@ package enum BackgroundStart {
         unsafe posix_spawn_file_actions_addopen(&actions, 1, logPath, O_WRONLY | O_APPEND, 0)
         unsafe posix_spawn_file_actions_adddup2(&actions, 1, 2)
         // A caller that waits for the end of an inherited pipe would wait for the cluster.
-        for descriptor in Files.list("/proc/self/fd").compactMap({ Int32($0) })
+        for descriptor in Files.kernelEntries("/proc/self/fd").compactMap({ Int32($0) })
         where descriptor > 2 {
             _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
         }

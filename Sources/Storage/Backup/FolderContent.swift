@@ -11,12 +11,18 @@ enum FolderContent {
         }
         defer { unsafe closedir(directory) }
         var names: [String] = []
+        // Only errno tells a failure from the end.
+        errno = 0
         while let entry = unsafe readdir(directory) {
+            defer { errno = 0 }
             let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
                 unsafe String(
                     cString: UnsafeRawPointer(pointer).assumingMemoryBound(to: CChar.self))
             }
             if name != ".", name != ".." { names.append(name) }
+        }
+        guard errno == 0 else {
+            throw BackupError("cannot list \(path): \(unsafe String(cString: strerror(errno)))")
         }
         return names.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
     }

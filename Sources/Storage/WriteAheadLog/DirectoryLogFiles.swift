@@ -20,13 +20,17 @@ public final class DirectoryLogFiles: LogFiles {
         }
         defer { unsafe closedir(directory) }
         var names: [String] = []
+        // Only errno tells a failure from the end.
+        errno = 0
         while let entry = unsafe readdir(directory) {
+            defer { errno = 0 }
             let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
                 unsafe String(
                     cString: UnsafeRawPointer(pointer).assumingMemoryBound(to: CChar.self))
             }
             if name != "." && name != ".." { names.append(name) }
         }
+        guard errno == 0 else { throw failure(path, "cannot list the directory", errno) }
         return names.sorted { isOrderedBefore(Array($0.utf8), Array($1.utf8)) }
     }
 

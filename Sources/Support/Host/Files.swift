@@ -25,8 +25,14 @@ public func errnoText(_ code: Int32) -> String {
 
 /// Blocking file operations; never call them on an event loop.
 public enum Files {
+    /// False only if the path leads nowhere for this user. After a fault such as EIO it is true, so
+    /// that the caller goes on to read and fails there, instead of starting afresh.
     public static func exists(_ path: String) -> Bool {
-        unsafe access(path, F_OK) == 0
+        unsafe access(path, F_OK) == 0 || !leadsNowhere(errno)
+    }
+
+    private static func leadsNowhere(_ code: Int32) -> Bool {
+        [ENOENT, ENOTDIR, ENAMETOOLONG, ELOOP, EACCES].contains(code)
     }
 
     public static func isDirectory(_ path: String) -> Bool {
@@ -94,10 +100,6 @@ public enum Files {
         return bytes
     }
 
-    public static func readText(_ path: String) -> String? {
-        (try? read(path)).map { String(decoding: $0, as: UTF8.self) }
-    }
-
     /// With `syncs`, the content is on the disk when this returns.
     public static func write(
         _ bytes: Bytes, to path: String, mode: mode_t = 0o600, syncs: Bool = false
@@ -161,9 +163,15 @@ public enum Files {
         return unsafe String(cString: text)
     }
 
-    /// Names in the directory, sorted, without `.` and `..`; empty if there is no directory.
-    public static func list(_ path: String) -> [String] {
-        (try? entries(path)) ?? []
+    /// As `resolved`, but nil only if `exists` would say no.
+    public static func resolvedIfPresent(_ path: String) throws(FileError) -> String? {
+        guard let text = unsafe realpath(path, nil) else {
+            let code: Int32 = errno
+            if leadsNowhere(code) { return nil }
+            throw FileError(operation: "resolve", path: path, code: code)
+        }
+        defer { unsafe free(text) }
+        return unsafe String(cString: text)
     }
 
     /// Whether the path names something, which may be a dangling link. Only ENOENT means no.
@@ -180,32 +188,6 @@ public enum Files {
             guard error.code == ENOENT else { throw error }
             return nil
         }
-    }
-
-    /// As `entries`; empty only if the directory is empty or does not exist.
-    public static func entriesIfPresent(_ path: String) throws(FileError) -> [String] {
-        do { return try entries(path) } catch {
-            guard error.code == ENOENT else { throw error }
-            return []
-        }
-    }
-
-    /// Names in the directory, sorted, without `.` and `..`.
-    public static func entries(_ path: String) throws(FileError) -> [String] {
-        guard let directory = unsafe opendir(path) else {
-            throw FileError(operation: "open", path: path, code: errno)
-        }
-        defer { unsafe closedir(directory) }
-        var names: [String] = []
-        while let entry = unsafe readdir(directory) {
-            let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) {
-                unsafe $0.withMemoryRebound(to: CChar.self, capacity: 256) {
-                    unsafe String(cString: $0)
-                }
-            }
-            if name != ".", name != ".." { names.append(name) }
-        }
-        return names.sorted()
     }
 
     public static func setMode(_ path: String, _ mode: mode_t) {

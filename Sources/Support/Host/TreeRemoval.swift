@@ -17,6 +17,10 @@ extension Files {
         unsafe rmdir(path)
     }
 
+    /// Removes everything in the directory as `remove` does. The directory itself may be a mount
+    /// point or a link.
+    public static func removeContents(of path: String) { empty(Array((path + "/.").utf8CString)) }
+
     /// A directory that is being emptied. Names are bytes, because they need not be UTF-8.
     private struct Level {
         let name: [CChar]
@@ -67,30 +71,11 @@ extension Files {
         if geteuid() != 0 { unsafe fchmodat(parent, name, 0o700, AT_SYMLINK_NOFOLLOW) }
         let descriptor: Int32 = unsafe openat(parent, name, directoryFlags)
         guard descriptor >= 0 else { return nil }
-        let level = Level(
-            name: name, identity: identity(of: descriptor), remaining: names(in: descriptor))
-        return (descriptor, level)
-    }
-
-    /// Each name ends in NUL.
-    private static func names(in descriptor: Int32) -> [[CChar]] {
-        let copy: Int32 = unsafe openat(descriptor, ".", directoryFlags)
-        guard copy >= 0 else { return [] }
-        guard let directory = unsafe fdopendir(copy) else {
-            close(copy)
-            return []
-        }
-        defer { unsafe closedir(directory) }
-        let dot = CChar(UInt8(ascii: "."))
-        var names: [[CChar]] = []
-        while let entry = unsafe readdir(directory) {
-            let name: [CChar] = unsafe withUnsafePointer(to: &entry.pointee.d_name) {
-                unsafe $0.withMemoryRebound(to: CChar.self, capacity: 256) {
-                    unsafe Array(UnsafeBufferPointer(start: $0, count: strlen($0) + 1))
-                }
-            }
-            if name != [dot, 0], name != [dot, dot, 0] { names.append(name) }
-        }
-        return names
+        let names: [[CChar]]? = try? rawEntries(
+            Array(".".utf8CString), from: descriptor, shownAs: "")
+        return (
+            descriptor,
+            Level(name: name, identity: identity(of: descriptor), remaining: names ?? [])
+        )
     }
 }

@@ -23,7 +23,7 @@ public struct RulesetWatch: Sendable {
 
     private static func currentGeneration() -> Bytes? {
         let legacy: [String] = ["ip", "ip6"].compactMap {
-            Files.readText("/proc/net/\($0)_tables_names")
+            Files.kernelText("/proc/net/\($0)_tables_names")
         }
         // NFT_MSG_GETGEN. The first attribute of the answer is the generation.
         guard legacy.allSatisfy(\.isEmpty),

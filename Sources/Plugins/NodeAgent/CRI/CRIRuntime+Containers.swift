@@ -83,7 +83,7 @@ extension CRIRuntime {
         else { return }
         state.update { $0.containers[id] = nil }
         let directory: PodDirectory = host.pod(container.sandbox)
-        try? await host.blocking { directory.remove(container) }
+        try? await host.blocking { try directory.remove(container) }
     }
 
     public func listContainers(sandbox uid: String) async -> [RuntimeContainer] {

@@ -145,10 +145,10 @@ extension CRIRuntime {
             for (id, containers) in try await sandboxes(listed, of: uid) {
                 try await stop(id, with: containers)
             }
-            if let images { await host.pod(uid).unmountImages(images) }
+            if let images { try await host.pod(uid).unmountImages(images) }
             try await host.blocking { [mapping, host] in
                 mapping.cgroups.remove(pod: uid)
-                HostIDRanges().release(host.pod(uid).path)
+                try HostIDRanges().release(host.pod(uid).path)
             }
         }
     }
@@ -161,8 +161,8 @@ extension CRIRuntime {
                 try await client.removeSandbox(id)
             }
             try await host.blocking {
-                HostIDRanges().release(directory.path)
-                directory.remove()
+                try HostIDRanges().release(directory.path)
+                try directory.remove()
             }
         }
         state.update { state in

@@ -76,8 +76,11 @@ public final class Containerd: Sendable {
     func removeState() {
         // containerd 2 leaves this mount behind when a sandbox dies by itself.
         let sandboxes: String = files.run + "/state/io.containerd.grpc.v1.cri/sandboxes"
-        for id in Files.list(sandboxes) { _ = unsafe martlet_unmount("\(sandboxes)/\(id)/shm") }
-        guard Files.readText("/proc/self/mounts")?.contains(files.run) == false else { return }
+        // If they cannot be listed, their mounts stay and keep the directory.
+        for id in (try? Files.entries(sandboxes)) ?? [] {
+            _ = unsafe martlet_unmount("\(sandboxes)/\(id)/shm")
+        }
+        guard Files.kernelText("/proc/self/mounts")?.contains(files.run) == false else { return }
         Files.remove(files.run)
         Files.remove(files.socketLink)
     }
@@ -85,12 +88,14 @@ public final class Containerd: Sendable {
     /// The shims of this containerd whose bundle is deleted or is that pod's, by sandbox id.
     func leftoverShims(after uid: String) -> [String: Int32] {
         var found: [String: Int32] = [:]
-        for pid in Files.list("/proc").compactMap({ Int32($0) })
-        where Files.readText("/proc/\(pid)/comm") == "containerd-shim\n" {
-            let line: String = Files.readText("/proc/\(pid)/cmdline") ?? ""
+        for pid in Files.kernelEntries("/proc").compactMap({ Int32($0) })
+        where Files.kernelText("/proc/\(pid)/comm") == "containerd-shim\n" {
+            let line: String = Files.kernelText("/proc/\(pid)/cmdline") ?? ""
             let words: [String] = line.split(separator: "\0").map(String.init)
             guard words.contains(files.socket),
-                Files.readText("/proc/\(pid)/cwd/config.json")?.contains("/pod\(uid)/") != false,
+                case .success(let bundle) = Result(catching: {
+                    try Files.readTextIfPresent("/proc/\(pid)/cwd/config.json")
+                }), bundle?.contains("/pod\(uid)/") != false,
                 let id: String = words.drop(while: { $0 != "-id" }).dropFirst().first
             else { continue }
             found[id] = pid
@@ -147,7 +152,7 @@ public final class Containerd: Sendable {
 
     /// The search path, proxy settings and trusted certificates are passed on.
     private static func environment() -> [String] {
-        let own: [Substring] = (Files.readText("/proc/self/environ") ?? "").split(separator: "\0")
+        let own: [Substring] = (Files.kernelText("/proc/self/environ") ?? "").split(separator: "\0")
         let path: Substring = own.first { $0.hasPrefix("PATH=") } ?? "PATH=/usr/local/bin"
         let names: [String] = ["HTTP_PROXY=", "HTTPS_PROXY=", "NO_PROXY=", "SSL_CERT_"]
         var result: [String] = ["\(path):/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"]

@@ -96,10 +96,10 @@ package final class ExecReaper: Sendable {
     /// The session leaders in a container's cgroup that are younger siblings of its first process.
     private static func commands(in container: String) -> [Leader] {
         var leaders: [Leader] = []
-        for name in Files.list("/proc") {
+        for name in Files.kernelEntries("/proc") {
             guard let pid = Int32(name), pid > 1, getsid(pid) == pid,
-                Files.readText("/proc/\(pid)/cgroup")?.contains(container) == true,
-                let tail = Files.readText("/proc/\(pid)/stat")?.split(separator: ")").last
+                Files.kernelText("/proc/\(pid)/cgroup")?.contains(container) == true,
+                let tail = Files.kernelText("/proc/\(pid)/stat")?.split(separator: ")").last
             else { continue }
             let fields: [Substring] = tail.split(separator: " ")
             guard fields.count > 19, let parent = Int32(fields[1]), let started = Int(fields[19])

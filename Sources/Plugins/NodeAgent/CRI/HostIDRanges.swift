@@ -21,7 +21,9 @@ package struct HostIDRanges: Sendable {
 
     /// The first id of the pod's range. Repeated calls return the same one.
     package func claim(for pod: String) throws -> UInt32 {
-        if let number: UInt32 = claims(of: pod).first { return Self.base + number * Self.length }
+        if let number: UInt32 = try claims(of: pod).first {
+            return Self.base + number * Self.length
+        }
         try Files.makeDirectories(directory)
         for number in 0..<count {
             do throws(FileError) {
@@ -34,12 +36,12 @@ package struct HostIDRanges: Sendable {
         throw RuntimeError("CreatePodSandboxError", "all \(count) user id ranges are in use")
     }
 
-    package func release(_ pod: String) {
-        for number in claims(of: pod) { unsafe unlink("\(directory)/\(number)") }
+    package func release(_ pod: String) throws {
+        for number in try claims(of: pod) { unsafe unlink("\(directory)/\(number)") }
     }
 
-    private func claims(of pod: String) -> [UInt32] {
-        Files.list(directory).compactMap { UInt32($0) }.filter {
+    private func claims(of pod: String) throws -> [UInt32] {
+        try Files.entriesIfPresent(directory).compactMap { UInt32($0) }.filter {
             $0 < count && Files.linkTarget("\(directory)/\($0)") == pod
         }
     }

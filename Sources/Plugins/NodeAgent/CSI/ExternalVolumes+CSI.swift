@@ -215,10 +215,12 @@ extension ExternalVolumes {
         let group: UInt32? = volume.group(for: session.details, session.settings)
         let policy: String? = CoreV1.Pod(volume.pod).spec.securityContext.fsGroupChangePolicy
         let isThere: Bool = try await onOwnThread {
-            guard Files.resolved(target) == target else { return false }
-            if let group { VolumeTree.share(target, with: group, policy: policy) }
-            return true
-        }
+            Result<Bool, any Error> {
+                guard Files.resolved(target) == target else { return false }
+                if let group { try VolumeTree.share(target, with: group, policy: policy) }
+                return true
+            }
+        }.get()
         guard !isThere else { return }
         throw session.driver.failure(
             "NodePublishVolume", .aborted, "\(target) is missing or a symbolic link")

@@ -35,16 +35,16 @@ package final class ExternalVolumes: Sendable {
     private let upkeep: Locked<[String: [String: Task<Void, Never>]]> = Locked([:])
 
     /// Blocking.
-    package init(_ host: DriverHost, tokens: @escaping Tokens) {
+    package init(_ host: DriverHost, tokens: @escaping Tokens) throws {
         self.host = host
         self.tokens = tokens
         drivers = CSIDrivers(host)
-        ledger = Self.ledger(in: host.runtime.directory)
+        ledger = try Self.ledger(in: host.runtime.directory)
         reporter = StorageReporter(host, drivers, ledger)
     }
 
-    private static func ledger(in nodeDirectory: String) -> Ledger<Publication> {
-        Ledger(directory: nodeDirectory + "/drivers/volumes")
+    private static func ledger(in nodeDirectory: String) throws -> Ledger<Publication> {
+        try Ledger(directory: nodeDirectory + "/drivers/volumes")
     }
 
     /// Runs until the task is cancelled. `node` gives the Node as it was last read.
@@ -91,7 +91,7 @@ package final class ExternalVolumes: Sendable {
     }
 
     func isMounted(_ path: String) async throws -> Bool {
-        try await host.runtime.blocking { MountTable.contains(self.local(path)) }
+        try await host.runtime.blocking { try MountTable.contains(self.local(path)) }
     }
 
     /// Whether the volume is ready as far as the node can tell without its driver.
@@ -204,8 +204,8 @@ package final class ExternalVolumes: Sendable {
 
     /// Detaches all mounts of a node whose pods have stopped, as a reboot would. The next agent
     /// mounts them again. Blocking.
-    package static func dropMounts(nodeDirectory: String, kubeletRoot: String) {
-        for entries in ledger(in: nodeDirectory).all.values {
+    package static func dropMounts(nodeDirectory: String, kubeletRoot: String) throws {
+        for entries in try ledger(in: nodeDirectory).all.values {
             for (path, entry) in entries {
                 for place in [path, entry.staging] where !place.isEmpty {
                     unsafe martlet_unmount(kubeletRoot + "/" + place)

@@ -5,15 +5,15 @@ import PodRuntime
 /// The mount points of this process. Reading them never touches a file system, which could hang.
 enum MountTable {
     /// Blocking.
-    static func contains(_ path: String) -> Bool {
+    static func contains(_ path: String) throws -> Bool {
         var escaped: String = path
         for (plain, code) in [("\\", "134"), (" ", "040"), ("\t", "011"), ("\n", "012")] {
             escaped = escaped.replacing(plain, with: "\\" + code)
         }
-        let lines: [Substring] = (Files.readText("/proc/self/mountinfo") ?? "").utf8
-            .split(separator: 0x0a).map(Substring.init)
+        let lines: [ArraySlice<UInt8>] = try Files.read("/proc/self/mountinfo", bytesMax: .max)
+            .split(separator: 0x0a)
         return lines.contains { line in
-            line.utf8.split(separator: 0x20, maxSplits: 5).dropFirst(4).first?
+            line.split(separator: 0x20, maxSplits: 5).dropFirst(4).first?
                 .elementsEqual(escaped.utf8) == true
         }
     }

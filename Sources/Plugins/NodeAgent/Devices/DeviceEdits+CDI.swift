@@ -22,8 +22,8 @@ extension DeviceEdits {
         guard !cdiDevices.isEmpty else { return }
         var specs: [JSON] = []
         for folder in folders {
-            for name in Files.list(folder) where name.hasSuffix(".json") || name.hasSuffix(".yaml")
-            {
+            for name in try Files.entriesIfPresent(folder)
+            where name.hasSuffix(".json") || name.hasSuffix(".yaml") {
                 // A broken file matters only to those who need a device of it.
                 guard let bytes = try? Files.read(folder + "/" + name, bytesMax: 4 << 20),
                     let spec = (try? JSON.parse(bytes)) ?? (try? YAML.parse(bytes))

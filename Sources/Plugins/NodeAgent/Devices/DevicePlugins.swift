@@ -44,11 +44,13 @@ package final class DevicePlugins: DriverHandler {
     private let publishing: Locked<Void> = Locked(())
 
     /// Blocking.
-    package init(_ host: DriverHost) {
+    package init(_ host: DriverHost) throws {
         self.host = host
-        ledger = Ledger(directory: host.runtime.directory + "/drivers/devices")
+        ledger = try Ledger(directory: host.runtime.directory + "/drivers/devices")
         resourcesPath = host.runtime.directory + "/drivers/resources.json"
-        let saved: JSON? = try? JSON.parse(Files.read(resourcesPath))
+        let saved: JSON? = try Files.readTextIfPresent(resourcesPath).flatMap {
+            try? JSON.parse(Bytes($0.utf8))
+        }
         let names: [String] = saved?["format"] == 1 ? saved?.stringList("resources") ?? [] : []
         counts = Watched(
             Dictionary(names.map { ($0, Count(capacity: nil, allocatable: 0)) }) { $1 })
@@ -59,7 +61,7 @@ package final class DevicePlugins: DriverHandler {
         let folder: String = host.root + "/device-plugins"
         // A plugin registers again when its socket disappears.
         try? await host.runtime.blocking {
-            for name in Files.list(folder) {
+            for name in try Files.entriesIfPresent(folder) {
                 var status = stat()
                 guard unsafe lstat(folder + "/" + name, &status) == 0 else { continue }
                 if status.st_mode & S_IFMT == S_IFSOCK { Files.remove(folder + "/" + name) }

@@ -27,9 +27,9 @@ package final class ResourceDrivers: DriverHandler {
     private let absent: Watched<[String: MonotonicTime]> = Watched([:])
 
     /// Blocking.
-    package init(_ host: DriverHost) {
+    package init(_ host: DriverHost) throws {
         self.host = host
-        ledger = Ledger(directory: host.runtime.directory + "/drivers/claims")
+        ledger = try Ledger(directory: host.runtime.directory + "/drivers/claims")
     }
 
     // MARK: Drivers

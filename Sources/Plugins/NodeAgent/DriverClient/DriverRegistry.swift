@@ -1,3 +1,4 @@
+import AgentCore
 import Glibc
 import HTTP
 import Host
@@ -43,11 +44,21 @@ package struct DriverRegistry: Sendable {
             try Files.makeDirectories(host.root + "/plugins", mode: 0o750)
         }
         var running: [Socket: Task<Void, Never>] = [:]
+        var told: String?
         repeat {
             if running.isEmpty { await waitForEntry(in: folder) }
-            guard
-                let found = try? await host.runtime.blocking("Error", { Self.sockets(in: folder) })
-            else { continue }
+            let found: Set<Socket>
+            do {
+                found = try await host.runtime.blocking { try Self.sockets(in: folder) }
+                told = nil
+            } catch {
+                // The drivers stay registered.
+                if error.message != told, !Task.isCancelled {
+                    host.warn(nil, "FailedPluginRegistration", error.message)
+                }
+                told = error.message
+                continue
+            }
             for socket in running.keys where !found.contains(socket) {
                 running.removeValue(forKey: socket)?.cancel()
             }
@@ -64,24 +75,30 @@ package struct DriverRegistry: Sendable {
         let hasChanged = Watched(false)
         let watch = FolderWatch([folder], reportsCreation: true) { hasChanged.update { $0 = true } }
         guard watch != nil,
-            (try? await host.runtime.blocking("Error", { Files.list(folder).isEmpty })) == true
+            (try? await host.runtime.blocking(
+                "Error", { try Files.entriesIfPresent(folder).isEmpty })) == true
         else { return }
         await hasChanged.wait(milliseconds: 60_000) { $0 }
         withExtendedLifetime(watch) {}
     }
 
-    private static func sockets(in folder: String, depth: Int = 0) -> Set<Socket> {
+    private static func sockets(in folder: String, depth: Int = 0) throws -> Set<Socket> {
         var found: Set<Socket> = []
-        for name in Files.list(folder).prefix(4 * socketsMax) where !name.hasPrefix(".") {
+        for name in try Files.entriesIfPresent(folder).prefix(4 * socketsMax)
+        where !name.hasPrefix(".") {
             let path: String = folder + "/" + name
             var status = stat()
-            guard unsafe lstat(path, &status) == 0 else { continue }
+            guard unsafe lstat(path, &status) == 0 else {
+                let code: Int32 = errno
+                if code == ENOENT { continue }
+                throw FileError(operation: "stat", path: path, code: code)
+            }
             if status.st_mode & S_IFMT == S_IFSOCK {
                 let inode = Int(truncatingIfNeeded: status.st_ino)
                 let made: timespec = status.st_mtim
                 found.insert(Socket(path: path, identity: [inode, made.tv_sec, made.tv_nsec]))
             } else if status.st_mode & S_IFMT == S_IFDIR, depth < 2 {
-                found.formUnion(sockets(in: path, depth: depth + 1))
+                found.formUnion(try sockets(in: path, depth: depth + 1))
             }
         }
         return found

@@ -18,13 +18,18 @@ package final class Ledger<Entry: LedgerEntry>: Sendable {
     private let pods: Locked<[String: [String: Entry]]>
     private let writing: Locked<Void> = Locked(())
 
-    /// Reads what an earlier agent left. Blocking.
-    package init(directory: String) {
+    /// Reads what an earlier agent left. It leaves out no record, because a volume or device that
+    /// is in use would then pass for free. Blocking.
+    package init(directory: String) throws {
         var pods: [String: [String: Entry]] = [:]
-        for uid in Files.list(directory) where !uid.hasSuffix(".new") {
-            guard let json = try? JSON.parse(Files.read(directory + "/" + uid, bytesMax: .max)),
-                json["format"] == 1
-            else { continue }
+        for uid in try Files.entriesIfPresent(directory) where !uid.hasSuffix(".new") {
+            let path: String = directory + "/" + uid
+            let bytes: Bytes = try Files.read(path, bytesMax: .max)
+            guard let json = try? JSON.parse(bytes), json["format"] == 1 else {
+                throw CommandError(
+                    "\(path) is damaged or of a later release; to go on without it, remove it and"
+                        + " reboot the host")
+            }
             for member in json["entries"]?.objectValue ?? JSONObject() {
                 pods[uid, default: [:]][member.key] = Entry(member.value)
             }

@@ -40,7 +40,8 @@ package struct HostFacts: Sendable {
     }
 
     private static func line(_ path: String) -> String {
-        let text = Files.readText(path) ?? ""
+        // These only describe the node, and some are for root alone.
+        let text = (try? Files.readTextIfPresent(path)) ?? ""
         return text.split(separator: "\n").first.map(String.init) ?? ""
     }
 
@@ -52,7 +53,7 @@ package struct HostFacts: Sendable {
     }
 
     private static func osName() -> String {
-        for line in (Files.readText("/etc/os-release") ?? "").split(separator: "\n")
+        for line in ((try? Files.readTextIfPresent("/etc/os-release")) ?? "").split(separator: "\n")
         where line.hasPrefix("PRETTY_NAME=") {
             return line.dropFirst(12).filter { $0 != "\"" }
         }
@@ -69,7 +70,7 @@ package struct HostFacts: Sendable {
     }
 
     private static func memory() -> Int64 {
-        for line in (Files.readText("/proc/meminfo") ?? "").split(separator: "\n")
+        for line in (Files.kernelText("/proc/meminfo") ?? "").split(separator: "\n")
         where line.hasPrefix("MemTotal:") {
             return (line.split(separator: " ").dropFirst().first.flatMap { Int64($0) } ?? 0) * 1024
         }

@@ -58,7 +58,7 @@ extension PodDirectory {
     package func ended(_ container: RuntimeContainer) -> RuntimeContainer {
         let folder: String = folder(container.name, container.attempt)
         var result: RuntimeContainer = container
-        if Files.exists(folder + "/stopped") { result.state = .lost }
+        if (try? Files.isPresent(folder + "/stopped")) == true { result.state = .lost }
         guard case .exited(let code, _) = result.state else { return result }
         var message: Bytes = (try? Files.read(folder + "/termination-log", bytesMax: 4096)) ?? []
         if message.isEmpty, code != 0, Files.exists(folder + "/message-from-log") {
@@ -74,26 +74,27 @@ extension PodDirectory {
         return result
     }
 
-    package func remove(_ container: RuntimeContainer) {
+    package func remove(_ container: RuntimeContainer) throws(FileError) {
         Files.remove(folder(container.name, container.attempt))
         let log: String = logPath(container: container.name, attempt: container.attempt)
-        withdrawLogLinks(prefix: "\(container.name)/\(container.attempt).log")
         Files.remove(log)
         for index in 1...LogFile.rotatedMax { Files.remove("\(log).\(index)") }
+        try withdrawLogLinks(prefix: "\(container.name)/\(container.attempt).log")
     }
 
     /// Discards the volumes in memory. Unmounting fails for all others.
-    package func unmountVolumes() {
-        withdrawVolumes()
-        for name in Files.list(volumes) {
+    package func unmountVolumes() throws(FileError) {
+        try withdrawVolumes()
+        for name in try Files.entriesIfPresent(volumes) {
             let path: String = volumes + "/" + name
             if unsafe martlet_unmount(path) == 0 { unsafe rmdir(path) }
         }
     }
 
-    package func remove() {
-        unmountVolumes()
-        withdrawLogs()
+    /// After an error the records of what is left stay, so that it can be tried again.
+    package func remove() throws(FileError) {
+        try unmountVolumes()
+        try withdrawLogs()
         Files.remove(path)
     }
 }

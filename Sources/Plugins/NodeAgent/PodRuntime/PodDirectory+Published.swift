@@ -58,18 +58,18 @@ extension PodDirectory {
     }
 
     /// Removes the links to the logs whose paths in the pod's folder start with `prefix`.
-    func withdrawLogLinks(prefix: String) {
+    func withdrawLogLinks(prefix: String) throws(FileError) {
         guard let folder = place(logRecord) else { return }
         let links: String = Self.linkFolder(beside: folder)
         let start: String = Self.linkPrefix(folder) + prefix
-        for name in Files.list(links)
+        for name in try Files.entriesIfPresent(links)
         where Files.linkTarget(links + "/" + name)?.hasPrefix(start) == true {
             unsafe unlink(links + "/" + name)
         }
     }
 
-    func withdrawLogs() {
-        withdrawLogLinks(prefix: "")
+    func withdrawLogs() throws(FileError) {
+        try withdrawLogLinks(prefix: "")
         if let folder = place(logRecord) { Files.remove(folder) }
     }
 
@@ -86,12 +86,12 @@ extension PodDirectory {
     }
 
     /// It removes only empty directories, so never a volume's data.
-    func withdrawVolumes() {
-        Self.mounting.withLock { _ in
+    func withdrawVolumes() throws(FileError) {
+        try Self.mounting.withLock { _ throws(FileError) in
             guard let folder = place(volumeRecord) else { return }
             for kind in Set(Self.volumeFolders.values) {
                 let parent: String = "\(folder)/volumes/\(kind)"
-                for name in Files.list(parent) {
+                for name in try Files.entriesIfPresent(parent) {
                     _ = unsafe martlet_unmount(parent + "/" + name)
                     unsafe rmdir(parent + "/" + name)
                 }

@@ -42,9 +42,10 @@ package struct PodDirectory: Sendable {
         try Files.replace(path + "/sandbox.json", with: json.bytes())
     }
 
-    package func load() -> (sandbox: PodSandbox, usesHostNetwork: Bool)? {
-        guard let bytes = try? Files.read(path + "/sandbox.json"),
-            let json = try? JSON.parse(bytes), json["format"]?.intValue == 1,
+    /// Nil if the record is missing or damaged. A failure to read it is an error.
+    package func load() throws(FileError) -> (sandbox: PodSandbox, usesHostNetwork: Bool)? {
+        guard let text = try Files.readTextIfPresent(path + "/sandbox.json"),
+            let json = try? JSON.parse(Bytes(text.utf8)), json["format"]?.intValue == 1,
             let id = json["id"]?.stringValue
         else { return nil }
         let sandbox = PodSandbox(
@@ -54,40 +55,42 @@ package struct PodDirectory: Sendable {
         return (sandbox, json["hostNetwork"]?.boolValue ?? false)
     }
 
-    package var shimPID: Int32? {
-        Files.readText(path + "/shim.pid").flatMap {
+    package func shimPID() throws(FileError) -> Int32? {
+        try Files.readTextIfPresent(path + "/shim.pid").flatMap {
             Int32($0.split(separator: "\n").first ?? "")
         }
     }
 
     /// What was created here, by name and attempt; `isAlive` tells whether the shim is.
-    package func containers(isAlive: Bool) -> [RuntimeContainer] {
+    package func containers(isAlive: Bool) throws(FileError) -> [RuntimeContainer] {
         var found: [RuntimeContainer] = []
-        for directory in Files.list(path + "/containers") {
-            guard let container = container(directory, isAlive: isAlive) else { continue }
+        for directory in try Files.directories(in: path + "/containers") {
+            guard let container = try container(directory, isAlive: isAlive) else { continue }
             found.append(container)
         }
         return found.sorted { ($0.name, $0.attempt) < ($1.name, $1.attempt) }
     }
 
-    package func container(_ directory: String, isAlive: Bool) -> RuntimeContainer? {
+    package func container(_ directory: String, isAlive: Bool) throws(FileError)
+        -> RuntimeContainer?
+    {
         let base = containerPath(directory)
-        guard let bytes = try? Files.read(base + "/container.json"),
-            let json = try? JSON.parse(bytes), json["format"]?.intValue == 1,
+        guard let text = try Files.readTextIfPresent(base + "/container.json"),
+            let json = try? JSON.parse(Bytes(text.utf8)), json["format"]?.intValue == 1,
             let name = json["name"]?.stringValue, let attempt = json["attempt"]?.intValue
         else { return nil }
         var container = RuntimeContainer(
             id: json["id"]?.stringValue ?? "", sandbox: json["sandbox"]?.stringValue ?? "",
             name: name, attempt: Int(attempt), image: json["image"]?.stringValue ?? "",
             state: .created, startedAt: "")
-        guard let state = Files.readText(base + "/state") else { return container }
+        guard let state = try Files.readTextIfPresent(base + "/state") else { return container }
         var fields: [Substring: Substring] = [:]
         for line in state.split(separator: "\n") {
             guard let space = line.firstIndex(of: " ") else { continue }
             fields[line[..<space]] = line[line.index(after: space)...]
         }
         container.startedAt = fields["started"].map(String.init) ?? ""
-        if Files.exists(base + "/stopped") {
+        if try Files.isPresent(base + "/stopped") {
             container.state = .lost
         } else if let code = fields["code"].flatMap({ Int32($0) }) {
             container.state = .exited(

@@ -228,7 +228,7 @@ extension ProcessRuntime {
         state.withLock { state in
             state.sandboxes[container.sandbox]?.containers.removeAll { $0.id == id }
         }
-        try? await host.blocking { directory.remove(container) }
+        try? await host.blocking { try directory.remove(container) }
     }
 
     public func listContainers(sandbox id: String) async -> [RuntimeContainer] {

@@ -10,7 +10,7 @@ extension ProcessRuntime {
 
     public func process(of container: RuntimeContainer) async -> ContainerProcess? {
         let path: String = folder(of: container) + "/state"
-        let text: String = (try? await host.blocking { Files.readText(path) }) ?? ""
+        let text: String = (try? await host.blocking { try Files.readTextIfPresent(path) }) ?? ""
         return Int32(text.trimmingPrefix("pid ").prefix { $0 != "\n" }).map {
             ContainerProcess(id: $0, cgroup: nil)
         }

@@ -6,43 +6,53 @@ public import PodRuntime
 
 extension ProcessRuntime {
     /// Finds what an earlier agent left and connects to the shims that still live.
-    func adopt() async {
-        let pods = configuration.directory + "/pods"
-        for id in Files.list(pods) {
-            let directory = directory(id)
-            guard let (saved, usesHostNetwork) = directory.load() else {
-                directory.remove()
-                continue
+    func adopt() async throws(RuntimeError) {
+        do throws(FileError) {
+            for id in try Files.directories(in: configuration.directory + "/pods") {
+                try await adopt(id)
             }
-            state.withLock {
-                $0.sandboxes[id] = Sandbox(
-                    sandbox: saved, directory: directory, usesHostNetwork: usesHostNetwork,
-                    shimPID: directory.shimPID ?? 0)
-            }
-            var connection = await connect(id, directory)
-            if let unfinished = connection, Files.exists(directory.startMarker) {
-                state.withLock { $0.sandboxes[id]?.isStopping = true }
-                unfinished.send("quit")
-                await unfinished.waitForClose()
-                connection = nil
-            }
-            if connection == nil, !martlet_process_exists(directory.shimPID ?? 0) {
-                Files.remove(directory.path + "/shim.sock")
-            }
-            let containers = directory.containers(isAlive: connection != nil)
-            state.withLock {
-                $0.sandboxes[id]?.connection = connection
-                $0.sandboxes[id]?.sandbox.isReady = connection != nil
-                $0.sandboxes[id]?.containers = containers
-                if let address = PodNetwork.parse(saved.ip) {
-                    $0.network.claim(address, for: id, isRunning: connection != nil)
-                }
-            }
+        } catch {
+            throw RuntimeError("RuntimeNotReady", "cannot take over the node's pods: \(error)")
         }
         state.withLock { state in
             let live = state.sandboxes.values.filter { $0.sandbox.isReady }
                 .compactMap { PodNetwork.parse($0.sandbox.ip) }
             state.network.removeLeftovers(keeping: live)
+        }
+    }
+
+    private func adopt(_ id: String) async throws(FileError) {
+        let directory: PodDirectory = directory(id)
+        guard let (saved, usesHostNetwork) = try directory.load() else {
+            // The sandbox is made anew. The volumes go only when the pod is known to be gone.
+            for name in ["shim.sock", "containers"] { Files.remove(directory.path + "/" + name) }
+            return
+        }
+        let pid: Int32 = try directory.shimPID() ?? 0
+        let isUnfinished: Bool = try Files.isPresent(directory.startMarker)
+        state.withLock {
+            $0.sandboxes[id] = Sandbox(
+                sandbox: saved, directory: directory, usesHostNetwork: usesHostNetwork, shimPID: pid
+            )
+        }
+        var connection = await connect(id, directory)
+        if let unfinished = connection, isUnfinished {
+            state.withLock { $0.sandboxes[id]?.isStopping = true }
+            unfinished.send("quit")
+            await unfinished.waitForClose()
+            connection = nil
+        }
+        if connection == nil, !martlet_process_exists(pid) {
+            Files.remove(directory.path + "/shim.sock")
+        }
+        let containers: [RuntimeContainer] = try directory.containers(isAlive: connection != nil)
+        state.withLock {
+            $0.sandboxes[id]?.connection = connection
+            $0.sandboxes[id]?.sandbox.isReady = connection != nil
+            $0.sandboxes[id]?.containers = containers
+            if let address = PodNetwork.parse(saved.ip) {
+                $0.network.claim(address, for: id, isRunning: connection != nil)
+            }
         }
     }
 
@@ -109,7 +119,8 @@ extension ProcessRuntime {
             try directory.make()
             try Files.write([], to: directory.startMarker)
             // What an earlier shim ran must not count as running under the new one.
-            for container in directory.containers(isAlive: false) where container.state == .lost {
+            for container in try directory.containers(isAlive: false) where container.state == .lost
+            {
                 try directory.markStopped(container)
             }
             // The agent fills it once it has the address.
@@ -120,8 +131,8 @@ extension ProcessRuntime {
         }
         let path = configuration.shimPath
         let code = run(path, hasNetwork ? ["--network", directory.path] : [directory.path])
-        guard code == 0, let pid = directory.shimPID else {
-            let log = Files.readText(directory.path + "/shim.log") ?? ""
+        guard code == 0, let pid = try? directory.shimPID() else {
+            let log = (try? Files.readTextIfPresent(directory.path + "/shim.log")) ?? ""
             return .failure(
                 RuntimeError(
                     "CreatePodSandboxError", "\(path) ended with \(code) \(log.suffix(300))"))
@@ -165,7 +176,7 @@ extension ProcessRuntime {
 
     public func removePodSandbox(_ id: String) async {
         let directory = directory(id)
-        try? await host.blocking { directory.remove() }
+        try? await host.blocking { try directory.remove() }
         state.withLock { _ = $0.sandboxes.removeValue(forKey: id) }
     }
 
@@ -193,7 +204,7 @@ extension ProcessRuntime {
                         }
                     }
                     await self.stopPodSandbox(id)
-                    try? await self.host.blocking { sandbox.directory.unmountVolumes() }
+                    try? await self.host.blocking { try sandbox.directory.unmountVolumes() }
                 }
             }
         }

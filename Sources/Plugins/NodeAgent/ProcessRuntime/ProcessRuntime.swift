@@ -100,10 +100,10 @@ public final class ProcessRuntime: ContainerRuntime {
             hiddenPaths: configuration.hiddenPaths, pool: pool, ipv6: network.ipv6)
         state = Locked(State(network: network))
         pool.start()
-        await adopt()
+        try await adopt()
         if network.hasMoved {
             await stopEverything(graceMilliseconds: 1_000)
-            await adopt()
+            try await adopt()
         }
         try network.makeBridge()
     }
@@ -164,7 +164,13 @@ public final class ProcessRuntime: ContainerRuntime {
     private func containerExited(_ id: String, _ name: String, _ code: Int32, _ time: String) {
         let directory = directory(id)
         // One small file; the event loop is the runtime's own.
-        var container = directory.container(name, isAlive: true)
+        var container: RuntimeContainer? = try? directory.container(name, isAlive: true)
+        if container == nil {
+            // The exit must not be lost with a file that cannot be read.
+            container = state.withLock { $0.sandboxes[id]?.containers }?.first {
+                PodDirectory.containerDirectory(name: $0.name, attempt: $0.attempt) == name
+            }
+        }
         container?.state = .exited(code: code, finishedAt: time)
         finish(container, sandbox: id, event: container.map(RuntimeEvent.containerExited))
     }

@@ -121,8 +121,8 @@ package struct LocalStorage: Sendable {
 
     /// Blocking.
     private func open(_ volume: Object, for pod: Object) throws -> ClaimedVolume {
-        let path: String = findDirectory(of: volume)
-        guard Self.provisionedNode(volume) != nil, folder.directory(of: volume) != nil else {
+        let path: String = try findDirectory(of: volume)
+        guard Self.provisionedNode(volume) != nil, try folder.directory(of: volume) != nil else {
             return ClaimedVolume(path: path, origin: folder.holds(path) ? .provisioned : .local)
         }
         if !Files.isDirectory(path) {
@@ -145,12 +145,13 @@ package struct LocalStorage: Sendable {
     }
 
     /// Where a volume's directory belongs. One that is in the trash is moved back. Blocking.
-    func findDirectory(of volume: Object) -> String {
+    func findDirectory(of volume: Object) throws(FileError) -> String {
         let spec: CoreV1.PersistentVolumeSpec = CoreV1.PersistentVolume(volume).spec
-        guard Self.provisionedNode(volume) != nil, let path = folder.directory(of: volume) else {
+        guard Self.provisionedNode(volume) != nil, let path = try folder.directory(of: volume)
+        else {
             return spec.local.exists ? spec.local.path : spec.hostPath.path
         }
-        if !Files.exists(path) { _ = folder.trash.restore(path) }
+        if try !Files.isPresent(path) { _ = try folder.trash.restore(path) }
         return path
     }
 

@@ -13,14 +13,18 @@ struct StorageFolder: Sendable {
     ///
     /// The path in a spec is immutable, but the data directory can move. A path that ends in
     /// `storage/NAME` therefore means `NAME` in this folder, unless only the path itself exists.
-    func directory(of volume: Object) -> String? {
+    func directory(of volume: Object) throws(FileError) -> String? {
         let stored: String = CoreV1.PersistentVolume(volume).spec.local.path
-        // Earlier releases ignored the path, and may have put data under the volume's name.
-        if let named = entry(volume.name), !Files.list(named).isEmpty { return named }
         let parts: [Substring] = stored.pathParts
-        guard parts.dropLast().last == "storage", let own = entry(String(parts[parts.count - 1]))
-        else { return nil }
-        return Files.exists(own) || !Files.exists(stored) ? own : nil
+        let own: String? =
+            parts.dropLast().last == "storage" ? entry(String(parts[parts.count - 1])) : nil
+        // Earlier releases ignored the path, and may have put data under the volume's name.
+        if let named = entry(volume.name), named != own, try !Files.entriesIfPresent(named).isEmpty
+        {
+            return named
+        }
+        guard let own else { return nil }
+        return try Files.isPresent(own) || !Files.exists(stored) ? own : nil
     }
 
     /// Whether the path names a volume's directory in this folder.

@@ -8,8 +8,9 @@ extension VolumeDirectory {
     private static let turns: [Locked<Void>] = (0..<64).map { _ in Locked(()) }
 
     /// Ends the pod's use of its claims.
-    package func unlinkClaims() {
-        for name in Files.list(root) where Files.linkTarget(root + "/" + name) != nil {
+    package func unlinkClaims() throws {
+        for name in try Files.entriesIfPresent(root)
+        where Files.linkTarget(root + "/" + name) != nil {
             Files.remove(root + "/" + name)
         }
     }
@@ -23,8 +24,8 @@ extension VolumeDirectory {
         try turn.withLock { _ throws(FileError) in
             let isShared: Bool =
                 policy == "OnRootMismatch" && VolumeTree.Entry(target)?.status.st_gid == group
-            if let group, !isShared, !isLinked(target) {
-                VolumeTree.share(target, with: group, isReadOnly: false)
+            if let group, !isShared, try !isLinked(target) {
+                try VolumeTree.share(target, with: group, isReadOnly: false)
             }
             try Files.makeDirectories(root, mode: 0o755)
             unsafe unlink(root + "/" + name)
@@ -33,11 +34,16 @@ extension VolumeDirectory {
     }
 
     /// Whether another pod of the node has the directory as a volume.
-    private func isLinked(_ target: String) -> Bool {
+    private func isLinked(_ target: String) throws(FileError) -> Bool {
         let pods: String = Files.folder(of: Files.folder(of: root))
-        return Files.list(pods).map { "\(pods)/\($0)/volumes" }.contains { volumes in
-            volumes != root
-                && Files.list(volumes).contains { Files.linkTarget(volumes + "/" + $0) == target }
+        for uid in try Files.directories(in: pods) {
+            let volumes: String = "\(pods)/\(uid)/volumes"
+            guard volumes != root else { continue }
+            let names: [String] = try Files.entriesIfPresent(volumes)
+            if names.contains(where: { Files.linkTarget(volumes + "/" + $0) == target }) {
+                return true
+            }
         }
+        return false
     }
 }

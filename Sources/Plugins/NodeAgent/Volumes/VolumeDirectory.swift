@@ -187,7 +187,7 @@ package struct VolumeDirectory: Sendable {
             try Files.write(file.content, to: target, mode: file.mode)
             if let owner = file.owner, canMount { unsafe lchown(target, owner, gid_t.max) }
         }
-        if let group { VolumeTree.share(path + "/" + fresh, with: group, isReadOnly: true) }
+        if let group { try VolumeTree.share(path + "/" + fresh, with: group, isReadOnly: true) }
         Files.remove(path + "/..data_tmp")
         try Files.symbolicLink(path + "/..data_tmp", to: fresh)
         try Files.rename(path + "/..data_tmp", to: path + "/..data")
@@ -199,7 +199,7 @@ package struct VolumeDirectory: Sendable {
         for name in names where !Files.exists(path + "/" + name) {
             try Files.symbolicLink(path + "/" + name, to: "..data/" + name)
         }
-        for name in Files.list(path) where !name.hasPrefix("..") && !names.contains(name) {
+        for name in try Files.entries(path) where !name.hasPrefix("..") && !names.contains(name) {
             // What is not a link is the mount point of another volume.
             if Files.linkTarget(path + "/" + name) != nil { Files.remove(path + "/" + name) }
         }
@@ -207,8 +207,10 @@ package struct VolumeDirectory: Sendable {
     }
 
     private func isUnchanged(_ files: [VolumeFile], in directory: String) -> Bool {
+        // What cannot be compared is written again.
+        guard let names = try? allFiles(directory) else { return false }
         var present = 0
-        for name in allFiles(directory) {
+        for name in names {
             guard let file = files.first(where: { $0.path == name }),
                 let bytes = try? Files.read(directory + "/" + name), bytes == file.content
             else { return false }
@@ -217,9 +219,9 @@ package struct VolumeDirectory: Sendable {
         return present == files.count
     }
 
-    private func allFiles(_ directory: String, prefix: String = "") -> [String] {
-        Files.list(directory).flatMap { name in
-            Files.isDirectory(directory + "/" + name)
+    private func allFiles(_ directory: String, prefix: String = "") throws -> [String] {
+        try Files.entries(directory).flatMap { name in
+            try Files.isDirectory(directory + "/" + name)
                 ? allFiles(directory + "/" + name, prefix: prefix + name + "/") : [prefix + name]
         }
     }

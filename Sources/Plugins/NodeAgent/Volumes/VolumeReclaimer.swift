@@ -28,7 +28,8 @@ package final class VolumeReclaimer: Sendable {
     private let retentionSeconds: Int64
     private let log: Logger
     private let known: Watched<Known> = Watched(Known())
-    private let sweeps: Watched<Int> = Watched(0)
+    /// Whether the last sweep took out of the trash all that belongs to a volume again.
+    private let isSwept: Watched<Bool> = Watched(false)
     private let reportedStuck: Locked<Set<String>> = Locked([])
 
     package init(_ storage: LocalStorage, retentionSeconds: UInt64, log: Logger) {
@@ -85,9 +86,20 @@ package final class VolumeReclaimer: Sendable {
             let current: Known = known.value
             guard !Task.isCancelled else { return }
             seen = current.version
-            let kept: Set<String> = await keep(current.volumes.values.filter { !isReclaimable($0) })
             let earlier: [String: String] = failures
             failures = [:]
+            let kept: Set<String>
+            do {
+                kept = try await keep(current.volumes.values.filter { !isReclaimable($0) })
+            } catch {
+                // Any directory may belong to the volume that could not be found.
+                isSwept.update { $0 = false }
+                failures[""] = error.message
+                if earlier[""] != error.message, !Task.isCancelled {
+                    log.warning("cannot find all volumes, so none is deleted: \(error.message)")
+                }
+                continue
+            }
             for volume in current.volumes.values where isReclaimable(volume) {
                 guard let problem = await reclaim(volume, sparing: kept, warn) else { continue }
                 failures[volume.uid] = problem
@@ -95,16 +107,18 @@ package final class VolumeReclaimer: Sendable {
                 log.warning("cannot delete the volume \(volume.name): \(problem)")
                 warn(volume, problem)
             }
-            sweeps.update { $0 += 1 }
+            isSwept.update { $0 = true }
         }
     }
 
     /// Takes the volumes' directories out of the trash, and returns where they are.
-    private func keep(_ volumes: [Object]) async -> Set<String> {
-        let paths: Set<String>? = try? await storage.host.blocking { [storage] in
-            Set(volumes.map(storage.findDirectory).compactMap(Files.resolved))
+    private func keep(_ volumes: [Object]) async throws(RuntimeError) -> Set<String> {
+        try await storage.host.blocking { [storage] in
+            Set(
+                try volumes.compactMap {
+                    try Files.resolvedIfPresent(storage.findDirectory(of: $0))
+                })
         }
-        return paths ?? []
     }
 
     private func isReclaimable(_ object: Object) -> Bool {
@@ -123,10 +137,12 @@ package final class VolumeReclaimer: Sendable {
             }
             let folder: StorageFolder = storage.folder
             let reason: String? = try await storage.host.blocking {
-                guard let path = folder.directory(of: volume) else {
+                guard let path = try folder.directory(of: volume) else {
                     return "is outside \(folder.path)"
                 }
-                if kept.contains(Files.resolved(path) ?? "") { return "belongs to another volume" }
+                if kept.contains(try Files.resolvedIfPresent(path) ?? "") {
+                    return "belongs to another volume"
+                }
                 try folder.trash.add(path, at: WallTime.now().seconds)
                 return nil
             }
@@ -140,10 +156,10 @@ package final class VolumeReclaimer: Sendable {
 
     /// Apart from the sweeps, which must not wait for the removal of a large directory.
     private func expire() async {
-        // The first sweep takes out what belongs to a volume again.
-        await sweeps.wait { $0 > 0 }
         let pause = UInt64(min(max(retentionSeconds / 10, 1), 60)) * 1_000
-        while !Task.isCancelled {
+        while true {
+            await isSwept.wait { $0 }
+            guard !Task.isCancelled else { return }
             let cutoff = ClockSteps.ofProcess().cutoff(seconds: retentionSeconds, now: .now())
             _ = await purge(through: cutoff.seconds)
             try? await Task.sleep(for: .milliseconds(pause))
@@ -152,13 +168,15 @@ package final class VolumeReclaimer: Sendable {
 
     private func purge(through seconds: Int64) async -> Bool {
         let trash: VolumeTrash = storage.folder.trash
-        guard
-            let result = try? await storage.host.blocking(
-                "Error",
-                {
-                    trash.purge(through: seconds)
-                })
-        else { return false }
+        let result: (wasDue: Bool, stuck: [String])
+        do {
+            result = try await storage.host.blocking { try trash.purge(through: seconds) }
+        } catch {
+            if !Task.isCancelled, reportedStuck.withLock({ $0.insert(error.message).inserted }) {
+                log.warning("cannot empty the volume trash: \(error.message)")
+            }
+            return false
+        }
         for path in result.stuck where reportedStuck.withLock({ $0.insert(path).inserted }) {
             log.warning("cannot remove \(path); is a file in it immutable or a mount point?")
         }

@@ -10,11 +10,13 @@ struct VolumeTrash: Sendable {
     private var doomed: String { path + "/removing" }
 
     /// Oldest first.
-    private var times: [Int64] { Files.list(path).compactMap { Int64($0) }.sorted() }
+    private func times() throws(FileError) -> [Int64] {
+        try Files.directories(in: path).compactMap { Int64($0) }.sorted()
+    }
 
     /// Moves a directory in. On a disk that has no room even for that, it is removed instead.
     func add(_ directory: String, at seconds: Int64) throws(FileError) {
-        guard Files.exists(directory), let name = directory.pathParts.last else { return }
+        guard try Files.isPresent(directory), let name = directory.pathParts.last else { return }
         do {
             try Files.makeDirectories("\(path)/\(seconds)")
             try Files.rename(directory, to: "\(path)/\(seconds)/\(name)")
@@ -26,18 +28,25 @@ struct VolumeTrash: Sendable {
         try Files.sync(directory: Files.folder(of: directory))
     }
 
-    /// Moves the newest directory of that name back. False if there is none.
-    func restore(_ directory: String) -> Bool {
+    /// Moves the newest directory of that name back. False if there is none. After a failure no
+    /// older one takes its place.
+    func restore(_ directory: String) throws(FileError) -> Bool {
         guard let name = directory.pathParts.last else { return false }
-        return times.reversed().contains {
-            (try? Files.rename("\(path)/\($0)/\(name)", to: directory)) != nil
+        for time in try times().reversed() {
+            do {
+                try Files.rename("\(path)/\(time)/\(name)", to: directory)
+                return true
+            } catch {
+                guard error.code == ENOENT else { throw error }
+            }
         }
+        return false
     }
 
     /// Removes what was deleted at or before `seconds`, and what an earlier call left.
     /// Returns whether anything was due, and the paths that could not be removed.
-    func purge(through seconds: Int64) -> (wasDue: Bool, stuck: [String]) {
-        let due: [Int64] = times.filter { $0 <= seconds }
+    func purge(through seconds: Int64) throws(FileError) -> (wasDue: Bool, stuck: [String]) {
+        let due: [Int64] = try times().filter { $0 <= seconds }
         var stuck: [String] = []
         for time in due {
             let folder: String = "\(path)/\(time)"
@@ -51,7 +60,7 @@ struct VolumeTrash: Sendable {
             }
         }
         let wasDue: Bool = due.count > stuck.count
-        for name in Files.list(doomed) { Files.remove(doomed + "/" + name) }
-        return (wasDue, stuck + Files.list(doomed).map { doomed + "/" + $0 })
+        for name in try Files.entriesIfPresent(doomed) { Files.remove(doomed + "/" + name) }
+        return (wasDue, try stuck + Files.entriesIfPresent(doomed).map { doomed + "/" + $0 })
     }
 }

@@ -9,23 +9,29 @@ package import Resources
 /// Operations on directories that containers can change at any moment. They work on descriptors,
 /// so that replacing an entry with a symbolic link cannot lead them out of the volume. Blocking.
 package enum VolumeTree {
-    private static let depthMax: Int = 200
-
     /// An open file or directory, never a symbolic link.
     package final class Entry {
         let descriptor: Int32
         let status: stat
 
-        init?(_ name: String, in parent: Entry? = nil) {
+        /// Nil for a symbolic link. `name` ends in NUL, and `path` is for the error.
+        init?(raw name: [CChar], in parent: Entry?, shownAs path: String) throws(FileError) {
             let opened: Int32 = unsafe martlet_open_entry(parent?.descriptor ?? AT_FDCWD, name)
-            guard opened >= 0 else { return nil }
+            guard opened >= 0 else { throw FileError(operation: "open", path: path, code: errno) }
             var status = stat()
-            guard unsafe fstat(opened, &status) == 0, status.st_mode & S_IFMT != S_IFLNK else {
+            let code: Int32 = unsafe fstat(opened, &status) == 0 ? 0 : errno
+            guard code == 0, status.st_mode & S_IFMT != S_IFLNK else {
                 close(opened)
-                return nil
+                if code == 0 { return nil }
+                throw FileError(operation: "stat", path: path, code: code)
             }
             descriptor = opened
             self.status = status
+        }
+
+        /// Nil for a symbolic link, and for what cannot be opened.
+        convenience init?(_ name: String, in parent: Entry? = nil) {
+            try? self.init(raw: Array(name.utf8CString), in: parent, shownAs: name)
         }
 
         /// Nil if any component of the absolute path is a symbolic link.
@@ -48,19 +54,11 @@ package enum VolumeTree {
         }
     }
 
-    private static func walk(_ entry: Entry?, depth: Int = 0, _ visit: (Entry) -> Void) {
-        guard let entry, depth < depthMax else { return }
-        visit(entry)
-        guard entry.isDirectory else { return }
-        for name in entry.withPath({ Files.list($0) }) {
-            walk(Entry(name, in: entry), depth: depth + 1, visit)
-        }
-    }
-
+    /// A lower bound if a part cannot be read.
     package static func diskUsage(_ path: String) -> DiskUsage {
         var usage = DiskUsage()
         var linked: Set<ino_t> = []
-        walk(Entry(path)) { entry in
+        try? walk(path) { entry in
             let hasLinks: Bool = !entry.isDirectory && entry.status.st_nlink > 1
             if hasLinks, !linked.insert(entry.status.st_ino).inserted { return }
             usage = usage + DiskUsage(bytes: Int64(entry.status.st_blocks) * 512, inodes: 1)
@@ -68,9 +66,10 @@ package enum VolumeTree {
         return usage
     }
 
-    /// Gives a pod's `fsGroup` access to everything in a volume.
-    static func share(_ path: String, with group: UInt32, isReadOnly: Bool) {
-        walk(Entry(path)) { entry in
+    /// Gives a pod's `fsGroup` access to everything in a volume. The root comes last, and only
+    /// after a whole walk, because `OnRootMismatch` takes it as the sign that all is done.
+    static func share(_ path: String, with group: UInt32, isReadOnly: Bool) throws(FileError) {
+        func share(_ entry: Entry) {
             var mode: mode_t = entry.status.st_mode & 0o7777
             mode |= isReadOnly ? 0o440 : 0o660
             if entry.isDirectory { mode |= 0o2110 }
@@ -79,16 +78,22 @@ package enum VolumeTree {
                 Files.setMode(path, mode)
             }
         }
+        var root: Entry?
+        try walk(path) { entry in
+            if root == nil { root = entry } else { share(entry) }
+        }
+        if let root { share(root) }
     }
 
     /// The same under a pod's `fsGroupChangePolicy`.
-    package static func share(_ path: String, with group: UInt32, policy: String?) {
+    package static func share(_ path: String, with group: UInt32, policy: String?) throws(FileError)
+    {
         if policy == "OnRootMismatch", let root = Entry(path), root.status.st_gid == group,
             root.status.st_mode & 0o2770 == 0o2770
         {
             return
         }
-        share(path, with: group, isReadOnly: false)
+        try share(path, with: group, isReadOnly: false)
     }
 
     /// Nil unless the path leads to a regular file inside the volume.
@@ -139,8 +144,8 @@ package enum VolumeTree {
     }
 
     /// Removes a folder of pins. It never descends into one, which would delete a volume's data.
-    package static func unpinAll(in folder: String) {
-        for name in Files.list(folder) {
+    package static func unpinAll(in folder: String) throws(FileError) {
+        for name in try Files.entriesIfPresent(folder) {
             unsafe martlet_unmount(folder + "/" + name)
             unsafe remove(folder + "/" + name)
         }

@@ -37,7 +37,7 @@ public struct HostInterface: Sendable {
     private static func ipv6Routes() -> [Route] {
         // RTF_LOCAL, RTF_CACHE and RTF_ANYCAST
         let skipped: UInt32 = 0x8110_0000
-        let table: String = Files.readText("/proc/net/ipv6_route") ?? ""
+        let table: String = Files.kernelText("/proc/net/ipv6_route") ?? ""
         return table.split(separator: "\n").compactMap { line in
             let fields: [Substring] = line.split(whereSeparator: \.isWhitespace)
             guard fields.count > 9, let flags = UInt32(fields[8], radix: 16), flags & skipped == 0,
@@ -52,7 +52,7 @@ public struct HostInterface: Sendable {
     }
 
     private static func ipv4Routes() -> [Route] {
-        (Files.readText("/proc/net/route") ?? "").split(separator: "\n").compactMap { line in
+        (Files.kernelText("/proc/net/route") ?? "").split(separator: "\n").compactMap { line in
             let fields: [Substring] = line.split(whereSeparator: \.isWhitespace)
             guard fields.count > 7, let base = UInt32(fields[1], radix: 16),
                 let length = UInt32(fields[7], radix: 16)?.nonzeroBitCount, length > 1,

@@ -25,7 +25,7 @@ public enum KernelSettings {
         let setting: String = family == .ipv4 ? "ipv4/ip_forward" : "ipv6/conf/all/forwarding"
         if family == .ipv6, read(setting) == "0" {
             // A router ignores advertisements at level 1, and would lose its default route.
-            for name in Files.list("/proc/sys/net/ipv6/conf")
+            for name in Files.kernelEntries("/proc/sys/net/ipv6/conf")
             where !["all", "default", "lo"].contains(name)
                 && !name.hasPrefix(HostTopology.interfacePrefix) && !name.hasPrefix("veth")
                 && read("ipv6/conf/\(name)/accept_ra") == "1"
@@ -48,6 +48,6 @@ public enum KernelSettings {
     }
 
     private static func read(_ setting: String) -> String? {
-        Files.readText("/proc/sys/net/" + setting).map { String($0.prefix { $0 != "\n" }) }
+        Files.kernelText("/proc/sys/net/" + setting).map { String($0.prefix { $0 != "\n" }) }
     }
 }

@@ -79,7 +79,7 @@ public final class IPVSBackend: ProxyBackend {
     }
 
     private func readServers() -> VirtualServers {
-        VirtualServers(listing: Files.readText(Self.listingPath) ?? "", host: host)
+        VirtualServers(listing: Files.kernelText(Self.listingPath) ?? "", host: host)
     }
 
     private func run(_ lines: [String]) async throws(ProxyError) {

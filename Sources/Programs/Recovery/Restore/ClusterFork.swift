@@ -65,7 +65,7 @@ package struct ClusterFork {
         }
         restore.bumpRevision = 1
         _ = try restore.prepare(scratch: scratch)
-        let keys = try Files.readText(staging.pkiPath + "/secrets.keys").map {
+        let keys = try Files.readTextIfPresent(staging.pkiPath + "/secrets.keys").map {
             try SecretKeys(file: $0)
         }
         var objects: [Stored] = []

@@ -31,7 +31,7 @@ enum HugeCodePages {
     private static func pages() -> [UInt] {
         let function: @convention(c) () -> Void = {}
         let inside: UInt = unsafe unsafeBitCast(function, to: UInt.self)
-        for line in (Files.readText("/proc/self/maps") ?? "").split(separator: "\n") {
+        for line in (Files.kernelText("/proc/self/maps") ?? "").split(separator: "\n") {
             let words: [Substring] = line.split(separator: " ")
             guard words.count > 1, words[1] == "r-xp" else { continue }
             let bounds: [UInt] = words[0].split(separator: "-").compactMap { UInt($0, radix: 16) }

@@ -19,14 +19,18 @@ package struct StoredCertificate: Sendable {
 
     /// Those in `pki` and its subfolders, and the one in the kubeconfig.
     package static func all(in directory: DataDirectory) throws -> [StoredCertificate] {
+        let folders: [String] = try Files.directories(in: directory.pkiPath)
         let names: [String] = try Files.names(directory.pkiPath).flatMap { name in
-            ["pki/\(name)"] + Files.list("\(directory.pkiPath)/\(name)").map { "pki/\(name)/\($0)" }
+            guard folders.contains(name) else { return ["pki/\(name)"] }
+            return try Files.names("\(directory.pkiPath)/\(name)").map { "pki/\(name)/\($0)" }
         }
-        var files: [StoredCertificate] = names.filter {
+        var files: [StoredCertificate] = try names.filter {
             $0.hasSuffix(".crt") || $0.hasSuffix(".pem")
         }
-        .map { StoredCertificate($0, pem: Files.readText("\(directory.path)/\($0)") ?? "") }
-        let words: [Substring] = (Files.readText(directory.kubeconfigPath) ?? "")
+        .map {
+            StoredCertificate($0, pem: try Files.readTextIfPresent("\(directory.path)/\($0)") ?? "")
+        }
+        let words: [Substring] = try (Files.readTextIfPresent(directory.kubeconfigPath) ?? "")
             .split(whereSeparator: \.isWhitespace)
         if let encoded = words.drop(while: { $0 != "client-certificate-data:" }).dropFirst().first {
             let data: Data = Data(base64Encoded: String(encoded)) ?? Data()

@@ -1,5 +1,6 @@
 public import Basics
 import Glibc
+import Host
 
 /// The few file calls of this floor; failures name the file.
 public enum FileSystem {
@@ -10,9 +11,8 @@ public enum FileSystem {
         return ReplicaFailure(nil, "\(what) \(path): \(text)")
     }
 
-    public static func exists(_ path: String) -> Bool {
-        unsafe access(path, F_OK) == 0
-    }
+    /// A fault such as EIO does not count as absence.
+    public static func exists(_ path: String) -> Bool { Files.exists(path) }
 
     public static func makeDirectory(_ path: String) throws(ReplicaFailure) {
         if unsafe mkdir(path, 0o700) == 0 || errno == EEXIST { return }
@@ -27,13 +27,17 @@ public enum FileSystem {
         }
         defer { unsafe closedir(directory) }
         var names: [String] = []
+        // Only errno tells a failure from the end.
+        errno = 0
         while let entry = unsafe readdir(directory) {
+            defer { errno = 0 }
             let name = unsafe withUnsafePointer(to: &entry.pointee.d_name) { pointer in
                 unsafe String(
                     cString: UnsafeRawPointer(pointer).assumingMemoryBound(to: CChar.self))
             }
             if name != "." && name != ".." { names.append(name) }
         }
+        guard errno == 0 else { throw failure("cannot list", path) }
         return names.sorted { isOrderedBefore(Array($0.utf8), Array($1.utf8)) }
     }
 

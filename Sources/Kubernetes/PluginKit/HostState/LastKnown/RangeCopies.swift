@@ -79,7 +79,9 @@ final class RangeCopies: Sendable {
     /// Deletes the other files, and returns once every earlier write is done.
     func keep(where isKept: @escaping @Sendable (String) -> Bool) async {
         await onQueue {
-            for name in Files.list(self.folder) where !isKept(name) { self.remove(name) }
+            // What cannot be listed now stays until the next call.
+            guard let names = try? Files.entries(self.folder) else { return }
+            for name in names where !isKept(name) { self.remove(name) }
         }
     }
 

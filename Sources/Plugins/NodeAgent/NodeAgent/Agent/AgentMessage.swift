@@ -17,7 +17,8 @@ enum AgentMessage: Sendable {
     /// The first complete list of pods, by uid; also sent after the watch had to start anew.
     case listed(uids: Set<String>)
     /// All static pods. Sent before the first list and in each housekeeping interval.
-    case housekeeping(staticPods: [Object])
+    /// It is not complete while a manifest is unreadable or empty.
+    case housekeeping(staticPods: [Object], isComplete: Bool)
     case runtime(RuntimeEvent)
     /// The answer to an action.
     case input(uid: String, Input)

@@ -202,15 +202,15 @@ extension NodeAgent {
     }
 
     /// Blocking.
-    private func sandbox(_ object: Object) -> SandboxConfiguration {
+    private func sandbox(_ object: Object) throws(FileError) -> SandboxConfiguration {
         let names = PodNames(object, domain: configuration.clusterDomain)
         var sandbox = SandboxConfiguration(
             uid: object.uid, namespace: object.namespace, name: object.name,
             usesHostNetwork: CoreV1.Pod(object).spec.hostNetwork)
-        var host = ResolverConfiguration(Files.readText("/etc/resolv.conf") ?? "")
+        var host = ResolverConfiguration(try Files.readTextIfPresent("/etc/resolv.conf") ?? "")
         // A pod cannot reach systemd's stub resolver, only the servers behind it.
         if !sandbox.usesHostNetwork, host.nameservers == ["127.0.0.53"],
-            let text = Files.readText("/run/systemd/resolve/resolv.conf")
+            let text = try Files.readTextIfPresent("/run/systemd/resolve/resolv.conf")
         {
             host = ResolverConfiguration(text)
         }
@@ -224,12 +224,14 @@ extension NodeAgent {
     private func writeNameFiles(_ object: Object, podIP: String, ipv6: String) throws(FileError) {
         let directory: PodDirectory = runtime.host.pod(object.uid)
         // A killed agent may have left the file empty.
-        guard Files.readText(directory.resolver)?.isEmpty ?? true else { return }
+        guard try Files.readTextIfPresent(directory.resolver)?.isEmpty ?? true else { return }
         let hosts: String = PodNames(object, domain: configuration.clusterDomain)
-            .hosts(podIP: podIP, podIPv6: ipv6, hostFile: Files.readText("/etc/hosts") ?? "")
+            .hosts(
+                podIP: podIP, podIPv6: ipv6,
+                hostFile: try Files.readTextIfPresent("/etc/hosts") ?? "")
         try Files.write(Bytes(hosts.utf8), to: directory.hosts, mode: 0o644)
         try Files.write(
-            Bytes(sandbox(object).resolver.text.utf8), to: directory.resolver, mode: 0o644)
+            Bytes(try sandbox(object).resolver.text.utf8), to: directory.resolver, mode: 0o644)
     }
 
     private func runSandbox(_ object: Object) async {
@@ -240,7 +242,7 @@ extension NodeAgent {
             var sandbox: SandboxConfiguration = try await guarded(object) {
                 Files.remove(self.runtime.host.pod(object.uid).resolver)
                 self.makeLogFolder(of: object)
-                return self.sandbox(object)
+                return try self.sandbox(object)
             }
             if runtime.images != nil, let name = CoreV1.Pod(object).spec.runtimeClassName,
                 !name.isEmpty
@@ -316,17 +318,17 @@ extension NodeAgent {
         let edits: DeviceEdits = try await drivers.edits(for: container, of: object)
         // Outside the data directory, so that removing that never reaches into a volume.
         let pins: String = "/run/martlet/subpaths/\(object.uid)_\(container.name)"
-        defer { VolumeTree.unpinAll(in: pins) }
+        defer { try? VolumeTree.unpinAll(in: pins) }
         let configuration: ContainerConfiguration = try await guarded(object) {
-            VolumeTree.unpinAll(in: pins)
+            try VolumeTree.unpinAll(in: pins)
             try self.writeNameFiles(object, podIP: lifecycle.podIP, ipv6: lifecycle.podIPv6)
             self.makeLogFolder(of: object)
             var assembly = ContainerAssembly(
                 facts: self.podFacts(object, lifecycle), sources: sources,
-                volumes: self.volumeDirectory(object.uid), sandbox: self.sandbox(object),
+                volumes: self.volumeDirectory(object.uid), sandbox: try self.sandbox(object),
                 image: image, pins: pins, features: self.runtime.features)
             if self.runtime.features.mountsImages {
-                assembly.runtimeImages = self.runtime.host.pod(object.uid).mountedImages
+                assembly.runtimeImages = try self.runtime.host.pod(object.uid).mountedImages()
             }
             var result = try assembly.configuration(container.json, attempt: attempt)
             if let warning = try assembly.add(edits, runtime: self.runtime.version, to: &result) {

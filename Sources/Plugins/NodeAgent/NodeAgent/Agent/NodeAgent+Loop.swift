@@ -23,6 +23,10 @@ struct AgentState {
     var isStopping = false
     /// A pod has ended or changed its size since the deferred resizes were last tried.
     var mayHaveRoom: Bool = false
+    /// Whether every manifest of a static pod could be read at the last attempt.
+    var knowsStaticPods: Bool = false
+    /// Static pods of an earlier agent, whose manifests may be among those not read.
+    var sparedOrphans: Set<String> = []
 }
 
 extension NodeAgent {
@@ -46,8 +50,15 @@ extension NodeAgent {
         switch message {
         case .pod(let object) where StaticPod.mirrored(by: object) != nil:
             mirrors.storeChanged(object.key, isMirror: true)
-        case .housekeeping(let staticPods):
+        case .housekeeping(let staticPods, let isComplete):
             await takeStatic(staticPods, &state, &group)
+            state.knowsStaticPods = isComplete
+            if isComplete {
+                for uid in exchange(&state.sparedOrphans, with: [])
+                where !staticPods.contains(where: { $0.uid == uid }) && state.pods[uid] == nil {
+                    group.addTask { await self.discard(uid) }
+                }
+            }
             retryResizes(&state, &group)
         case .pod(let object): await takeWatched(object, &state, &group)
         case .listing: state.roster.beginList(known: Array(state.pods.keys))
@@ -68,7 +79,7 @@ extension NodeAgent {
             for uid in state.roster.endList(stored: uids, known: Array(state.pods.keys)) {
                 remove(uid, &state, &group)
             }
-            if isFirst { await removeOrphans(uids.union(state.pods.keys), &group) }
+            if isFirst { await removeOrphans(uids.union(state.pods.keys), &state, &group) }
             retryResizes(&state, &group)
         case .runtime(let event): handle(event, &state, &group)
         case .input(let uid, let input): apply(uid, &state, &group, input)
@@ -291,13 +302,23 @@ extension NodeAgent {
     }
 
     private func removeOrphans(
-        _ uids: Set<String>, _ group: inout DiscardingTaskGroup
+        _ uids: Set<String>, _ state: inout AgentState, _ group: inout DiscardingTaskGroup
     ) async {
         var found: Set<String> = Set(await runtime.listPodSandboxes().map(\.id))
-        found.formUnion(Files.list(runtime.host.directory + "/pods"))
+        do {
+            found.formUnion(try Files.directories(in: runtime.host.directory + "/pods"))
+        } catch {
+            configuration.log.warning("cannot look for the directories of deleted pods: \(error)")
+        }
         found.formUnion(lastKnown.pods.map(\.uid))
         found.formUnion(drivers.pods)
-        for uid in found.subtracting(uids) { group.addTask { await self.discard(uid) } }
+        for uid in found.subtracting(uids) {
+            if !state.knowsStaticPods, ManifestDirectory.isStatic(uid: uid) {
+                state.sparedOrphans.insert(uid)
+            } else {
+                group.addTask { await self.discard(uid) }
+            }
+        }
     }
 
     // MARK: The lifecycle's inputs and what follows from them

@@ -83,7 +83,10 @@ public final class NodeAgent: Sendable {
     let knownPods: Locked<[String: Object]> = Locked([:])
     let sandboxOfPod = Locked<[String: String]>([:])
 
-    public init(_ configuration: Configuration, store: any Store, runtime: any ContainerRuntime) {
+    /// Throws if the records of the node's volumes and devices cannot be read.
+    public init(_ configuration: Configuration, store: any Store, runtime: any ContainerRuntime)
+        throws
+    {
         self.configuration = configuration
         self.store = store
         self.runtime = runtime
@@ -114,7 +117,7 @@ public final class NodeAgent: Sendable {
             }
             events.record(PodEvent(reason, message, isWarning: true), pod: pod)
         }
-        drivers = NodeDrivers(host, tokens: tokens)
+        drivers = try NodeDrivers(host, tokens: tokens)
         sampler = UsageSampler(
             runtime: runtime, nodeName: configuration.nodeName, external: drivers.volumes)
         storage = LocalStorage(access: access, host: runtime.host, nodeName: configuration.nodeName)
@@ -176,7 +179,7 @@ public final class NodeAgent: Sendable {
             configuration.log.warning(problem)
             events.warnAboutNode("InvalidStaticPod", problem)
         }
-        mailbox.post(.housekeeping(staticPods: pods))
+        mailbox.post(.housekeeping(staticPods: pods, isComplete: manifests.isComplete))
     }
 
     /// Ends every pod of this node, with a short grace, and forgets none: they start again with
@@ -184,7 +187,7 @@ public final class NodeAgent: Sendable {
     public func stopPods() async {
         await withCheckedContinuation { mailbox.post(.stopPods($0)) }
         try? await runtime.host.blocking { [configuration] in
-            Self.dropMounts(
+            try Self.dropMounts(
                 directory: configuration.directory, kubeletRoot: configuration.kubeletRoot)
         }
     }

@@ -40,7 +40,7 @@ extension NodeAgent {
     }
 
     /// Detaches the CSI and NFS mounts of a node whose pods have all stopped. Blocking.
-    public static func dropMounts(directory: String, kubeletRoot: String) {
-        ExternalVolumes.dropMounts(nodeDirectory: directory, kubeletRoot: kubeletRoot)
+    public static func dropMounts(directory: String, kubeletRoot: String) throws {
+        try ExternalVolumes.dropMounts(nodeDirectory: directory, kubeletRoot: kubeletRoot)
     }
 }

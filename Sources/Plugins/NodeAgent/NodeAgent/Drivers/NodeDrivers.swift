@@ -17,15 +17,15 @@ struct NodeDrivers: Sendable {
     let host: DriverHost
 
     /// Blocking.
-    init(_ host: DriverHost, tokens: ServiceAccountTokens) {
+    init(_ host: DriverHost, tokens: ServiceAccountTokens) throws {
         self.host = host
-        volumes = ExternalVolumes(host) { pod, audience, seconds in
+        volumes = try ExternalVolumes(host) { pod, audience, seconds in
             var source = CoreV1.ServiceAccountTokenProjection()
             (source.audience, source.expirationSeconds) = (audience, seconds)
             return try await tokens.token(source, for: pod, now: .now(), clock: .now())
         }
-        plugins = DevicePlugins(host)
-        claims = ResourceDrivers(host)
+        plugins = try DevicePlugins(host)
+        claims = try ResourceDrivers(host)
     }
 
     /// The pods that hold something of a driver, by uid.

@@ -18,7 +18,7 @@ extension NodeAgent {
     func noteUse(of image: RuntimeImage, wasPulled: Bool) async {
         let path: String = record(of: image.id)
         try? await runtime.host.blocking {
-            guard wasPulled || Files.exists(path) else { return }
+            guard try wasPulled || Files.isPresent(path) else { return }
             try Files.makeDirectories(self.record(of: ""))
             try Files.write(Bytes(WallTime.now().rfc3339Micro.utf8), to: path)
         }
@@ -58,7 +58,7 @@ extension NodeAgent {
         for pod in currentPods {
             let view = CoreV1.Pod(pod)
             used.formUnion(await runtime.listContainers(sandbox: pod.uid).map(\.imageID))
-            used.formUnion(runtime.host.pod(pod.uid).mountedImages.values)
+            used.formUnion(try runtime.host.pod(pod.uid).mountedImages().values)
             if PodLifecycle.isFinal(view.status.phase) { continue }
             let names: [String] =
                 view.spec.allContainers.map(\.image) + view.spec.volumes.map(\.image.reference)
@@ -66,7 +66,7 @@ extension NodeAgent {
         }
         return try await images.list().compactMap { image -> ImageCollection.Candidate? in
             guard used.isDisjoint(with: [image.id] + image.tags + image.digests),
-                let text = Files.readText(record(of: image.id))
+                let text = try Files.readTextIfPresent(record(of: image.id))
             else { return nil }
             return ImageCollection.Candidate(
                 id: image.id, bytes: Int64(clamping: image.bytes),

@@ -38,9 +38,9 @@ private final class LogFolderEntry: Sendable {
     deinit { close(descriptor) }
 
     /// A line for each name in the folder, as it is written in a URL.
-    var listing: String {
+    func listing() throws(FileError) -> String {
         let path: String = "/proc/self/fd/\(descriptor)/"
-        return Files.list(path).sorted().map {
+        return try Files.entries(path).map {
             PercentCoding.encode($0) + (Files.isDirectory(path + $0) ? "/\n" : "\n")
         }.joined()
     }
@@ -87,7 +87,7 @@ extension NodeAgent {
     private func send(_ entry: LogFolderEntry, _ writer: HTTPResponseWriter) async throws {
         if entry.isFolder {
             return try await writer.write(
-                try await runtime.host.blocking { Bytes(entry.listing.utf8) })
+                try await runtime.host.blocking { Bytes(try entry.listing().utf8) })
         }
         var offset: Int = 0
         while !writer.isCancelled {

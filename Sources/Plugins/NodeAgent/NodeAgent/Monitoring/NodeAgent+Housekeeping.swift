@@ -111,7 +111,7 @@ extension NodeAgent {
     func release(_ uid: String, isEvicted: Bool) async {
         defer { releasedPods.update { _ = $0.insert(uid) } }
         let volumes: VolumeDirectory = volumeDirectory(uid)
-        try? await runtime.host.blocking { volumes.unlinkClaims() }
+        try? await runtime.host.blocking { try volumes.unlinkClaims() }
         await drivers.release(uid)
         guard isEvicted || runtime.host.isolation == .containers, !Task.isCancelled else { return }
         for container in await runtime.listContainers(sandbox: uid) where isEvicted {
@@ -119,7 +119,7 @@ extension NodeAgent {
         }
         let directory: PodDirectory = runtime.host.pod(uid)
         try? await runtime.host.blocking {
-            directory.unmountVolumes()
+            try directory.unmountVolumes()
             Files.remove(directory.volumes)
         }
     }

@@ -12,36 +12,65 @@ struct ManifestDirectory: Sendable {
     let nodeName: String
     /// By file name. A file that stops being valid keeps its last pod.
     var files: [String: (contents: Bytes, pod: Object?)] = [:]
+    /// False if the last `read` met something unreadable or empty, which may define any pod.
+    private(set) var isComplete: Bool = false
+    private var readFailures: Set<String> = []
 
-    /// Returns the pods, and reports each change that is not valid. Blocking.
+    init(path: String, nodeName: String) {
+        self.path = path
+        self.nodeName = nodeName
+    }
+
+    /// A static pod's uid is a hash. That of any other is a UUID, with dashes.
+    static func isStatic(uid: String) -> Bool {
+        uid.utf8.count == 32 && uid.allSatisfy(\.isHexDigit)
+    }
+
+    /// Returns the pods, and reports each change that is not valid. What cannot be read keeps its
+    /// last pod. Blocking.
     mutating func read(warn: (String) -> Void) -> [Object] {
-        let names: [String] = Files.list(path).sorted().filter { name in
-            !name.hasPrefix(".") && UserFile.isManifest(name)
+        var failures: Set<String> = []
+        var names: [String] = files.keys.sorted()
+        do {
+            names = try Files.entriesIfPresent(path).filter { name in
+                !name.hasPrefix(".") && UserFile.isManifest(name)
+            }
+        } catch {
+            failures.insert(error.description)
         }
         files = files.filter { names.contains($0.key) }
         var pods: [Object] = []
         for name in names {
-            let contents: Bytes = UserFile.utf8(
-                (try? Files.read(path + "/" + name, bytesMax: 1 << 20)) ?? [])
-            let isChanged: Bool = contents != files[name]?.contents
-            var pod: Object? = files[name]?.pod
-            if isChanged {
-                do {
-                    pod = try StaticPod.parse(
-                        contents, node: nodeName, now: .now(), hash: Self.hash)
-                } catch {
-                    warn("\(path)/\(name): \((error as? APIError)?.message ?? "\(error)")")
-                }
-                files[name] = (contents, pod)
+            var isChanged: Bool = false
+            do throws(FileError) { isChanged = try update(name, warn) } catch {
+                failures.insert(error.description)
             }
-            guard let pod else { continue }
+            guard let pod = files[name]?.pod else { continue }
             if !pods.contains(where: { $0.key == pod.key }) {
                 pods.append(pod)
             } else if isChanged {
                 warn("\(path)/\(name): another file defines the pod \(pod.name)")
             }
         }
+        for failure in failures.subtracting(readFailures).sorted() { warn(failure) }
+        readFailures = failures
+        isComplete = failures.isEmpty && !files.values.contains { $0.contents.isEmpty }
         return pods
+    }
+
+    /// Returns whether the file has changed.
+    private mutating func update(_ name: String, _ warn: (String) -> Void) throws(FileError) -> Bool
+    {
+        let contents: Bytes = UserFile.utf8(try Files.read(path + "/" + name, bytesMax: 1 << 20))
+        guard contents != files[name]?.contents else { return false }
+        var pod: Object? = files[name]?.pod
+        do {
+            pod = try StaticPod.parse(contents, node: nodeName, now: .now(), hash: Self.hash)
+        } catch {
+            warn("\(path)/\(name): \((error as? APIError)?.message ?? "\(error)")")
+        }
+        files[name] = (contents, pod)
+        return true
     }
 
     private static func hash(_ bytes: Bytes) -> String {

@@ -19,10 +19,11 @@ extension NodeAgent {
             let record: String = directory.imageRecords + "/" + volume.name
             // After a reboot the record is there, but the directory is empty.
             let isByRuntime: Bool = runtime.features.mountsImages
-            if Files.readText(record)?.isEmpty == false, isByRuntime || !Files.list(target).isEmpty
-            {
-                continue
+            let isMounted: Bool = try await runtime.host.blocking("FailedMount") {
+                guard try Files.readTextIfPresent(record)?.isEmpty == false else { return false }
+                return try isByRuntime || !Files.entriesIfPresent(target).isEmpty
             }
+            if isMounted { continue }
             var source = CoreV1.Container()
             source.image = volume.image.reference
             source.imagePullPolicy = volume.image.pullPolicy

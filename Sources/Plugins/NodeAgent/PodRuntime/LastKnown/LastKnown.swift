@@ -49,30 +49,40 @@ package final class LastKnown: Sendable {
 
     private let directory: String
     private let state: Watched<State>
+    private let readFailure: FileError?
     /// Whether the last attempt to reach a server failed.
     package let isServerAway: Locked<Bool> = Locked(false)
 
-    /// Reads what an earlier agent left, and drops the files that no pod needs. Blocking.
+    /// Reads what an earlier agent left, and drops the files that no pod needs. If a file cannot be
+    /// read, it may need any of the others, and none is dropped. Blocking.
     package init(directory: String) {
         self.directory = directory
         var state = State()
-        var others: Set<String> = []
-        for name in Files.list(directory) {
-            if name.hasPrefix("pod-"),
-                case .pod(let pod, let needs) = Self.load(directory + "/" + name),
-                name == "pod-" + pod.uid
-            {
-                state.pods[pod.uid] = Pod(object: pod, needs: needs)
-            } else {
-                others.insert(name)
+        var (names, others): ([String], Set<String>) = ([], [])
+        var failure: FileError?
+        do { names = try Files.entriesIfPresent(directory) } catch { failure = error }
+        for name in names {
+            do throws(FileError) {
+                if name.hasPrefix("pod-"),
+                    case .pod(let pod, let needs) = try Self.load(directory + "/" + name),
+                    name == "pod-" + pod.uid
+                {
+                    state.pods[pod.uid] = Pod(object: pod, needs: needs)
+                } else {
+                    others.insert(name)
+                }
+            } catch {
+                failure = error
             }
         }
-        state.dropUnneeded(others)
+        if failure == nil { state.dropUnneeded(others) }
+        readFailure = failure
         self.state = Watched(state)
     }
 
-    private static func load(_ path: String) -> LastKnownRecord? {
-        (try? Files.read(path, bytesMax: .max)).flatMap { LastKnownRecord($0) }
+    /// Nil for a damaged file.
+    private static func load(_ path: String) throws(FileError) -> LastKnownRecord? {
+        LastKnownRecord(try Files.read(path, bytesMax: .max))
     }
 
     /// With the status that the agent last gave them.
@@ -140,7 +150,8 @@ package final class LastKnown: Sendable {
     /// What was last remembered under the name, which the pod then needs too. Reads one file.
     func recall(_ name: String, for uid: String) -> [KeyValue]? {
         let change: Change? = state.value.unwritten[name]
-        let record: LastKnownRecord? = change.map(\.record) ?? Self.load(directory + "/" + name)
+        let record: LastKnownRecord? =
+            change.map(\.record) ?? (try? Self.load(directory + "/" + name))
         guard case .values(let values) = record else { return nil }
         remember(values, as: name, for: uid)
         return values
@@ -148,6 +159,7 @@ package final class LastKnown: Sendable {
 
     /// Writes the changes as they come, and the last ones when the task is cancelled.
     package func run(on host: RuntimeHost, log: Logger) async {
+        if let readFailure { log.warning("cannot read all of the saved pods: \(readFailure)") }
         var lastProblem: String?
         while !Task.isCancelled {
             await state.wait { !$0.unwritten.isEmpty }

@@ -45,7 +45,7 @@ extension Cgroup {
     func remove() {
         func remove(_ directory: String) {
             guard unsafe rmdir(directory) != 0, errno == EBUSY else { return }
-            for name in Files.list(directory) { remove(directory + "/" + name) }
+            for name in Files.kernelEntries(directory) { remove(directory + "/" + name) }
             unsafe rmdir(directory)
         }
         directories.values.forEach(remove)

@@ -28,7 +28,7 @@ public struct Cgroup: Sendable {
     /// The cgroup of a container, given one of its processes; nil if that has ended.
     public init?(container id: String, process: Int32) {
         var lines: [Substring] = []
-        for line in (Files.readText("/proc/\(process)/cgroup") ?? "").split(separator: "\n") {
+        for line in (Files.kernelText("/proc/\(process)/cgroup") ?? "").split(separator: "\n") {
             // The process may have moved itself further down.
             guard let name = line.firstRange(of: id) else { continue }
             lines.append(line[..<(line[name.upperBound...].firstIndex(of: "/") ?? line.endIndex)])

@@ -25,7 +25,7 @@ public struct PodCgroups: Sendable {
     ) {
         // With cgroups v1, a relative path keeps containers within the runtime's own limits. With
         // v2, a cgroup that has processes cannot have children.
-        var base = Cgroup(membership: Files.readText("/proc/self/cgroup") ?? "", root: root)
+        var base = Cgroup(membership: Files.kernelText("/proc/self/cgroup") ?? "", root: root)
         if base.isV2 { base.directories = ["": root] }
         node = isPrivate ? base.child("/" + name) : nil
         if !isPrivate, usesSystemd ?? Files.isDirectory("/run/systemd/system") {
@@ -74,7 +74,8 @@ public struct PodCgroups: Sendable {
     private func weighClasses(in node: Cgroup) {
         weighing.withLock { _ in
             let burstable: Cgroup = node.child("/burstable")
-            let names: [String] = Files.list(burstable.directories[node.isV2 ? "" : "cpu"] ?? "")
+            let names: [String] = Files.kernelEntries(
+                burstable.directories[node.isV2 ? "" : "cpu"] ?? "")
             var sum: Int64 = 0
             for name in names where name.hasPrefix("pod") {
                 sum += burstable.child("/" + name).weight
@@ -103,10 +104,11 @@ public struct PodCgroups: Sendable {
     }
 
     private static func processes(below directory: String) -> [Int32] {
-        guard let text: String = Files.readText(directory + "/cgroup.procs") else { return [] }
+        guard let text: String = Files.kernelText(directory + "/cgroup.procs") else { return [] }
         // A process of another PID namespace is listed as 0.
         let own: [Int32] = text.split(separator: "\n").compactMap { Int32($0) }.filter { $0 > 1 }
-        return own + Files.list(directory).flatMap { processes(below: directory + "/" + $0) }
+        return own
+            + Files.kernelEntries(directory).flatMap { processes(below: directory + "/" + $0) }
     }
 
     public func removeAll() { node?.remove() }

@@ -5,7 +5,7 @@ struct KernelFile {
     let rows: [[Substring]]
 
     init(_ path: String) {
-        let lines = (Files.readText(path) ?? "").utf8.split(separator: UInt8(ascii: "\n"))
+        let lines = (Files.kernelText(path) ?? "").utf8.split(separator: UInt8(ascii: "\n"))
         rows = lines.map { line in
             line.split { $0 <= 0x20 || $0 == UInt8(ascii: ":") }.map { Substring($0) }
         }

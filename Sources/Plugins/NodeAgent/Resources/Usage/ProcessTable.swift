@@ -9,9 +9,9 @@ public struct ProcessTable {
 
     public init() {
         let pageBytes = Int64(sysconf(Int32(_SC_PAGESIZE)))
-        for name in Files.list("/proc") {
+        for name in Files.kernelEntries("/proc") {
             // The command name ends at the last parenthesis, and may contain anything.
-            guard let pid = Int32(name), let line = Files.readText("/proc/\(name)/stat")?.utf8,
+            guard let pid = Int32(name), let line = Files.kernelText("/proc/\(name)/stat")?.utf8,
                 let end = line.lastIndex(of: UInt8(ascii: ")"))
             else { continue }
             let fields: [Int64] = line[end...].split(separator: 0x20, maxSplits: 23).map {

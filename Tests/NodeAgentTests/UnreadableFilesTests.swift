@@ -1,0 +1,93 @@
+import Basics
+import Documents
+import DriverClient
+import Glibc
+import Host
+import PodRuntime
+import Resources
+import Testing
+import Volumes
+
+/// A link to itself stands for a file that cannot be read, because root can read all others.
+final class UnreadableFilesTests {
+    private struct Note: LedgerEntry {
+        let json: JSON
+        init(_ json: JSON) { self.json = json }
+    }
+
+    private let root = "/tmp/martlet-unreadable-\(UInt64.random(in: .min ... .max))"
+
+    init() throws { try Files.makeDirectories(root) }
+
+    deinit { Files.remove(root) }
+
+    private func spoil(_ name: String) throws {
+        Files.remove(root + "/" + name)
+        try Files.symbolicLink(root + "/" + name, to: root + "/" + name)
+    }
+
+    @Test func `A pod's records are missing, or an error`() throws {
+        let pod = PodDirectory(path: root)
+        #expect(try pod.load() == nil)
+        #expect(try pod.containers(isAlive: true).isEmpty)
+        #expect(try pod.mountedImages().isEmpty)
+        for name in ["sandbox.json", "containers", "image-volumes", "volumes"] { try spoil(name) }
+        #expect(throws: FileError.self) { try pod.load() }
+        #expect(throws: FileError.self) { try pod.containers(isAlive: true) }
+        #expect(throws: FileError.self) { try pod.mountedImages() }
+        #expect(throws: FileError.self) { try pod.remove() }
+        #expect(Files.isDirectory(root))
+    }
+
+    @Test func `A ledger leaves out no record`() throws {
+        #expect(try Ledger<Note>(directory: root + "/none").all.isEmpty)
+        try Files.write(Bytes(#"{"format": 1, "entries": {"k": 1}}"#.utf8), to: root + "/a")
+        #expect(try Ledger<Note>(directory: root)["a"].count == 1)
+        for text in ["", #"{"format": 2}"#] {
+            try Files.write(Bytes(text.utf8), to: root + "/b")
+            #expect(throws: CommandError.self) { try Ledger<Note>(directory: root) }
+        }
+        try spoil("b")
+        #expect(throws: FileError.self) { try Ledger<Note>(directory: root) }
+    }
+
+    @Test func `What an unreadable saved pod may need is kept`() throws {
+        try Files.write([], to: root + "/read-secret")
+        try spoil("pod-a")
+        try LastKnown(directory: root).flush()
+        #expect(try Files.entries(root) == ["pod-a", "read-secret"])
+    }
+
+    @Test func `Usage and fsGroup reach any depth and any name, and follow no link`() throws {
+        func python(_ body: String) throws -> String {
+            let script = "import os, sys\nos.chdir(sys.argv[1])\n" + body
+            let result = try Subprocess.runBlocking("python3", ["-c", script, root])
+            try #require(result.status == 0, "\(result.errorText)")
+            return result.outputText
+        }
+        _ = try python(
+            """
+            os.mkdir("outside", 0o700)
+            for _ in range(2500):
+                os.mkdir(b"\\xff", 0o700)
+                os.chdir(b"\\xff")
+                os.mkdir("side", 0o700)
+                os.symlink(sys.argv[1] + "/outside", "link")
+            os.chdir(sys.argv[1])
+            os.rename(b"\\xff", "volume")
+            """)
+        #expect(VolumeTree.diskUsage(root + "/volume").inodes == 5000)
+        try VolumeTree.share(root + "/volume", with: getgid(), policy: nil)
+        let modes = try python(
+            """
+            print(oct(os.stat("outside").st_mode))
+            os.chdir("volume")
+            modes = set()
+            for _ in range(2499):
+                modes |= {oct(os.stat(name).st_mode) for name in (".", "side", b"\\xff")}
+                os.chdir(b"\\xff")
+            print(*modes)
+            """)
+        #expect(modes == "0o40700\n0o42770\n")
+    }
+}
