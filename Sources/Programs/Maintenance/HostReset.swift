@@ -21,7 +21,23 @@ package struct HostReset {
         network = try NetworkSettings.read(directory)
     }
 
-    package func run(deletingData: Bool) async throws {
+    /// The directory that a `reset` without `--data-dir` means: always the host's. Where other
+    /// commands would mean the cluster in `local`, it is unclear, and this throws.
+    package static func directory(host: DataDirectory, local: DataDirectory) throws(CommandError)
+        -> DataDirectory
+    {
+        func holdsCluster(_ directory: DataDirectory) -> Bool {
+            directory.hasLayout || Files.isHidden(directory.layoutPath)
+        }
+        guard holdsCluster(local), Files.identity(local.path) != Files.identity(host.path) else {
+            return host
+        }
+        let choices: [String] = [local, host].filter(holdsCluster).map { "--data-dir \($0.path)" }
+        throw CommandError("say which cluster to reset: \(choices.joined(separator: " or "))")
+    }
+
+    /// `confirm` runs when the cluster is known to be stopped, and before anything is changed.
+    package func run(deletingData: Bool, confirm: () async throws -> Void) async throws {
         var locks: [DirectoryLock] = []
         defer { for lock in locks { lock.release() } }
         let replicas: [String] = layout.replicas.map { directory.replicaPath($0.number) + "/lock" }
@@ -29,23 +45,24 @@ package struct HostReset {
         where Files.exists(path) {
             locks.append(try DirectoryLock(path: path, holder: "martlet"))
         }
-        guard !isRangeServed || layout.isStoreOnly else {
+        guard try !isRangeServed() || layout.isStoreOnly else {
             throw CommandError(
                 "a running cluster uses the pod range \(network.clusterRange); stop it first")
         }
+        try await confirm()
         for node in layout.nodes { try await stopPods(of: node) }
         if NetworkSettings.hasHostAddress, !layout.isStoreOnly { try await removeNetwork() }
         say("removed containers, mounts, links and rules")
         guard deletingData else { return say("kept \(directory.path); --delete-data deletes it") }
         // A joined host keeps its pods' logs outside the directory.
         for pods in layout.nodes.map({ directory.nodePath($0) + "/pods" }) {
-            for uid in Files.list(pods) { PodDirectory(path: pods + "/" + uid).remove() }
+            for uid in try Files.directories(in: pods) {
+                try PodDirectory(path: pods + "/" + uid).remove()
+            }
         }
         // This does not follow links or descend into mounts.
-        for name in Files.list(directory.path) {
-            Files.remove("\(directory.path)/\(name)")
-        }
-        if let name = Files.list(directory.path).first {
+        Files.removeContents(of: directory.path)
+        if let name = try Files.names(directory.path).first {
             throw CommandError(
                 "cannot delete \(directory.path)/\(name); is something mounted there?")
         }
@@ -54,9 +71,9 @@ package struct HostReset {
     }
 
     /// Links and tables are named after the pod range, which another cluster may have by now.
-    private var isRangeServed: Bool {
+    private func isRangeServed() throws -> Bool {
         let address: String = Bytes(network.hostAddress.bytes.reversed()).hex.uppercased()
-        return (Files.readText("/proc/net/tcp") ?? "").split(separator: "\n").contains {
+        return try Files.loadText("/proc/net/tcp").split(separator: "\n").contains {
             let fields: [Substring] = $0.split(separator: " ")
             let listening: Substring = "0A"
             return fields.count > 3 && fields[1].hasPrefix(address) && fields[3] == listening
@@ -73,7 +90,7 @@ package struct HostReset {
             network.nodeNetwork(ofNode: node, joined), MultiThreadedEventLoopGroup.singleton)
         await runtime.stopEverything(graceMilliseconds: 2_000)
         let own: String = directory.nodePath(node)
-        NodeAgent.dropMounts(
+        try NodeAgent.dropMounts(
             directory: own, kubeletRoot: joined == nil ? own + "/kubelet" : "/var/lib/kubelet")
         await runtime.shutdown()
     }

@@ -1,7 +1,9 @@
 import ArgumentParser
+import Glibc
+import Host
 import Maintenance
-import Server
 import Settings
+import Supervisor
 
 /// `martlet reset`
 struct ResetCommand: AsyncParsableCommand {
@@ -9,15 +11,42 @@ struct ResetCommand: AsyncParsableCommand {
         commandName: "reset",
         abstract: "Remove a stopped host's containers, mounts, links and packet rules.")
 
-    @Option(help: "Data directory.")
-    var dataDir: String = DataDirectory.hostDefault
+    @Option(
+        help: "Data directory. By default /var/lib/martlet; required if .martlet holds a cluster.")
+    var dataDir: String?
 
     @Flag(help: "Also delete the data directory: store, keys, images and local volumes.")
     var deleteData: Bool = false
 
+    @Flag(name: .shortAndLong, help: "On a terminal, do not ask before deleting the data.")
+    var yes: Bool = false
+
+    func validate() throws {
+        // An unset variable must not name the current directory.
+        if dataDir == "" { throw ValidationError("--data-dir is empty") }
+    }
+
     func run() async throws {
         try await reportingErrors {
-            try await HostReset(DataDirectory(dataDir)).run(deletingData: deleteData)
+            let directory: DataDirectory =
+                try dataDir.map { DataDirectory($0) }
+                ?? HostReset.directory(
+                    host: DataDirectory(DataDirectory.hostDefault), local: DataDirectory(".martlet")
+                )
+            let asks: Bool = deleteData && !yes && isatty(STDIN_FILENO) == 1
+            try await HostReset(directory).run(deletingData: deleteData) {
+                if asks { try await onThread { try Self.ask(about: directory) } }
+            }
         }
+    }
+
+    private static func ask(about directory: DataDirectory) throws {
+        let losses: [String] = try ResetLosses.lines(in: directory)
+        let end: String = losses.isEmpty ? ". It holds no volumes or backups." : ", and:"
+        say(
+            "This deletes \(directory.path) with its store, keys and images\(end)",
+            to: STDERR_FILENO)
+        for line in losses { say("  " + line, to: STDERR_FILENO) }
+        try requireConfirmation()
     }
 }

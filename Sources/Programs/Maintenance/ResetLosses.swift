@@ -1,0 +1,54 @@
+import Documents
+import Host
+import Keyspace
+import Kinds
+import Objects
+import Recovery
+package import Settings
+import Store
+
+/// What a data directory holds that no new cluster would bring back. Blocking.
+package enum ResetLosses {
+    /// One line for each local volume and each backup inside the directory of a stopped cluster.
+    package static func lines(in directory: DataDirectory) throws -> [String] {
+        let folders: [String] = try Files.directories(in: directory.path)
+        let claims: [String: String] = claims(
+            replicas: folders.filter { $0.hasPrefix("replica-") }.map { "\(directory.path)/\($0)" })
+        // The directories decide, because an agent's host has no store to ask.
+        var holders: [String] = folders.map { "\(directory.path)/\($0)/storage" }
+        let restored: String = directory.path + "/restored-volumes"
+        holders += try Files.directories(in: restored).map { "\(restored)/\($0)" }
+        var lines: [String] = []
+        for holder in holders {
+            for name in try Files.directories(in: holder) where !name.hasPrefix(".") {
+                lines.append("volume \(holder)/\(name)" + (claims[name].map { ", of \($0)" } ?? ""))
+            }
+        }
+        let inside: String = (Files.resolved(directory.path) ?? directory.path) + "/"
+        for entry in try BackupCatalog.local(directory)
+        where Files.resolved(entry.location)?.hasPrefix(inside) == true {
+            lines.append("\(entry.kind) \(entry.location), of \(entry.created)")
+        }
+        return lines
+    }
+
+    /// The claims by the names of their volumes. They only explain the list, so a keyspace that
+    /// cannot be read gives none.
+    private static func claims(replicas: [String]) -> [String: String] {
+        var claims: [String: String] = [:]
+        for folder in replicas.map({ $0 + "/keyspace" })
+        where claims.isEmpty && (try? BootMark.isTrusted(directory: folder)) == true {
+            _ = try? KeyspaceInspector(directory: folder).values(
+                ResourceKind.persistentVolume.prefix(), revision: 0
+            ) { found in
+                guard let json = try? StoredValue(found.value).decode(),
+                    let name = json.path("metadata", "name")?.stringValue,
+                    let namespace = json.path("spec", "claimRef", "namespace")?.stringValue,
+                    let claim = json.path("spec", "claimRef", "name")?.stringValue
+                else { return }
+                claims[name] = "the claim \(namespace)/\(claim)"
+            }
+        }
+        return claims
+    }
+}

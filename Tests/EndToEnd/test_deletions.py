@@ -1,0 +1,123 @@
+"""`--manifests` and `martlet reset` delete nothing on a guess."""
+
+import json
+import os
+import pathlib
+import pty
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from cluster import MARTLET, Cluster, run, wait_for
+from network import require_isolated_root
+
+
+def config(name):
+    return f"---\n{{apiVersion: v1, kind: ConfigMap, metadata: {{name: {name}}}}}\n"
+
+
+class Deletions(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="martlet-deletions-"))
+        self.addCleanup(shutil.rmtree, self.folder)
+        self.data = self.folder / ".martlet"
+        self.output = ""
+
+    def up(self, *flags):
+        self.cluster = Cluster(self.data, replicas=1, flags=["--runtime=simulated", *flags])
+        self.addCleanup(self.cluster.close)
+        self.output = self.cluster.up()
+
+    def says(self, text):
+        def has_said():
+            self.output += (self.cluster.process.stdout.read() or b"").decode()
+            return text in self.output
+        wait_for(text, has_said)
+        self.output = self.output.split(text, 1)[1]
+
+    def names(self):
+        items = self.cluster.get_json("configmaps")["items"]
+        return {item["metadata"]["name"] for item in items} - {"kube-root-ca.crt"}
+
+    def test_manifests(self):
+        manifests, checkout = self.folder / "manifests", self.folder / "checkout"
+        for folder in manifests, checkout:
+            folder.mkdir()
+        (manifests / "linked").symlink_to(checkout)
+        (checkout / "c.yaml").write_text(config("c"))
+        file = manifests / "a.yaml"
+        file.write_text(config("a") + config("b"))
+        self.up(f"--manifests={manifests}")
+        wait_for("the objects", lambda: self.names() == {"a", "b", "c"})
+
+        with file.open("w", buffering=1) as writer:
+            self.says("a.yaml holds no objects")
+            writer.write(config("a"))
+            self.says("a.yaml is open for writing")
+            writer.write(config("b"))
+        checkout.rename(self.folder / "away")
+        self.says(f"cannot read {manifests}/linked")
+        checkout.mkdir()
+        self.says("linked has lost all its manifests")
+        self.assertEqual(self.names(), {"a", "b", "c"})
+
+        # Only the inventory of a server that still has a Node protects an object.
+        for server, name in ("node-1", "b"), ("removed", "c"):
+            self.cluster.kubectl("create", "-n", "kube-system", "-f", "-", input=json.dumps({
+                "apiVersion": "v1", "kind": "ConfigMap",
+                "metadata": {"name": "martlet-manifests-" + server,
+                             "labels": {"martlet.io/manifests": "true"}},
+                "data": {"format": "1",
+                         "objects": "/api/v1/namespaces/default/configmaps/" + name}}))
+        file.write_text(config("a"))
+        (manifests / "linked").unlink()
+        wait_for("c is pruned", lambda: self.names() == {"a", "b"})
+
+        self.cluster.stop()
+        manifests.rename(self.folder / "old")
+        self.up(f"--manifests={manifests}")
+        self.says(f"cannot list {manifests}")
+        manifests.mkdir()
+        self.says("holds no manifests")
+        self.cluster.stop()
+        self.up(f"--manifests={self.folder}/away")
+        self.says("new to this server")
+        wait_for("the new folder's object", lambda: self.names() == {"a", "b", "c"})
+
+    def test_reset(self):
+        require_isolated_root()
+        self.up()
+        self.cluster.kubectl("create", "-f", "-", input=json.dumps({
+            "apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "disk"},
+            "spec": {"capacity": {"storage": "1Mi"}, "accessModes": ["ReadWriteOnce"],
+                     "hostPath": {"path": "/disk"},
+                     "claimRef": {"namespace": "shop", "name": "orders"}}}))
+        (self.data / "backups").mkdir(exist_ok=True)
+        for place in self.data / "backups/inside.backup", self.folder / "outside.backup":
+            run([MARTLET, "backup", "save", str(place), "--data-dir", str(self.data)])
+        self.cluster.stop()
+        (self.data / "node-1/storage/disk").mkdir(parents=True)
+        os.mkdir(os.fsencode(self.data) + b"/\xff")
+
+        def reset(*flags, answer=b""):
+            """On a terminal, and with a copy of the cluster in a private /var/lib/martlet."""
+            script = ('mount -t tmpfs tmpfs /var/lib && mkdir /var/lib/martlet'
+                      ' && cp .martlet/cluster.json /var/lib/martlet && exec "$@"')
+            keyboard, terminal = pty.openpty()
+            self.addCleanup(os.close, keyboard)
+            self.addCleanup(os.close, terminal)
+            os.write(keyboard, answer)
+            return subprocess.run(
+                ["unshare", "--mount", "sh", "-c", script, "sh", MARTLET, "reset", "--delete-data",
+                 *flags], stdin=terminal, capture_output=True, text=True, timeout=60,
+                cwd=self.folder, check=False)
+
+        self.assertIn(f"--data-dir {self.data} or --data-dir /var/lib/martlet", reset().stderr)
+        declined = reset("--data-dir=.martlet", answer=b"\n")
+        for text in "storage/disk, of the claim shop/orders", "inside.backup", "not confirmed":
+            self.assertIn(text, declined.stderr)
+        self.assertNotIn("outside.backup", declined.stderr)
+        self.assertTrue((self.data / "node-1/storage/disk").exists())
+        done = reset("--data-dir=.martlet", answer=b"y\n")
+        self.assertEqual((done.returncode, self.data.exists()), (0, False), done.stderr)
