@@ -56,6 +56,10 @@ struct TokenSecretController: Reconciler {
             let authority: String = Base64.encode(authorityPEM.utf8)
             if let uid = object.annotation(Self.uidKey), uid != account?.uid {
                 plan.delete(object, now: context.now)
+                if account == nil {
+                    plan.requireAbsent(
+                        ObjectReference(.serviceAccount, namespace: key.namespace, name: name))
+                }
             } else if secret.data["ca.crt"] != authority, object.json["immutable"] != true {
                 secret.data["ca.crt"] = authority
                 plan.update(object, to: secret.json)

@@ -71,6 +71,12 @@ struct VolumeLifecycle: Reconciler {
         } else if claim?.uid != holder.uid || (isSpare && isDisposable)
             || ClusterMutant.isOn(.boundVolumeReleased) && claim?.isBeingDeleted == true
         {
+            if claim == nil, !["Released", "Failed"].contains(volume.status.phase) {
+                // The view also lacks a claim whose stored value cannot be decoded.
+                plan.requireAbsent(
+                    ObjectReference(
+                        .persistentVolumeClaim, namespace: holder.namespace, name: holder.name))
+            }
             let failure = reclaimFailure(volume)
             if let failure, volume.status.phase != "Failed" {
                 plan.record(EventRecord(.warning, failure.reason, failure.message, about: object))
