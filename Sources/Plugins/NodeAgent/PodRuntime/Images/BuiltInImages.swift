@@ -9,13 +9,15 @@ package enum BuiltInImages {
     package static let sandbox: String = "martlet.local/pause:1"
     package static let busybox: String = "martlet.local/busybox:1"
 
+    /// From PATH, or else from beside this program, where `tools/up` puts one if the host's is not
+    /// static.
     package static func staticBusybox() -> String? {
-        // A dynamically linked program names its loader in its first page.
-        guard let path = Subprocess.find("busybox"),
-            let head = try? Files.read(path, bytesMax: 4096),
-            !head.prefix(4096).contains(Bytes("/ld-".utf8))
-        else { return nil }
-        return path
+        let own: String? = (try? executablePath()).map { Files.folder(of: $0) + "/busybox" }
+        return [Subprocess.find("busybox"), own].compactMap { $0 }.first { path in
+            // A dynamically linked program names its loader in its first page.
+            guard let head = try? Files.read(path, bytesMax: 4096) else { return false }
+            return !head.prefix(4096).contains(Bytes("/ld-".utf8))
+        }
     }
 
     /// Writes both images as one `docker save` archive in `folder` and returns its path. Blocking.
