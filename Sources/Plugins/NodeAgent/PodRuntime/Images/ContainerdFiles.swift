@@ -48,10 +48,7 @@ package struct ContainerdFiles: Sendable {
         try Files.replace(config, with: Bytes(text.utf8))
         Files.remove(run + "/hosts")
         for (host, entries) in Dictionary(grouping: mirrors, by: \.host) {
-            // containerd tries each host in order and the server last.
-            var text: String = "server = \"\(entries.last?.url ?? "")\"\n"
-            for entry in entries.dropLast() { text += "[host.\"\(entry.url)\"]\n" }
-            if entries.count == 1 { text += "[host]\n" }
+            let text: String = RegistryMirror.hostsFile(entries)
             try Files.makeDirectories("\(run)/hosts/\(host)")
             try Files.write(Bytes(text.utf8), to: "\(run)/hosts/\(host)/hosts.toml")
         }
