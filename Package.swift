@@ -72,9 +72,12 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Basics": ["CMartlet", deque, heap, logging],
         "Host": ["Basics", "CHost", "CMartlet"],
         "Documents": ["Basics", "CYAML"],
+        "ConfigFiles": ["Documents", "Host"],
         "Disks": ["Host"],
         "RE2": ["CRE2"],
-        "HTTP": ["Basics", "CNGHTTP2", "CZlib", nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS],
+        "HTTP": [
+            "Basics", "CNGHTTP2", "CTrust", "CZlib", nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS,
+        ],
         "Streams": ["Documents", "HTTP", crypto, nioWebSocket],
         "PKI": ["Basics", asn1, crypto, x509],
     ],
@@ -104,7 +107,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "PodRules": ["Objects"],
         "GatewayKinds": ["Objects"],
         "Kinds": ["CustomSchemas", "PodRules", asn1, x509],
-        "Migration": ["CSodium", "Kinds", crypto, cryptoExtras],
+        "Migration": ["CSodium", "ConfigFiles", "Kinds", crypto, cryptoExtras],
     ],
     "Kubernetes/Writes": [
         "FieldManagement": ["Objects"],
@@ -119,7 +122,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     "Kubernetes/Access": [
         "Identity": ["Objects"],
         "Tokens": ["Pipeline"],
-        "SignIn": ["CEL", "Host", "Identity", "Streams", cryptoExtras],
+        "SignIn": ["CEL", "ConfigFiles", "Identity", "Streams", cryptoExtras],
         "RBAC": ["PKI", "Tokens"],
         "Audit": ["Host", "Identity"],
         "Encryption": ["Kinds", crypto],
@@ -139,14 +142,14 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "Audit", "CustomResources", "DynamicAdmission", "Fairness", "GateCalls", "History",
         ],
         "Controllers": ["PluginSettings", "Reconciling"],
-        "Scheduler": ["Reconciling"],
+        "Scheduler": ["ConfigFiles", "Reconciling"],
         "ServiceProxy": ["PluginSettings", "Reconciling"],
         "ClusterDNS": ["CLDNS", "ClusterView", "PluginSettings", nioCore, nioPosix],
         "Ingress": ["CCrypt", "GatewayKinds", "Reconciling"],
         "Dashboard": ["Backup", "Pipeline", "SignIn"],
     ],
     "Plugins/NodeAgent": [
-        "Resources": ["Disks", "Kinds"],
+        "Resources": ["ConfigFiles", "Disks", "Kinds"],
         "AgentCore": ["ClusterMutants", "HostState", "Resources"],
         "CRIClient": ["HTTP", protobuf],
         "PodRuntime": [
@@ -201,6 +204,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "CEL": ["CEL"],
     "CLI": ["CLI", "TestSupport"],
     "ClusterDNS": ["ClusterDNS"],
+    "ConfigFiles": ["ConfigFiles"],
     "Controllers": ["Controllers", "Scheduler", "TestSupport"],
     "CustomSchemas": ["CustomSchemas"],
     "Dashboard": ["Dashboard", "TestSupport"],
@@ -307,6 +311,7 @@ let cTargets: [Target] = [
     .target(name: "CCrashGuard", path: "Sources/Support/CCrashGuard"),
     .target(name: "CHost", path: "Sources/Support/CHost"),
     .target(name: "CBackup", path: "Sources/Support/CBackup"),
+    .target(name: "CTrust", dependencies: [nioSSL], path: "Sources/Support/CTrust"),
     .target(name: "CNode", path: "Sources/Support/CNode"),
     .target(name: "CRE2", path: "Sources/Support/CRE2", linkerSettings: [.linkedLibrary("re2")]),
     // Replaces calls of the C library in the one program that links it.
@@ -323,7 +328,7 @@ func settings(_ name: String) -> [SwiftSetting] {
     if fuzzed.contains(name) { return house + [.unsafeFlags(["-O", "-sanitize=fuzzer,address"])] }
     let cold: Set<String> = [
         "CLI", "Settings", "Joining", "Recovery", "ManifestFolder", "Maintenance", "Supervisor",
-        "Dashboard", "CRIClient", "DriverClient", "CSI", "Devices", "SignIn",
+        "Dashboard", "CRIClient", "DriverClient", "CSI", "Devices", "SignIn", "ConfigFiles",
     ]
     let loadTests: Set<String> = [
         "RaftTests", "LMDBTests", "WriteAheadLogTests", "KeyspaceTests", "ReplicaCoreTests",

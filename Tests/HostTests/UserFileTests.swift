@@ -8,7 +8,12 @@ struct UserFileTests {
         for marked in [text, "\u{feff}" + text] {
             let little: Bytes = marked.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }
             let big: Bytes = marked.utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 255)] }
-            for bytes in [Bytes(marked.utf8), little, big] {
+            let wide: [Bytes] = [[0, 8, 16, 24], [24, 16, 8, 0]].map { (shifts: [UInt32]) in
+                marked.unicodeScalars.flatMap { scalar in
+                    shifts.map { UInt8(truncatingIfNeeded: scalar.value >> $0) }
+                }
+            }
+            for bytes in [Bytes(marked.utf8), little, big] + wide {
                 #expect(UserFile.utf8(bytes) == Bytes(text.utf8))
             }
         }

@@ -6,7 +6,7 @@ from pathlib import Path
 
 # C modules contain no Swift, so they are not listed.
 FOLDERS = {
-    "Support": "Basics Host Documents Disks RE2 HTTP Streams PKI",
+    "Support": "Basics Host Documents ConfigFiles Disks RE2 HTTP Streams PKI",
     "Storage": "Store RemoteStore LocalStore Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica "
                "Backup",
     "Etcd": "Bolt EtcdMessages EtcdAPI",
@@ -29,7 +29,7 @@ FOLDERS = {
 LAYERS = [
     "Basics RE2 ClusterMutants",
     "Host Documents Store Raft LMDB Bolt HTTP PKI",
-    "Disks",
+    "ConfigFiles Disks",
     "WriteAheadLog Keyspace EtcdMessages Streams Views",
     "ReplicaCore Backup RemoteStore",
     "Replica",

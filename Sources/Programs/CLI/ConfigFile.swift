@@ -1,5 +1,6 @@
 import ArgumentParser
 import Basics
+import ConfigFiles
 import Documents
 import Host
 import Objects
@@ -77,25 +78,18 @@ enum ConfigFile {
         return String(word)
     }
 
-    /// Also returns the lines that are not blank, comments or directives.
+    /// Also returns the file's lines.
     private static func settings(_ path: String) throws(CommandError) -> (JSONObject, [Substring]) {
-        var duplicates: [String] = []
         let json: JSON
         let lines: [Substring]
         do {
-            guard let text = String(validating: UserFile.utf8(try Files.read(path)), as: UTF8.self)
-            else { throw CommandError("it is not UTF-8 text") }
-            lines = text.split(whereSeparator: \.isNewline).filter { (line: Substring) -> Bool in
-                !"#%".contains(line.first { !$0.isWhitespace } ?? "#")
-            }
-            if lines.dropFirst().dropLast().contains(where: { $0.hasPrefix("---") }) {
-                throw CommandError("it has more than one YAML document")
-            }
-            json = try YAML.parse(Bytes(text.utf8), duplicates: &duplicates)
+            let bytes: Bytes = try Files.read(path)
+            json = try ConfigDocument.parse(bytes)
+            lines = String(decoding: UserFile.utf8(bytes), as: UTF8.self)
+                .split(whereSeparator: \.isNewline)
         } catch {
             throw CommandError("--config \(path): \(CommandError(wrapping: error).message)")
         }
-        if let key = duplicates.first { throw CommandError("\(path): duplicate key: \(key)") }
         guard let members = json.isNull ? JSONObject() : json.objectValue else {
             throw CommandError("\(path): expected lines of the form \"flag: value\"")
         }

@@ -1,5 +1,6 @@
 import Basics
 import CEL
+import ConfigFiles
 import Documents
 import Host
 
@@ -14,11 +15,16 @@ struct Setting {
     }
 
     init(parsing bytes: Bytes) throws(ConfigurationError) {
-        do { self.init(try YAML.parse(bytes)) } catch { throw ConfigurationError("\(error)") }
+        do { self.init(try ConfigDocument.parse(bytes)) } catch {
+            throw ConfigurationError("\(error)")
+        }
     }
 
+    /// The text as UTF-8.
     static func read(_ path: String) throws(ConfigurationError) -> Bytes {
-        do { return try Files.read(path) } catch { throw ConfigurationError("\(error)") }
+        do { return UserFile.utf8(try Files.read(path)) } catch {
+            throw ConfigurationError("\(error)")
+        }
     }
 
     var exists: Bool { json != nil }

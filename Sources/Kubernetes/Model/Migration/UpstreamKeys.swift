@@ -1,4 +1,5 @@
 public import Basics
+import ConfigFiles
 import Crypto
 import CryptoExtras
 import Documents
@@ -20,8 +21,12 @@ public struct UpstreamKeys: Sendable {
 
     /// Reads YAML or JSON. Errors never quote a key.
     public init(configuration: Bytes) throws(MigrationError) {
-        guard let json = try? YAML.parse(configuration), json["kind"] == "EncryptionConfiguration"
-        else { throw MigrationError("not an EncryptionConfiguration in YAML or JSON") }
+        let expected: String = "not an EncryptionConfiguration in YAML or JSON"
+        let json: JSON
+        do { json = try ConfigDocument.parse(configuration) } catch {
+            throw MigrationError("\(expected): \(error)")
+        }
+        guard json["kind"] == "EncryptionConfiguration" else { throw MigrationError(expected) }
         let entries: [JSON] = (json["resources"]?.elements ?? []).flatMap {
             $0["providers"]?.elements ?? []
         }

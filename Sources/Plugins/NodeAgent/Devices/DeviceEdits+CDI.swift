@@ -1,4 +1,5 @@
 import Basics
+import ConfigFiles
 import Documents
 import DriverClient
 import Host
@@ -26,7 +27,7 @@ extension DeviceEdits {
             where name.hasSuffix(".json") || name.hasSuffix(".yaml") {
                 // A broken file matters only to those who need a device of it.
                 guard let bytes = try? Files.read(folder + "/" + name, bytesMax: 4 << 20),
-                    let spec = (try? JSON.parse(bytes)) ?? (try? YAML.parse(bytes))
+                    let spec = try? ConfigDocument.parse(bytes)
                 else { continue }
                 specs.append(spec)
             }

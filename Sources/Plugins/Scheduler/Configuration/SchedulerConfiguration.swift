@@ -1,4 +1,5 @@
 public import Basics
+import ConfigFiles
 import Documents
 import Host
 import Objects
@@ -37,9 +38,7 @@ public struct SchedulerConfiguration: Sendable {
 
     /// From YAML or JSON.
     public init(parsing bytes: Bytes) throws {
-        var duplicates: [String] = []
-        let root = Setting(json: try YAML.parse(UserFile.utf8(bytes), duplicates: &duplicates))
-        if let field: String = duplicates.first { throw root.error("duplicate field \(field)") }
+        let root = Setting(json: try ConfigDocument.parse(bytes))
         try root["kind"].choice(["KubeSchedulerConfiguration"])
         try root["apiVersion"].choice(["kubescheduler.config.k8s.io/v1"])
         try root.allow(

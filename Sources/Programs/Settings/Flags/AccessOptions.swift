@@ -1,5 +1,6 @@
 package import Audit
 import Basics
+import ConfigFiles
 import Documents
 package import Host
 package import Logging
@@ -32,9 +33,9 @@ package struct AccessOptions: Sendable {
         guard let auditLogPath else { return nil }
         var policy = AuditPolicy()
         if let auditPolicyPath {
-            let bytes: Bytes = try Files.loadUTF8(auditPolicyPath)
+            let bytes: Bytes = try Files.load(auditPolicyPath)
             do {
-                policy = try AuditPolicy(try YAML.parse(bytes))
+                policy = try AuditPolicy(try ConfigDocument.parse(bytes))
             } catch {
                 throw CommandError("--audit-policy-file \(auditPolicyPath): \(error)")
             }

@@ -1,4 +1,5 @@
 public import Basics
+import ConfigFiles
 import Documents
 import Kinds
 public import Objects
@@ -10,7 +11,7 @@ extension StaticPod {
     public static func parse(
         _ manifest: Bytes, node: String, now: WallTime, hash: (Bytes) -> String
     ) throws -> Object {
-        let document: JSON = try YAML.parse(manifest)
+        let document: JSON = try ConfigDocument.parse(manifest)
         var pod = CoreV1.Pod(
             try RequestBody.conform(document, expected: .pod, fieldValidation: .strict).json)
         let uid: String = hash(document.bytes() + Bytes(node.utf8))

@@ -1,0 +1,24 @@
+#pragma once
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/// A set of trusted certificates, of which any may end a chain. NIOSSL has no setting for that, so
+/// these calls go to its BoringSSL. Once it is filled, a set may be used from any thread.
+void *martlet_roots_new(void);
+void martlet_roots_free(void *roots);
+
+/// Adds the certificates in PEM text and skips everything else. Returns their number.
+size_t martlet_roots_add(void *roots, const uint8_t *pem, size_t size);
+
+/// The same for one file, or for each file in a folder. What cannot be read adds nothing.
+size_t martlet_roots_add_file(void *roots, const char *path);
+void martlet_roots_add_folder(void *roots, const char *path);
+
+/// Checks a server's chain: `count` DER certificates, one after another, the server's own first.
+/// Returns NULL if it is trusted, or else the reason as static text.
+const char *martlet_roots_verify(void *roots, const uint8_t *chain, const size_t *sizes,
+                                 size_t count);
+
+/// Whether a DER certificate is for this DNS name or IP address.
+bool martlet_certificate_names(const uint8_t *der, size_t size, const char *name, bool is_address);
