@@ -1,7 +1,6 @@
 import Glibc
 import NIOCore
 import NIOPosix
-import NIOSSL
 import NIOTLS
 
 /// Opens a connection, does TLS, and puts an `HTTP2Connection` of either role on it.
@@ -10,15 +9,15 @@ enum Dialler {
         host: String, port: Int, unixPath: String? = nil, tls: TLSClientOptions?,
         applicationProtocol: String, on loop: any EventLoop, connection: HTTP2Connection
     ) -> EventLoopFuture<any Channel> {
-        let tlsContext: NIOSSLContext?
+        let client: ClientTLS?
         do throws(HTTPError) {
             let hint: [String] = tls?.isFromNode == true ? [NodeSorter.nodeProtocol] : []
-            tlsContext = try tls?.makeContext(applicationProtocols: [applicationProtocol] + hint)
+            client = try tls?.makeClient(applicationProtocols: [applicationProtocol] + hint)
         } catch {
             return loop.makeFailedFuture(error)
         }
         let ready = loop.makePromise(of: Void.self)
-        let name = tls?.verifiedName(host: host)
+        let name: String = tls?.serverName ?? host
         let bootstrap = ClientBootstrap(group: loop)
             .connectTimeout(.seconds(5))
             .channelOption(.socketOption(.so_keepalive), value: 1)
@@ -26,12 +25,11 @@ enum Dialler {
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     let pipeline = channel.pipeline.syncOperations
-                    guard let tlsContext else {
+                    guard let client else {
                         try pipeline.addHandler(connection)
                         return ready.succeed()
                     }
-                    try pipeline.addHandler(
-                        NIOSSLClientHandler(context: tlsContext, serverHostname: name))
+                    try client.add(to: channel, serverName: name)
                     try pipeline.addHandler(
                         HandshakeWaiter(ready, applicationProtocol, connection))
                 }

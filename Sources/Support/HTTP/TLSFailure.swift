@@ -1,11 +1,11 @@
 /// Words for what the TLS library says by the codes of its sources.
 public enum TLSFailure {
+    static let untrusted: String =
+        "the certificate shown is not of the authority given, or not valid now"
+
     /// By the name that the library has for the reason; what else it says is of use to its makers.
     private static let reasons: [(name: String, text: String)] = [
-        (
-            "CERTIFICATE_VERIFY_FAILED",
-            "the certificate shown is not of the authority given, or not valid now"
-        ),
+        ("CERTIFICATE_VERIFY_FAILED", untrusted),
         ("ALERT_UNKNOWN_CA", "the other side does not know the authority of our certificate"),
         ("ALERT_CERTIFICATE_EXPIRED", "the other side takes our certificate for expired"),
         ("ALERT_CERTIFICATE_REQUIRED", "the other side asks for a certificate"),

@@ -1,4 +1,3 @@
-import NIOCore
 import NIOSSL
 
 extension TLSServerOptions {
@@ -36,27 +35,15 @@ extension TLSServerOptions {
 }
 
 extension TLSClientOptions {
-    func makeContext(applicationProtocols: [String]) throws(HTTPError) -> NIOSSLContext {
+    func makeClient(applicationProtocols: [String]) throws(HTTPError) -> ClientTLS {
+        let trust: ClientTLS.Trust =
+            trustsPartialChains ? .bundle(authorityPEM) : .clusterAuthority(authorityPEM)
         do {
-            var configuration = TLSConfiguration.makeClientConfiguration()
-            configuration.minimumTLSVersion = .tlsv12
-            configuration.applicationProtocols = applicationProtocols
-            configuration.trustRoots = .certificates(
-                verifiesServer ? try NIOSSLCertificate.fromPEMBytes(Array(authorityPEM.utf8)) : [])
-            if !verifiesServer { configuration.certificateVerification = .none }
-            if let pair = certificate?.pair {
-                configuration.certificateChain = try pair.chain()
-                configuration.privateKey = try pair.key()
-            }
-            return try NIOSSLContext(configuration: configuration)
+            return try ClientTLS(
+                trust: verifiesServer ? trust : .anyServer, names: .serverNameOrPeerAddress,
+                identity: certificate?.pair, applicationProtocols: applicationProtocols)
         } catch {
             throw HTTPError(.tls, "client certificate, key or authority: \(error)")
         }
-    }
-
-    /// The name to check, or nil for an address: NIOSSL then checks the certificate's addresses.
-    func verifiedName(host: String) -> String? {
-        let name = serverName ?? host
-        return (try? SocketAddress(ipAddress: name, port: 0)) == nil ? name : nil
     }
 }

@@ -27,6 +27,9 @@ public struct TLSClientOptions: Sendable {
     public var serverName: String?
     /// False accepts any server and ignores `authorityPEM`.
     public var verifiesServer: Bool = true
+    /// Whether an intermediate CA or the server's own certificate in `authorityPEM` is enough, as
+    /// for a client in Go. Otherwise the chain must reach a self-signed CA.
+    public var trustsPartialChains: Bool = false
     /// Tells an API port in the handshake that the connection may be served with those of nodes.
     public var isFromNode: Bool = false
 

@@ -25,7 +25,7 @@ struct RemoteServer: Sendable {
     let host: String
     private let port: Int
     private let authority: String
-    private let target: String
+    private var target: String
     private var tls: BackendTLS?
     private var token: String = ""
     private var tokenPath: String?
@@ -97,6 +97,8 @@ struct RemoteServer: Sendable {
             throw cluster["server"].fault("must be an https or http URL")
         }
         self = server
+        let written: Substring = target.prefix { $0 != "?" }
+        target = ServerURL.cleaned(String(written)) + target[written.endIndex...]
         token = try user["token"].text()
         tokenPath = try path(user["tokenFile"])
         if let tokenPath { _ = try Setting.read(tokenPath) }

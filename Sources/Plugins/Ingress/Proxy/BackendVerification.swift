@@ -14,7 +14,7 @@ final class BackendVerification: Sendable, Hashable {
     private let hostnames: [String]
     private let uris: [String]
     /// By ALPN name.
-    private let contexts: Locked<[String: NIOSSLContext]> = Locked([:])
+    private let clients: Locked<[String: ClientTLS]> = Locked([:])
 
     init(serverName: String, authorityPEM: String?, hostnames: [String], uris: [String]) {
         self.serverName = serverName
@@ -33,22 +33,16 @@ final class BackendVerification: Sendable, Hashable {
     }
 
     /// It checks the chain; `check` then checks the names. An empty ALPN name offers none.
-    func handler(protocol name: String) throws -> NIOSSLClientHandler {
-        let context: NIOSSLContext = try contexts.withLock { contexts in
-            if let known = contexts[name] { return known }
-            var configuration: TLSConfiguration = .makeClientConfiguration()
-            configuration.minimumTLSVersion = .tlsv12
-            configuration.certificateVerification = .noHostnameVerification
-            configuration.applicationProtocols = name.isEmpty ? [] : [name]
-            if let authorityPEM {
-                configuration.trustRoots = .certificates(
-                    try NIOSSLCertificate.fromPEMBytes(Array(authorityPEM.utf8)))
-            }
-            let made = try NIOSSLContext(configuration: configuration)
-            contexts[name] = made
+    func addTLS(to channel: any Channel, protocol name: String) throws {
+        let client: ClientTLS = try clients.withLock { clients in
+            if let known = clients[name] { return known }
+            let made = try ClientTLS(
+                trust: .bundle(authorityPEM), names: .unchecked,
+                applicationProtocols: name.isEmpty ? [] : [name])
+            clients[name] = made
             return made
         }
-        return try NIOSSLClientHandler(context: context, serverHostname: serverName)
+        try client.add(to: channel, serverName: serverName)
     }
 
     /// Succeeds once the peer of a new connection has proved one of the names, and else closes it.

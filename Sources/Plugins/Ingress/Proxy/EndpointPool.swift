@@ -3,20 +3,18 @@ import Glibc
 import HTTP
 import NIOCore
 import NIOPosix
-import NIOSSL
 
 /// The connections of one event loop to one endpoint.
 final class EndpointPool: @unchecked Sendable {
     // Sendable because it is used on the worker's event loop only.
     private static let idleMax = 512
     /// By ALPN name. Like ingress-nginx, the proxy does not verify a backend's certificate.
-    private static let tlsContexts: [String: Result<NIOSSLContext, any Error>] =
-        ["http/1.1", "h2"].reduce(into: [:]) { contexts, name in
-            var configuration = TLSConfiguration.makeClientConfiguration()
-            configuration.certificateVerification = .none
-            configuration.trustRoots = .certificates([])
-            configuration.applicationProtocols = [name]
-            contexts[name] = Result { try NIOSSLContext(configuration: configuration) }
+    private static let tlsClients: [String: Result<ClientTLS, any Error>] =
+        ["http/1.1", "h2"].reduce(into: [:]) { clients, name in
+            clients[name] = Result {
+                try ClientTLS(
+                    trust: .anyServer, applicationProtocols: [name], allowsOldVersions: true)
+            }
         }
 
     let endpoint: Endpoint
@@ -137,13 +135,11 @@ final class EndpointPool: @unchecked Sendable {
                 self.dialling[id] = channel
                 channel.closeFuture.whenComplete { _ in self.dialling[id] = nil }
                 return channel.eventLoop.makeCompletedFuture {
-                    guard let name = self.endpoint.tlsProtocol,
-                        let handler = try self.endpoint.verification?.handler(protocol: name)
-                            ?? Self.tlsContexts[name].map({
-                                try NIOSSLClientHandler(context: $0.get(), serverHostname: nil)
-                            })
-                    else { return }
-                    try channel.pipeline.syncOperations.addHandler(handler)
+                    guard let name = self.endpoint.tlsProtocol else { return }
+                    if let verification = self.endpoint.verification {
+                        return try verification.addTLS(to: channel, protocol: name)
+                    }
+                    try Self.tlsClients[name]?.get().add(to: channel, serverName: nil)
                 }
             }
             .connect(to: address)

@@ -6,6 +6,7 @@ import Host
 import NIOCore
 import NIOPosix
 import Settings
+import Streams
 import Supervisor
 
 /// The flags with which kubectl finds a cluster.
@@ -30,54 +31,69 @@ struct APIConnectionOptions: ParsableArguments {
 }
 
 /// A client of the Kubernetes API port.
-struct APIConnection {
+struct APIConnection: Sendable {
     /// The server rejected the request, so it had no effect.
     struct Refusal: Error, CustomStringConvertible {
         let description: String
     }
 
-    private static let timeoutSeconds: Int64 = 120
+    private static let timeoutMilliseconds: UInt64 = 120_000
 
-    let server: String
     /// From the flag or the context.
     let namespace: String?
-    private let address: (host: String, port: Int)
-    private let tls: TLSClientOptions
+    private let url: ServerURL
+    private let client: BackendClient
+    private let backend: Backend
+    private let tls: BackendTLS?
     private var headers: HTTPHeaders
+
+    /// Without a trailing slash.
+    var server: String { "\(url.scheme)://\(url.authority)\(url.prefix)" }
 
     init(_ options: APIConnectionOptions) async throws {
         let config = try Kubeconfig(path: options.kubeconfig, context: options.context)
-        server = config.server
+        let url: ServerURL = config.server
+        let group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+        self.url = url
         namespace = options.namespace ?? config.namespace
-        address = try config.address()
-        (tls, headers) = try await config.credentials(token: options.token)
+        if let proxy: ForwardProxy = try config.proxy() {
+            client = BackendClient(group: group) { _ in
+                try await proxy.connect(to: url, group: group)
+            }
+            // The client would dial an address by itself.
+            backend = .pod(namespace: "", name: url.host, port: url.port)
+        } else {
+            client = BackendClient(group: group)
+            backend = .address(host: url.host, port: url.port)
+        }
+        let credentials = try await config.credentials(token: options.token)
+        tls = credentials.tls
+        headers = options.token == nil ? config.impersonation : [:]
+        if let value: String = credentials.authorization { headers.set("authorization", value) }
         headers.set("user-agent", "martlet/" + MartletVersion.text)
         if let user: String = options.asUser { headers.set("impersonate-user", user) }
+        if !options.asGroup.isEmpty { headers.remove("impersonate-group") }
         for group in options.asGroup { headers.add("impersonate-group", group) }
     }
 
-    /// Each call has its own connection, because a prompt may lie between two calls.
+    /// Each call has its own connection, so none is ever sent twice.
     func call(
         _ method: String, _ path: String, _ query: [String: String] = [:], body: Bytes = []
     ) async throws -> JSON {
         let pairs: [String] = query.map { "\($0.key)=\(PercentCoding.encode($0.value))" }.sorted()
         let request = HTTPClientRequest(
-            method: method, target: path + "?" + pairs.joined(separator: "&"), headers: headers)
+            method: method, target: url.prefix + path + "?" + pairs.joined(separator: "&"),
+            headers: headers, authority: url.authority)
         let response: HTTPClientResponse
         do {
-            let connection = try await HTTPClientConnection.connect(
-                host: address.host, port: address.port, tls: tls,
-                group: MultiThreadedEventLoopGroup.singleton)
-            let timer = connection.eventLoop.scheduleTask(in: .seconds(Self.timeoutSeconds)) {
-                connection.close()
+            response = try await withTimeout(milliseconds: Self.timeoutMilliseconds) {
+                let answer: BackendResponse = try await client.open(
+                    request, body: body, to: backend, tls: tls)
+                defer { answer.body.close() }
+                return try await answer.collect(bytesMax: 1 << 30)
             }
-            defer {
-                timer.cancel()
-                connection.close()
-            }
-            response = try await connection.request(request, body: body, bodyBytesMax: 1 << 30)
         } catch {
-            if "\(error)".lowercased().contains("connection refused") {
+            if case .address = backend, "\(error)".lowercased().contains("connection refused") {
                 throw CommandError(
                     "no cluster is running at \(server); start it with `martlet start`")
             }

@@ -1,12 +1,12 @@
 import Basics
+import ConfigFiles
 import Documents
 import Glibc
 import HTTP
 import Host
 import Objects
+import Streams
 import Supervisor
-
-import enum Host.Subprocess
 
 /// One context of kubectl's configuration files.
 struct Kubeconfig {
@@ -18,6 +18,10 @@ struct Kubeconfig {
         func text(_ key: String) -> String? {
             json[key]?.stringValue.flatMap { $0.isEmpty ? nil : $0 }
         }
+
+        func has(_ key: String) -> Bool { (text(key) ?? text(key + "-data")) != nil }
+
+        var skipsVerification: Bool { json["insecure-skip-tls-verify"] == true }
 
         func resolve(_ path: String) -> String { path.hasPrefix("/") ? path : folder + "/" + path }
 
@@ -33,8 +37,7 @@ struct Kubeconfig {
         }
     }
 
-    /// Without a trailing slash.
-    let server: String
+    let server: ServerURL
     let namespace: String?
     private let cluster: Entry
     private let user: Entry
@@ -43,10 +46,16 @@ struct Kubeconfig {
     init(path: String?, context requested: String?) throws {
         var entries: [String: Entry] = [:]
         var current: String? = requested
-        for file in try path.map({ [$0] }) ?? Self.defaultPaths() {
-            let bytes: Bytes = try Files.loadUTF8(file)
+        let (files, fallback): ([String], String?) =
+            try path.map { ([$0], nil) } ?? Self.defaultPaths()
+        func read(_ file: String) throws {
+            let bytes: Bytes = try Files.load(file)
             let json: JSON
-            do { json = try YAML.parse(bytes) } catch { throw CommandError("\(file): \(error)") }
+            let dropped: String?
+            do { (json, dropped) = try ConfigDocument.parseLeniently(bytes) } catch {
+                throw CommandError("\(file): \(error)")
+            }
+            if let dropped { say("warning: \(file): \(dropped)", to: STDERR_FILENO) }
             current = current ?? Entry(json: json).text("current-context")
             for section in ["cluster", "user", "context"] {
                 for item in json[section + "s"]?.elements ?? [] {
@@ -56,6 +65,8 @@ struct Kubeconfig {
                 }
             }
         }
+        for file in files { try read(file) }
+        if current == nil, let fallback { try read(fallback) }
         guard let name: String = current else {
             throw CommandError("the kubeconfig has no current context; use --context")
         }
@@ -68,7 +79,14 @@ struct Kubeconfig {
         guard let url: String = cluster.text("server") else {
             throw CommandError("context \"\(name)\" names no cluster with a server")
         }
-        server = url.hasSuffix("/") ? String(url.dropLast()) : url
+        let usesTLS: Bool = [
+            cluster.has("certificate-authority"), cluster.skipsVerification,
+            user.has("client-certificate"),
+        ].contains(true)
+        guard let parsed = ServerURL(url, defaultScheme: usesTLS ? "https" : "http"),
+            ["http", "https"].contains(parsed.scheme)
+        else { throw CommandError("kubeconfig: the server \(url) is not an http or https URL") }
+        server = parsed
     }
 
     static func variable(_ name: String) -> String? {
@@ -77,79 +95,98 @@ struct Kubeconfig {
         return text.isEmpty ? nil : text
     }
 
-    private static func defaultPaths() throws -> [String] {
+    /// The fallback is read if the files have no current context.
+    private static func defaultPaths() throws -> (files: [String], fallback: String?) {
         func mayExist(_ path: String) -> Bool { Files.exists(path) || Files.isHidden(path) }
         if let list: String = variable("KUBECONFIG") {
             let paths: [String] = list.split(separator: ":").map(String.init).filter(mayExist)
             guard !paths.isEmpty else { throw CommandError("KUBECONFIG: there is no file \(list)") }
-            return paths
+            return (paths, nil)
         }
-        let choices: [String] = [(variable("HOME") ?? "") + "/.kube/config", ".martlet/kubeconfig"]
-        guard let path: String = choices.first(where: Files.exists) ?? choices.last(where: mayExist)
-        else {
+        let home: String = (variable("HOME") ?? "") + "/.kube/config"
+        let local: String? = [".martlet/kubeconfig"].first(where: mayExist)
+        if Files.exists(home) { return ([home], local) }
+        guard let path: String = local ?? [home].first(where: mayExist) else {
             throw CommandError("no kubeconfig found; set KUBECONFIG to DATA-DIR/kubeconfig")
         }
-        return [path]
+        return ([path], nil)
     }
 
-    func address() throws -> (host: String, port: Int) {
-        let parts: [Substring] = server.split(separator: "/")
-        guard parts.count == 2, parts[0] == "https:", cluster.text("proxy-url") == nil else {
-            throw CommandError("the server must be https://HOST[:PORT], without a proxy: \(server)")
+    /// From `proxy-url`, or else from `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY`.
+    func proxy() throws -> ForwardProxy? {
+        func either(_ name: String) -> String? {
+            Self.variable(name.uppercased()) ?? Self.variable(name)
         }
-        var host: Substring = parts[1]
-        var port: UInt16? = 443
-        if !host.hasSuffix("]"), let colon = host.lastIndex(of: ":") {
-            port = UInt16(host[colon...].dropFirst())
-            host = host[..<colon]
+        let name: String = server.scheme + "_proxy"
+        let isExempt: Bool = ForwardProxy.isExempt(server, by: either("no_proxy") ?? "")
+        let own: String? = cluster.text("proxy-url")
+        guard let text: String = own ?? (isExempt ? nil : either(name)) else { return nil }
+        guard let proxy = ServerURL(text, defaultScheme: "http").flatMap({ ForwardProxy($0) })
+        else {
+            let source: String = own == nil ? name.uppercased() : "kubeconfig: proxy-url"
+            throw CommandError("\(source) is not an http or socks5 URL")
         }
-        guard let port else { throw CommandError("\(server) has an invalid port") }
-        return (String(host.filter { $0 != "[" && $0 != "]" }), Int(port))
+        return proxy
     }
 
-    /// A given token replaces the user's own credentials.
-    func credentials(token given: String?) async throws -> (TLSClientOptions, HTTPHeaders) {
-        guard let authority: String = try cluster.content("certificate-authority") else {
-            throw CommandError("the kubeconfig needs a certificate-authority for \(server)")
-        }
-        var tls = TLSClientOptions(
-            authorityPEM: authority, serverName: cluster.text("tls-server-name"))
-        if let given { return (tls, ["authorization": "Bearer " + given]) }
-        let plugin: Entry = try await runPlugin()
-        if let chain = try user.content("client-certificate")
-            ?? plugin.text("clientCertificateData"),
-            let key = try user.content("client-key") ?? plugin.text("clientKeyData")
-        {
-            tls.certificate = TLSCertificate(chainPEM: chain, keyPEM: key)
-        }
+    /// Whom the user acts as.
+    var impersonation: HTTPHeaders {
         var headers: HTTPHeaders = [:]
-        if let token = try user.content("tokenFile") ?? user.text("token") ?? plugin.text("token") {
-            headers.set("authorization", "Bearer " + token.filter { !$0.isWhitespace })
-        }
         if let name: String = user.text("as") { headers.set("impersonate-user", name) }
+        if let uid: String = user.text("as-uid") { headers.set("impersonate-uid", uid) }
         for group in user.json["as-groups"]?.elements ?? [] {
             headers.add("impersonate-group", group.stringValue ?? "")
         }
-        return (tls, headers)
+        for extra in user.json["as-user-extra"]?.objectValue ?? JSONObject() {
+            let name: String = "impersonate-extra-" + PercentCoding.encode(extra.key).lowercased()
+            for value in extra.value.elements { headers.add(name, value.stringValue ?? "") }
+        }
+        return headers
     }
 
-    /// The status of the ExecCredential that the user's `exec` plugin prints.
-    private func runPlugin() async throws -> Entry {
-        guard let plugin: JSON = user.json["exec"], let command = plugin["command"]?.stringValue
-        else { return Entry() }
-        var info: JSON = ["kind": "ExecCredential", "spec": ["interactive": false]]
-        info["apiVersion"] = plugin["apiVersion"]
-        var arguments: [String] = ["KUBERNETES_EXEC_INFO=\(info)"]
-        for item in plugin["env"]?.elements ?? [] {
-            let entry = Entry(json: item)
-            arguments.append("\(entry.text("name") ?? "")=\(entry.text("value") ?? "")")
+    /// A given token replaces the user's own credentials. Without TLS, none are sent.
+    func credentials(
+        token given: String?
+    ) async throws -> (tls: BackendTLS?, authorization: String?) {
+        guard server.scheme == "https" else { return (nil, nil) }
+        let authority: String? = try cluster.content("certificate-authority")
+        var authorization: String? = try given.map { "Bearer " + $0 } ?? storedAuthorization()
+        var certificate: TLSCertificate?
+        if given == nil, let chain: String = try user.content("client-certificate") {
+            guard let key: String = try user.content("client-key") else {
+                throw CommandError("kubeconfig: client-certificate needs a client-key")
+            }
+            certificate = TLSCertificate(chainPEM: chain, keyPEM: key)
         }
-        arguments.append(command.contains("/") ? user.resolve(command) : command)
-        arguments += (plugin["args"]?.elements ?? []).compactMap(\.stringValue)
-        let result = try await Subprocess.run("/usr/bin/env", arguments)
-        guard result.status == 0, let status = (try? JSON.parse(result.output))?["status"] else {
-            throw CommandError("credential plugin \(command) failed: \(result.errorText)")
+        if authorization == nil, certificate == nil, let json: JSON = user.json["exec"],
+            !json.isNull
+        {
+            let plugin = CredentialPlugin(json: json, folder: user.folder)
+            let status = Entry(json: try await plugin.run(for: cluster.json, authority: authority))
+            authorization = status.text("token").map { "Bearer " + $0 }
+            if let chain = status.text("clientCertificateData"),
+                let key = status.text("clientKeyData")
+            {
+                certificate = TLSCertificate(chainPEM: chain, keyPEM: key)
+            }
         }
-        return Entry(json: status)
+        let tls = BackendTLS(
+            authorityPEM: authority, serverName: cluster.text("tls-server-name"),
+            certificate: certificate, verifies: authority != nil || !cluster.skipsVerification)
+        return (tls, authorization)
+    }
+
+    private func storedAuthorization() throws -> String? {
+        if let token: String = try user.content("tokenFile") ?? user.text("token") {
+            return "Bearer " + token.filter { !$0.isWhitespace }
+        }
+        if let name: String = user.text("username") {
+            return "Basic " + Base64.encode("\(name):\(user.text("password") ?? "")".utf8)
+        }
+        guard let provider: JSON = user.json["auth-provider"], !provider.isNull else { return nil }
+        guard let token: String = provider.path("config", "id-token")?.stringValue else {
+            throw CommandError("kubeconfig: the auth-provider has no id-token; run kubectl first")
+        }
+        return "Bearer " + token
     }
 }

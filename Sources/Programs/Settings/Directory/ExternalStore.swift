@@ -74,10 +74,9 @@ package struct ExternalStore: Sendable, Hashable {
         guard let authorityPath else {
             throw CommandError("\(flags.authority) is needed for https endpoints")
         }
-        let authority = try CertificateFiles.authority(authorityPath)
-        if certificatePath == nil, keyPath == nil {
-            return TLSClientOptions(authorityPEM: authority)
-        }
+        var options = TLSClientOptions(authorityPEM: try CertificateFiles.authority(authorityPath))
+        options.trustsPartialChains = true
+        if certificatePath == nil, keyPath == nil { return options }
         guard let certificatePath, let keyPath else {
             throw CommandError("\(flags.pair) are given both or not at all")
         }
@@ -85,7 +84,8 @@ package struct ExternalStore: Sendable, Hashable {
         if let reason = CertificatePair.invalidity(certificate.pair.chainPEM, at: .now()) {
             throw CommandError("\(certificatePath) \(reason)")
         }
-        return TLSClientOptions(authorityPEM: authority, certificate: certificate)
+        options.certificate = certificate
+        return options
     }
 
     private static func address(_ url: String) throws(CommandError) -> GRPCChannel.Endpoint {

@@ -1,5 +1,4 @@
 public import HTTP
-import NIOSSL
 
 /// A TCP port that the control plane calls.
 public enum Backend: Sendable, Hashable {
@@ -55,7 +54,7 @@ public struct BackendTLS: Sendable, Hashable {
     private let verifies: Bool
 
     /// - Parameters:
-    ///   - authorityPEM: Nil trusts the system's roots.
+    ///   - authorityPEM: Each certificate in it is trusted. Nil trusts the host's CAs.
     ///   - serverName: Nil expects the host, which is `NAME.NAMESPACE.svc` for a Service.
     ///   - certificate: The client certificate, as it is now.
     ///   - verifies: Whether the server's certificate is checked.
@@ -69,23 +68,11 @@ public struct BackendTLS: Sendable, Hashable {
         self.verifies = verifies
     }
 
-    func makeContext() throws -> NIOSSLContext {
-        var configuration: TLSConfiguration = .makeClientConfiguration()
-        configuration.minimumTLSVersion = .tlsv12
-        configuration.applicationProtocols = ["http/1.1"]
+    func makeClient() throws -> ClientTLS {
         do {
-            if !verifies {
-                configuration.certificateVerification = .none
-                configuration.trustRoots = .certificates([])
-            } else if let authorityPEM {
-                let roots = try NIOSSLCertificate.fromPEMBytes(Array(authorityPEM.utf8))
-                configuration.trustRoots = .certificates(roots)
-            }
-            if let identity {
-                configuration.certificateChain = try identity.chain()
-                configuration.privateKey = try identity.key()
-            }
-            return try NIOSSLContext(configuration: configuration)
+            return try ClientTLS(
+                trust: verifies ? .bundle(authorityPEM) : .anyServer, identity: identity,
+                applicationProtocols: ["http/1.1"])
         } catch {
             throw HTTPError(.tls, "invalid CA bundle or client certificate: \(error)")
         }

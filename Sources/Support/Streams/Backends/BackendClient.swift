@@ -1,7 +1,6 @@
 public import Basics
 public import HTTP
 public import NIOCore
-import NIOSSL
 
 /// Makes HTTP and HTTPS requests to pods and Services from a process outside the pod network.
 public final class BackendClient: Sendable {
@@ -20,7 +19,7 @@ public final class BackendClient: Sendable {
     private let group: @Sendable () -> any EventLoopGroup
     private let dial: Dial?
     private let idle: Locked<[Idle]> = Locked([])
-    private let contexts: Locked<[BackendTLS: NIOSSLContext]> = Locked([:])
+    private let contexts: Locked<[BackendTLS: ClientTLS]> = Locked([:])
 
     /// Without `dial`, only addresses can be reached. `group` is evaluated for each connection.
     public init(group: @autoclosure @escaping @Sendable () -> any EventLoopGroup, dial: Dial? = nil)
@@ -83,7 +82,7 @@ public final class BackendClient: Sendable {
 
     private func connect(_ backend: Backend, _ tls: BackendTLS?) async throws -> BackendConnection {
         try Task.checkCancellation()
-        let context: NIOSSLContext? = try tls.map { try self.context(for: $0) }
+        let context: ClientTLS? = try tls.map { try self.context(for: $0) }
         let channel: any Channel = try await channel(to: backend)
         let made: EventLoopFuture<BackendConnection> = channel.eventLoop.submit {
             try BackendConnection(
@@ -111,9 +110,9 @@ public final class BackendClient: Sendable {
         }
     }
 
-    private func context(for tls: BackendTLS) throws -> NIOSSLContext {
+    private func context(for tls: BackendTLS) throws -> ClientTLS {
         if let known = contexts.withLock({ $0[tls] }) { return known }
-        let made: NIOSSLContext = try tls.makeContext()
+        let made: ClientTLS = try tls.makeClient()
         contexts.withLock { contexts in
             if contexts.count >= Self.cachedMax { contexts = [:] }
             contexts[tls] = made

@@ -16,15 +16,10 @@ final class BackendConnection: ChannelInboundHandler, RemovableChannelHandler, @
     private var failure: HTTPError?
 
     /// On the event loop.
-    init(_ channel: any Channel, tls: NIOSSLContext?, serverName: String) throws {
+    init(_ channel: any Channel, tls: ClientTLS?, serverName: String) throws {
         self.channel = channel
         let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
-        if let tls {
-            // Without a name, the certificate is checked against the peer's address.
-            let isAddress: Bool = (try? SocketAddress(ipAddress: serverName, port: 0)) != nil
-            try pipeline.addHandler(
-                NIOSSLClientHandler(context: tls, serverHostname: isAddress ? nil : serverName))
-        }
+        try tls?.add(to: channel, serverName: serverName)
         try pipeline.addHTTPClientHandlers(leftOverBytesStrategy: .forwardBytes)
         try pipeline.addHandler(self)
         try body.install(on: channel)
@@ -111,7 +106,7 @@ final class BackendConnection: ChannelInboundHandler, RemovableChannelHandler, @
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         // A body may end with the connection, and many servers close without a TLS alert.
         if case NIOSSLError.uncleanShutdown = error { return }
-        if error is NIOSSLError || error is NIOSSLExtraError {
+        if error is NIOSSLError || error is NIOSSLExtraError || error is HTTPError {
             return fail(HTTPError(.tls, "tls: " + TLSFailure.text(error)))
         }
         fail(HTTPError(error is IOError ? .closed : .protocolViolation, "\(error)"))

@@ -36,9 +36,9 @@ public struct WebhookEndpoint: Sendable {
             serverName = IPAddress(host) == nil ? host : nil
             authority = written + (url.port.map { ":\($0)" } ?? "")
         }
-        path = url.path.isEmpty ? "/" : url.percentEncodedPath
+        path = ServerURL.cleaned(url.percentEncodedPath)
         let bundle: Bytes? = clientConfig["caBundle"]?.stringValue.flatMap {
-            try? Base64.decode($0).get()
+            $0.isEmpty ? nil : try? Base64.decode($0).get()
         }
         tls = BackendTLS(
             authorityPEM: bundle.map { String(decoding: $0, as: UTF8.self) }, serverName: serverName

@@ -4,7 +4,6 @@ import Documents
 import HTTP
 import NIOCore
 import NIOPosix
-import NIOSSL
 import Objects
 import PodRuntime
 import Streams
@@ -138,16 +137,13 @@ struct ProbeRunner: Sendable {
         request += "Connection: close\r\n\r\n"
         do {
             let line = StatusLine()
-            let tls = isTLS ? try Self.trustingTLS() : nil
+            let tls = isTLS ? try ClientTLS(trust: .anyServer, allowsOldVersions: true) : nil
             let channel = try await ClientBootstrap(group: group)
                 .connectTimeout(.seconds(timeout))
                 .channelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture {
                         let pipeline = channel.pipeline.syncOperations
-                        if let tls {
-                            try pipeline.addHandler(
-                                NIOSSLClientHandler(context: tls, serverHostname: nil))
-                        }
+                        try tls?.add(to: channel, serverName: nil)
                         try pipeline.addHandler(StatusLineHandler(line, channel.eventLoop))
                     }.flatMap { rule.enforce(on: channel) }
                 }
@@ -193,14 +189,6 @@ struct ProbeRunner: Sendable {
             let failure = Self.dialFailure(host, port, error)
             return Outcome(succeeded: false, output: url + failure)
         }
-    }
-}
-
-extension ProbeRunner {
-    private static func trustingTLS() throws -> NIOSSLContext {
-        var options = TLSConfiguration.makeClientConfiguration()
-        options.certificateVerification = .none
-        return try NIOSSLContext(configuration: options)
     }
 }
 
