@@ -26,7 +26,9 @@ class Containerd(SharedPodTests, unittest.TestCase):
             "--runtime=containerd", f"--registry-mirror=docker.io={cls.hub.url}",
             f"--registry-mirror=private.test={cls.private.url}",
             f"--registry-mirror=either.test={cls.private.url}",
-            f"--registry-mirror=either.test={cls.hub.url}"])
+            f"--registry-mirror=either.test={cls.hub.url}",
+            f"--registry-mirror=below.test={cls.hub.url}/v2/first/",
+            f"--registry-mirror=below.test={cls.hub.url}/v2/last"])
         # Longer than a socket's path may be.
         cls.cluster.directory += " of a long name" * 8
         cls.node = pathlib.Path(cls.cluster.directory) / "node-1"
@@ -200,6 +202,40 @@ class Containerd(SharedPodTests, unittest.TestCase):
             self.image("remove", name)
         self.assertIn("no node has", self.image("remove", "mine:2", check=False).err)
         self.assertIn("sandbox", self.image("remove", "martlet.local/pause:1", check=False).err)
+
+    def test_mirrors_below_a_path(self):
+        for project in "first", "last":
+            self.hub.push(f"{project}/in-{project}:1", Image(Cmd=["echo", project]))
+            self.create(pod(project, container(image=f"below.test/in-{project}:1")))
+        self.assertEqual([self.output("first"), self.output("last")], ["first", "last"])
+
+    def test_import_from_a_pipe_or_an_engine(self):
+        folder = pathlib.Path(self.cluster.scratch) / "engines"
+        folder.mkdir()
+        image = Image(Cmd=["true"])
+        image.save(folder / "piped", "piped:1")
+        image.save(folder / "docker.tar", "taken:1")
+        image.save(folder / "podman.tar", "localhost/taken:2")
+        for engine in "docker", "podman":
+            (folder / engine).write_text(
+                '#!/bin/sh\n[ "$1 ${2%:*}" = "save taken" ] && exec cat "$0.tar"\n'
+                'echo no such image >&2; exit 1\n')
+            (folder / engine).chmod(0o755)
+
+        def load(script):
+            return run(["bash", "-c", f'{script} --data-dir "$1"', MARTLET, self.cluster.directory],
+                       env={**os.environ, "PATH": f"{folder}:{os.environ['PATH']}"}, cwd=folder,
+                       check=False)
+
+        for script, name in [('gzip -1 <piped | "$0" image import -', "piped:1"),
+                             ('"$0" image import <(cat piped) --tag piped:2', "piped:2"),
+                             ('"$0" image import --from docker taken:1', "taken:1"),
+                             ('"$0" image import --from podman taken:2', "taken:2")]:
+            done = load(script)
+            self.assertIn(f"node-2: imported docker.io/library/{name}", done.out, done)
+        self.assertIn("no such image", load('"$0" image import --from docker other').err)
+        self.assertIn("is empty", load('true | "$0" image import -').err)
+        self.assertEqual(list(pathlib.Path(self.cluster.directory).glob("image-*")), [])
 
     def test_another_cluster_uses_the_socket_as_cri(self):
         socket = os.readlink(self.node / "containerd.sock")

@@ -11,6 +11,7 @@ public struct Martlet: AsyncParsableCommand {
         version: MartletVersion.text,
         subcommands: [
             StartCommand.self, StopCommand.self, StatusCommand.self, KubeconfigCommand.self,
+            ListCommand.self, DeleteCommand.self,
             UpCommand.self, ServerCommand.self, AgentCommand.self, StoreCommand.self,
             TokenCommand.self, NodeCommand.self,
             BackupCommand.self, CertificateCommand.self, SupportBundleCommand.self,
@@ -28,7 +29,7 @@ public struct Martlet: AsyncParsableCommand {
         martlet_survive_file_limit()
         do {
             let arguments: [String] = LeadingFlags.reorder(Array(CommandLine.arguments.dropFirst()))
-            await main(try ConfigFile.expand(arguments))
+            await main(try ConfigFile.expand(StartArguments.deferringFlagsOfUp(arguments)))
         } catch {
             reportError(error)
             exit(withError: ExitCode.validationFailure)

@@ -71,7 +71,7 @@ package struct HostReset {
     }
 
     /// Links and tables are named after the pod range, which another cluster may have by now.
-    private func isRangeServed() throws -> Bool {
+    package func isRangeServed() throws -> Bool {
         let address: String = Bytes(network.hostAddress.bytes.reversed()).hex.uppercased()
         return try Files.loadText("/proc/net/tcp").split(separator: "\n").contains {
             let fields: [Substring] = $0.split(separator: " ")

@@ -43,9 +43,11 @@ package struct LocalCluster {
         let lock = try DirectoryLock(path: directory.lockPath)
         defer { lock.release() }
         try ReplicaExchange(directory).requireFinished()
+        let isOwnFolder: Bool = try directory.holdsOnlyOwnFiles()
         let restored: ClusterRestore? = try ClusterRestore.begin(
             restore, in: directory, isJoined: false)
         if let restored { try finish(restored) }
+        if isOwnFolder { try directory.ignoreInGit() }
         try supervise()
     }
 

@@ -1,7 +1,7 @@
 import Glibc
 
 /// Keeps two supervisors off one data directory; the kernel lets go of it with the process.
-package struct DirectoryLock {
+package struct DirectoryLock: Sendable {
     private let descriptor: Int32
 
     package init(path: String, holder: String = "martlet up") throws(CommandError) {

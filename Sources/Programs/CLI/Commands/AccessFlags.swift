@@ -23,7 +23,7 @@ struct AccessFlags: ParsableArguments {
     @Flag(help: "Encrypt Secrets in the store. Stays on for the data directory.")
     var secretsEncryption: Bool = false
 
-    @OptionGroup(title: "Sign-in") var identity: IdentityFlags
+    @OptionGroup var identity: IdentityFlags
 
     func validate() throws {
         if auditLogPath == nil, auditPolicyFile != nil {

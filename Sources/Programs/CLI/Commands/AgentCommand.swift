@@ -23,7 +23,7 @@ struct AgentCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Joining") var join: JoinFlags
 
-    @OptionGroup var kubernetes: KubernetesFlags
+    @OptionGroup var kubernetes: SharedFlags<AgentScope>
 
     func validate() throws {
         if node == nil, !kubernetes.process.plugin.isEmpty {

@@ -13,43 +13,96 @@ struct ImageCommand: AsyncParsableCommand {
         subcommands: [Import.self, List.self, Remove.self])
 
     struct Location: ParsableArguments {
-        @Option(help: "Data directory of the running cluster.")
-        var dataDir: String = ".martlet"
+        @OptionGroup var cluster: ClusterNameFlag
 
-        var directory: DataDirectory { DataDirectory(dataDir) }
+        @Option(help: "Data directory of the running cluster. By default .martlet.")
+        var dataDir: String?
+
+        func directory() throws(CommandError) -> DataDirectory {
+            try cluster.directory(dataDir: dataDir) ?? DataDirectory(dataDir ?? ".martlet")
+        }
     }
 
     struct Import: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Load an OCI or `docker save` archive into every node.")
+            abstract: "Load an archive, or an image of Docker or Podman, into every node.")
 
-        @Argument(help: "A tar file, plain or gzipped.")
+        @Argument(
+            help: """
+                An OCI or `docker save` archive, plain or gzipped; - for standard input. With \
+                --from, an image.
+                """)
         var file: String
 
-        @Option(help: "A name for the image, if the archive has none.")
+        @Option(help: ArgumentHelp("Take the image from docker or podman.", valueName: "program"))
+        var from: String?
+
+        @Option(help: "A cluster that `martlet start --name` made. Any other value means --tag.")
         var name: String?
 
-        @OptionGroup var location: Location
+        @Option(help: ArgumentHelp("A name for the image, if it has none.", valueName: "image"))
+        var tag: String?
+
+        @Option(help: "Data directory of the running cluster. By default .martlet.")
+        var dataDir: String?
 
         func validate() throws {
-            guard let name, ImageReference(name) == nil else { return }
-            throw ValidationError("--name: \"\(name)\" is not a valid image name")
+            if let from, !["docker", "podman"].contains(from) {
+                throw ValidationError("--from is docker or podman, not \(from)")
+            }
+            if name != nil, tag != nil, dataDir != nil {
+                throw ValidationError("with --data-dir, give either --name or --tag")
+            }
+            let images: [(String, String?)] = [
+                ("--name", name), ("--tag", tag), ("--from", from.map { _ in file }),
+            ]
+            for case (let flag, let image?) in images where ImageReference(image) == nil {
+                throw ValidationError("\(flag): \"\(image)\" is not a valid image name")
+            }
         }
 
         func run() async throws {
             try await reportingErrors {
-                guard Files.exists(file), !Files.isDirectory(file) else {
-                    throw CommandError("there is no file \(file)")
+                let (directory, image): (DataDirectory, String?) = try target()
+                let reference: ImageReference? = (image ?? nameForPods).flatMap {
+                    ImageReference($0)
                 }
-                let reference: ImageReference? = name.flatMap { ImageReference($0) }
-                try await LocalImages.forEachStore(in: location.directory) { nodes, store in
-                    do {
-                        for image in try await store.importArchive(file, name: reference) {
-                            say("\(nodes): imported \(image)")
-                        }
-                    } catch let error as RuntimeError {
-                        throw CommandError("cannot import \(file): \(error.message)")
+                let source: ImageArchive.Source =
+                    from.map { .engine($0, image: file) } ?? .path(file)
+                // Fails for a cluster without images before gigabytes are copied.
+                try await LocalImages.forEachStore(in: directory) { _, _ in }
+                try await ImageArchive.withFile(from: source, in: directory) { path in
+                    try await load(path, as: reference, into: directory)
+                }
+            }
+        }
+
+        /// Podman saves a local image as `localhost/NAME`, under which a pod would not find `NAME`.
+        private var nameForPods: String? {
+            let isID: Bool =
+                file.trimmingPrefix("sha256:").allSatisfy(\.isHexDigit) && file.count > 11
+            return from == "podman" && !isID && !file.contains("@") ? file : nil
+        }
+
+        private func target() throws(CommandError) -> (DataDirectory, image: String?) {
+            let local = DataDirectory(dataDir ?? ".martlet")
+            guard let name, dataDir == nil else { return (local, tag ?? name) }
+            if tag == nil, local.hasLayout || name.contains(":"), !NamedCluster.exists(name) {
+                return (local, name)
+            }
+            return (try NamedCluster(existing: name).directory, tag)
+        }
+
+        private func load(
+            _ path: String, as reference: ImageReference?, into directory: DataDirectory
+        ) async throws {
+            try await LocalImages.forEachStore(in: directory) { nodes, store in
+                do {
+                    for image in try await store.importArchive(path, name: reference) {
+                        say("\(nodes): imported \(image)")
                     }
+                } catch let error as RuntimeError {
+                    throw CommandError("cannot import \(file): \(error.message)")
                 }
             }
         }
@@ -63,7 +116,7 @@ struct ImageCommand: AsyncParsableCommand {
         func run() async throws {
             try await reportingErrors {
                 var holders: [[String]: [String]] = [:]
-                try await LocalImages.forEachStore(in: location.directory) { nodes, store in
+                try await LocalImages.forEachStore(in: location.directory()) { nodes, store in
                     for image in try await store.list() {
                         let id = String(image.id.trimmingPrefix("sha256:").prefix(12))
                         let tenths: UInt64 = image.bytes / 100_000
@@ -102,7 +155,7 @@ struct ImageCommand: AsyncParsableCommand {
         func run() async throws {
             try await reportingErrors {
                 var isFound: Bool = false
-                try await LocalImages.forEachStore(in: location.directory) { nodes, store in
+                try await LocalImages.forEachStore(in: location.directory()) { nodes, store in
                     guard !name.isEmpty, try await store.remove(name) else { return }
                     isFound = true
                     say("\(nodes): removed \(name)")

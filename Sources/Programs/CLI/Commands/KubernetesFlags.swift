@@ -1,8 +1,10 @@
 import ArgumentParser
 import Settings
 
+typealias KubernetesFlags = SharedFlags<ServerScope>
+
 /// The flags that `martlet up` shares with the processes it starts.
-struct KubernetesFlags: ParsableArguments {
+struct SharedFlags<Scope: FlagScope>: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Components to turn off, comma-separated: \(componentNames).", valueName: "names"))
@@ -11,19 +13,21 @@ struct KubernetesFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Agents' tunnels that a server keeps open while they are idle; it asks for the others"
-                + " when it needs them. (default: 128)", valueName: "count"))
+                + " when it needs them. (default: 128)", valueName: "count",
+            visibility: Scope.servers))
     var idleTunnels: UInt32?
 
-    @OptionGroup var access: AccessFlags
-    @OptionGroup var scheduler: SchedulerFlags
-    @OptionGroup var process: ProcessFlags
-    @OptionGroup var retention: RetentionFlags
-    @OptionGroup var network: NetworkFlags
-    @OptionGroup var node: NodeFlags
-    @OptionGroup var metrics: MetricsFlags
+    @OptionGroup(title: "Configuration") var process: ProcessFlags<Scope>
+    @OptionGroup(title: "Configuration", visibility: Scope.nodes) var node: NodeFlags
+    @OptionGroup(title: "Configuration", visibility: Scope.servers) var scheduler: SchedulerFlags
+    @OptionGroup(title: "Network") var network: NetworkFlags
+    @OptionGroup(title: "History", visibility: Scope.nodes) var retention: RetentionFlags<Scope>
+    @OptionGroup(title: "Monitoring") var metrics: MetricsFlags<Scope>
+    @OptionGroup(title: "Access", visibility: Scope.servers) var access: AccessFlags
 
-    private static let componentNames: String =
+    private static var componentNames: String {
         KubernetesOptions.Component.allCases.map(\.rawValue).joined(separator: ", ")
+    }
 
     private var disabledNames: [String] {
         disable.flatMap { $0.split(separator: ",").map(String.init) }

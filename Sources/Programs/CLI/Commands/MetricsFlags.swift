@@ -1,7 +1,10 @@
 import ArgumentParser
 
-struct MetricsFlags: ParsableArguments {
-    @Option(help: ArgumentHelp("Serve the scheduler's metrics on 127.0.0.1.", valueName: "port"))
+struct MetricsFlags<Scope: FlagScope>: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Serve the scheduler's metrics on 127.0.0.1.", valueName: "port",
+            visibility: Scope.servers))
     var schedulerMetricsPort: Int?
 
     @Option(

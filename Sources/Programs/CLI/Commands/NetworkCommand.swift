@@ -13,7 +13,7 @@ struct NetworkCommand: AsyncParsableCommand {
     @Option(help: "Data directory of the cluster.")
     var dataDir: String = ".martlet"
 
-    @OptionGroup var kubernetes: KubernetesFlags
+    @OptionGroup var kubernetes: SharedFlags<NetworkScope>
 
     func run() async throws {
         let link: SupervisorLink? = SupervisorLink()

@@ -6,12 +6,14 @@ import Logging
 import Supervisor
 
 /// Configuration file, logs and users' plugins.
-struct ProcessFlags: ParsableArguments {
+struct ProcessFlags<Scope: FlagScope>: ParsableArguments {
     /// Includes etcd's names, because `martlet server` takes its flags.
-    private static let levels: [String: Logger.Level] = [
-        "debug": .info, "info": .info, "warn": .warning, "warning": .warning, "error": .error,
-        "dpanic": .error, "panic": .error, "fatal": .error,
-    ]
+    private static var levels: [String: Logger.Level] {
+        [
+            "debug": .info, "info": .info, "warn": .warning, "warning": .warning, "error": .error,
+            "dpanic": .error, "panic": .error, "fatal": .error,
+        ]
+    }
 
     @Option(help: ArgumentHelp("YAML file whose keys are this command's flags.", valueName: "file"))
     var config: String?
@@ -22,7 +24,10 @@ struct ProcessFlags: ParsableArguments {
     @Option(help: "Form of the logs: text or json.")
     var logFormat: String = "text"
 
-    @Option(help: ArgumentHelp("Program built with MartletPlugin; repeatable.", valueName: "path"))
+    @Option(
+        help: ArgumentHelp(
+            "Program built with MartletPlugin; repeatable.", valueName: "path",
+            visibility: Scope.servers))
     var plugin: [String] = []
 
     func validate() throws {

@@ -2,13 +2,13 @@ import ArgumentParser
 import Basics
 import Server
 
-struct RetentionFlags: ParsableArguments {
+struct RetentionFlags<Scope: FlagScope>: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             """
             How long overwritten and deleted objects are kept, such as 90m or 7d; 0 keeps all. \
             (default: 24h, or 0 with --store-only)
-            """, valueName: "duration"))
+            """, valueName: "duration", visibility: Scope.servers))
     var historyRetention: String?
 
     @Option(

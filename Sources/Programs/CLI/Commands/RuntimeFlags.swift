@@ -8,8 +8,8 @@ struct RuntimeFlags: ParsableArguments {
     @Option(
         help: """
             Container runtime: containerd, process (runs the host's programs, without images), \
-            cri, or simulated (pods only become ready). Remembered in \
-            the data directory; a new cluster gets process.
+            cri, or simulated (pods only become ready). Remembered in the data directory. A new \
+            cluster gets process under `martlet up`, and otherwise containerd.
             """)
     var runtime: String?
 
@@ -25,7 +25,8 @@ struct RuntimeFlags: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Pull the images of HOST from URL instead. Repeatable; tried in order.",
+            "Pull the images of HOST from URL instead, which may end in /v2/PROJECT. Repeatable;"
+                + " tried in order.",
             valueName: "host=url"))
     var registryMirror: [String] = []
 

@@ -8,25 +8,39 @@ struct StartCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "start", abstract: "Start a cluster on this machine in the background.",
         discussion: """
-            Takes the flags of `martlet up`, and returns when the cluster is ready. A new cluster \
-            gets --runtime containerd, which needs root. A restart has the flags of the last \
-            start, except those that you give again. The output goes on in DATA-DIR/up.log.
+            Returns when the cluster is ready. A new cluster gets --runtime containerd, which \
+            needs root. A restart has the flags of the last start, except those that you give \
+            again. The output goes on in DATA-DIR/up.log.
             """)
 
-    @Option(help: "Cluster data directory. By default .martlet.")
-    var dataDir: String?
+    struct Own: ParsableArguments {
+        @Option(
+            help: """
+                Keep the cluster under this name instead of in --data-dir. It gets free ports and \
+                a context in your kubeconfig.
+                """)
+        var name: String?
 
-    @Option(
-        help: ArgumentHelp(
-            "Drop a remembered flag, named without dashes; repeatable.", valueName: "flag"))
-    var forget: [String] = []
+        @Option(
+            help: ArgumentHelp(
+                "Drop a remembered flag, named without dashes; repeatable.", valueName: "flag"))
+        var forget: [String] = []
+    }
 
-    @Argument(parsing: .allUnrecognized, help: ArgumentHelp("Flags of `up`.", valueName: "flags"))
+    @OptionGroup(title: "Common") var own: Own
+
+    /// Gives help and completion. Only `--data-dir` is parsed into it: see `StartArguments`.
+    @OptionGroup var up: UpCommand
+
+    @Argument(parsing: .postTerminator, help: .private)
     var flags: [String] = []
 
     func run() throws {
         do {
             try start()
+        } catch let error as FileError {
+            reportError(CommandError(wrapping: error))
+            throw ExitCode.failure
         } catch let error as CommandError {
             reportError(error)
             throw ExitCode(error.exitCode)
@@ -37,30 +51,60 @@ struct StartCommand: ParsableCommand {
         let given: [String] = try ConfigFile.expand(["up"] + flags)
         let configured: Substring? = given.first { $0.hasPrefix("--data-dir=") }?
             .trimmingPrefix("--data-dir=")
-        let directory = DataDirectory(dataDir ?? configured.map(String.init) ?? ".martlet")
+        let dataDir: String? = up.common.dataDir ?? configured.map(String.init)
+        guard let name: String = own.name else {
+            return try start(in: DataDirectory(dataDir ?? ".martlet"), given: given, named: nil)
+        }
+        guard dataDir == nil else { throw CommandError("--name does not go with --data-dir") }
+        let cluster = try NamedCluster(name)
+        let directory: DataDirectory = cluster.directory
+        // Held until the cluster listens, so that no other one chooses the same ports.
+        let lock: DirectoryLock = try NamedCluster.lock()
+        defer { lock.release() }
+        let isNew: Bool = try !Files.isPresent(directory.path)
+        do {
+            try start(in: directory, given: given, named: cluster)
+        } catch {
+            if isNew, !directory.hasLayout { Files.remove(directory.path) }
+            throw error
+        }
+        guard try !directory.readLayout().isStoreOnly else { return }
+        do { try cluster.addContext() } catch {
+            say("warning: the cluster runs, but got no context: \(error)", to: 2)
+        }
+    }
+
+    private func start(in directory: DataDirectory, given: [String], named: NamedCluster?) throws {
         if let running = RunningSupervisor(lockPath: directory.lockPath) {
             let text: String = "the cluster in \(directory.path) is already running"
-            guard flags.isEmpty, forget.isEmpty else {
-                throw CommandError("\(text); for other flags, run `martlet stop` first")
+            guard flags.isEmpty, own.forget.isEmpty else {
+                let stop: String = "martlet stop" + (named.map { " --name \($0.name)" } ?? "")
+                throw CommandError("\(text); for other flags, run `\(stop)` first")
             }
             return say("\(text) (process \(running.pid))")
         }
         let remembered = try RememberedFlags(directory)
         let known: Set<String> = RememberedFlags.names(in: remembered.flags)
-        if let name = forget.first(where: { !known.contains($0) }) {
+        if let name = own.forget.first(where: { !known.contains($0) }) {
             throw CommandError("--forget: the cluster does not remember a flag --\(name)")
         }
+        let kept: [String] = remembered.flags(
+            except: RememberedFlags.names(in: given).union(own.forget))
         var arguments: [String] = ["up", "--data-dir", directory.path] + flags
-        arguments += remembered.flags(except: RememberedFlags.names(in: given).union(forget))
-        let up = try UpCommand.parse(Array(try ConfigFile.expand(arguments).dropFirst()))
+        arguments += try named?.withoutChosenPorts(kept) ?? kept
+        let expanded: [String] = try ConfigFile.expand(arguments)
+        let up = try UpCommand.parse(Array(expanded.dropFirst()))
         if !directory.hasLayout, up.runtime.runtime == nil, up.restore.restore == nil,
             !up.storeOnly, up.nodes != 0
         {
             arguments.append("--runtime=containerd")
         }
         try Files.ensureDirectory(directory.path, mode: 0o700)
-        if let code = try BackgroundStart.run(arguments, logPath: directory.path + "/up.log") {
+        let ports: [String] = try named?.choosePorts(besides: expanded) ?? []
+        let log: String = directory.path + "/up.log"
+        if let code = try BackgroundStart.run(arguments + ports, logPath: log) {
             throw ExitCode(code)
         }
+        if !ports.isEmpty { say("ports: " + ports.joined(separator: " ")) }
     }
 }

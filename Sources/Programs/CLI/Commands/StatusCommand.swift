@@ -1,6 +1,7 @@
 import ArgumentParser
 import Documents
 import Maintenance
+import Settings
 
 /// `martlet status`
 struct StatusCommand: AsyncParsableCommand {
@@ -11,6 +12,8 @@ struct StatusCommand: AsyncParsableCommand {
             pods' sandboxes and this server's scheduled backups. Exits with 0 only if all are \
             healthy.
             """)
+
+    @OptionGroup var cluster: ClusterNameFlag
 
     @OptionGroup var place: AnyDirectoryFlags
 
@@ -25,7 +28,10 @@ struct StatusCommand: AsyncParsableCommand {
 
     func run() async throws {
         var checks: [ClusterHealth.Check] = []
-        try await reportingErrors { checks = try await ClusterHealth(place.directory).checks() }
+        try await reportingErrors {
+            let named: DataDirectory? = try cluster.directory(dataDir: place.dataDir)
+            checks = try await ClusterHealth(named ?? place.directory).checks()
+        }
         let isHealthy: Bool = checks.allSatisfy(\.isHealthy)
         if output == "json" {
             let items: [JSON] = checks.map {

@@ -11,20 +11,25 @@ struct UpCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "up", abstract: "Run a cluster on this machine until Ctrl-C.")
 
-    @Option(help: "Cluster data directory.")
-    var dataDir = ".martlet"
+    struct Common: ParsableArguments {
+        @Option(help: "Cluster data directory. By default .martlet.")
+        var dataDir: String?
 
-    @Option(
-        help: """
-            Number of replicas (servers, with --store-endpoints): 1, 3 or 5. Defaults to the \
-            current number, or 3 for a new cluster.
-            """)
-    var replicas: Int?
+        @Option(
+            help: "Number of node agents. Defaults to the current number, or 1 for a new cluster.")
+        var nodes: Int?
 
-    @Option(help: "Number of node agents. Defaults to the current number, or 1 for a new cluster.")
-    var nodes: Int?
+        @Option(
+            help: """
+                Number of replicas (servers, with --store-endpoints): 1, 3 or 5. Defaults to the \
+                current number, or 3 for a new cluster.
+                """)
+        var replicas: Int?
+    }
 
-    @OptionGroup var runtime: RuntimeFlags
+    @OptionGroup(title: "Common") var common: Common
+
+    @OptionGroup(title: "Common") var runtime: RuntimeFlags
 
     @Option(help: "Local IPv4 addresses to listen on, comma-separated, one per replica.")
     var hosts: String?
@@ -50,17 +55,21 @@ struct UpCommand: ParsableCommand {
             valueName: "dir"))
     var manifests: String?
 
-    @OptionGroup var checks: CheckOptions
-
-    @OptionGroup var snapshots: SnapshotOptions
+    @OptionGroup var kubernetes: KubernetesFlags
 
     @OptionGroup(title: "Backups") var backups: BackupFlags
 
     @OptionGroup(title: "Restoring") var restore: RestoreFlags
 
-    @OptionGroup var external: ExternalStoreOptions
+    @OptionGroup(title: "Store") var checks: CheckOptions
 
-    @OptionGroup var kubernetes: KubernetesFlags
+    @OptionGroup(title: "Store") var snapshots: SnapshotOptions
+
+    @OptionGroup(title: "Store") var external: ExternalStoreOptions
+
+    var dataDir: String { common.dataDir ?? ".martlet" }
+    var nodes: Int? { common.nodes }
+    var replicas: Int? { common.replicas }
 
     func validate() throws {
         try kubernetes.process.checkPlugins()

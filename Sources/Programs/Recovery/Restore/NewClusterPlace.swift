@@ -43,6 +43,7 @@ package struct NewClusterPlace {
         let (path, prepared) = try prepare(scratch)
         try ClusterSeed.lay(snapshot: path, into: staging, replicas: replicas)
         try finish(staging)
+        try staging.ignoreInGit()
         unsafe rmdir(target.path)
         guard lock.withLock({ _ in unsafe rename(staging.path, target.path) }) == 0 else {
             throw Files.failure("cannot move into place", target.path)

@@ -140,10 +140,11 @@ public struct ImageStore: Sendable {
             else { continue }
             // Pods find an image only under its fully qualified name.
             if full != words[1] { _ = try await ctr(["tag", "--force", String(words[1]), full]) }
-            names.append(full)
+            if !names.contains(full) { names.append(full) }
         }
         guard !names.isEmpty else {
-            throw RuntimeError("InvalidArchive", "the archive names no image; give one with --name")
+            throw RuntimeError(
+                "InvalidArchive", "the archive names no image; give one with --tag or --name")
         }
         for name in names { try await wait(for: name, isPresent: true) }
         return names

@@ -1,0 +1,41 @@
+import Glibc
+import Host
+
+/// The person at the terminal, who under sudo is not the user of this process.
+enum CallingUser {
+    private static var sudoID: uid_t? {
+        let uid: uid_t? = Kubeconfig.variable("SUDO_UID").flatMap { uid_t($0) }
+        return geteuid() == 0 && uid != 0 ? uid : nil
+    }
+
+    static var isBehindSudo: Bool { sudoID != nil }
+
+    static func home(of uid: uid_t) -> String? {
+        guard let entry = unsafe getpwuid(uid)?.pointee else { return nil }
+        return unsafe String(cString: entry.pw_dir)
+    }
+
+    static func home() throws(CommandError) -> String {
+        if let uid: uid_t = sudoID {
+            guard let home: String = home(of: uid) else { throw unknown(uid) }
+            return home
+        }
+        guard let home: String = Kubeconfig.variable("HOME") else {
+            throw CommandError("neither KUBECONFIG nor HOME is set")
+        }
+        return home
+    }
+
+    /// Gives up what sudo gave, for good, so that files are read and written as the user's own.
+    static func become() throws(CommandError) {
+        guard let uid: uid_t = sudoID else { return }
+        guard let entry = unsafe getpwuid(uid)?.pointee else { throw unknown(uid) }
+        guard unsafe initgroups(entry.pw_name, entry.pw_gid) == 0,
+            unsafe setgid(entry.pw_gid) == 0, setuid(uid) == 0
+        else { throw Files.failure("cannot become", "user \(uid)") }
+    }
+
+    private static func unknown(_ uid: uid_t) -> CommandError {
+        CommandError("SUDO_UID \(uid) is no user of this host")
+    }
+}

@@ -1,0 +1,124 @@
+import ArgumentParser
+import Basics
+import Documents
+import Glibc
+import Host
+import Settings
+import Supervisor
+
+/// A cluster that `martlet start --name` keeps below the user's home, and so finds from any folder.
+struct NamedCluster {
+    /// `DATA-DIR/named.json`
+    struct Record: Equatable {
+        /// The ports that Martlet chose, by flag. It may choose others when these are taken.
+        var ports: [String: Int] = [:]
+        /// The kubeconfig files that were given the cluster's context.
+        var kubeconfigs: [String] = []
+    }
+
+    private static let formatVersion: Int64 = 1
+
+    let name: String
+    let directory: DataDirectory
+
+    /// The cluster need not exist. Throws for a name that is no DNS label.
+    init(_ name: String) throws(CommandError) {
+        guard Self.isValid(name) else {
+            throw CommandError(
+                "\"\(name)\" is no cluster name: use at most 63 of a-z, 0-9 and inner dashes")
+        }
+        self.name = name
+        directory = DataDirectory(try Self.folder() + "/" + name)
+    }
+
+    /// Throws unless the cluster exists.
+    init(existing name: String) throws(CommandError) {
+        try self.init(name)
+        guard Files.isDirectory(directory.path) || Files.isHidden(directory.path) else {
+            let hint: String = geteuid() == 0 ? "" : ", or `sudo martlet list` for root's"
+            throw CommandError("there is no cluster named \(name); see `martlet list`\(hint)")
+        }
+    }
+
+    static func exists(_ name: String) -> Bool { (try? NamedCluster(existing: name)) != nil }
+
+    /// Sorted by name.
+    static func all() throws -> [NamedCluster] {
+        try Files.entriesIfPresent(try folder()).filter(isValid).map { try NamedCluster($0) }
+    }
+
+    /// Holds one data directory for each name.
+    static func folder() throws(CommandError) -> String {
+        // `sudo -E` keeps the caller's variables, and root's folders would make that home unusable.
+        let own: String? = CallingUser.isBehindSudo ? CallingUser.home(of: 0) : nil
+        let data: String? = own == nil ? Kubeconfig.variable("XDG_DATA_HOME") : nil
+        if let data, data.startsAtRoot { return data + "/martlet/clusters" }
+        guard let home = own ?? Kubeconfig.variable("HOME") ?? CallingUser.home(of: geteuid())
+        else {
+            throw CommandError("named clusters need HOME or XDG_DATA_HOME")
+        }
+        return home + "/.local/share/martlet/clusters"
+    }
+
+    /// Waits until no other command starts or deletes a named cluster of this user.
+    static func lock() throws -> DirectoryLock {
+        let folder: String = try folder()
+        try Files.makeDirectories(folder)
+        let path: String = folder + "/.lock"
+        // Only a lock that is held is worth waiting for.
+        try Files.write([], to: path)
+        for attempt in 0... {
+            if let lock = try? DirectoryLock(path: path) { return lock }
+            if attempt == 100 { say("waiting for another `martlet start` or `delete`") }
+            if attempt == 12_000 { break }
+            usleep(50_000)
+        }
+        return try DirectoryLock(path: path, holder: "martlet start")
+    }
+
+    private static func isValid(_ name: String) -> Bool {
+        (1...63).contains(name.utf8.count) && name.first != "-" && name.last != "-"
+            && name.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber || $0 == "-") }
+    }
+
+    private var recordPath: String { directory.path + "/named.json" }
+
+    /// Empty for a cluster without the file.
+    func readRecord() throws -> Record {
+        guard let text: String = try Files.readTextIfPresent(recordPath) else { return Record() }
+        guard let json = try? JSON.parse(text), json["format"]?.intValue == Self.formatVersion
+        else {
+            throw CommandError("\(recordPath) is damaged or newer than this martlet; delete it")
+        }
+        var record = Record()
+        for member in json["ports"]?.objectValue ?? JSONObject() {
+            record.ports[member.key] = member.value.intValue.flatMap { UInt16(exactly: $0) }
+                .map { Int($0) }
+        }
+        record.kubeconfigs = json["kubeconfigs"]?.elements.compactMap(\.stringValue) ?? []
+        return record
+    }
+
+    func write(_ record: Record) throws(CommandError) {
+        var ports: JSON = [:]
+        for (flag, port) in record.ports.sorted(by: <) { ports[flag] = .integer(Int64(port)) }
+        let json: JSON = [
+            "format": .integer(Self.formatVersion), "ports": ports,
+            "kubeconfigs": .array(record.kubeconfigs.map(JSON.string)),
+        ]
+        try Files.save(recordPath, json.bytes() + [0x0a], mode: 0o600)
+    }
+}
+
+/// `--name`, for the commands that act on one cluster.
+struct ClusterNameFlag: ParsableArguments {
+    @Option(help: "A cluster that `martlet start --name` made, instead of --data-dir.")
+    var name: String?
+
+    /// Nil without the flag.
+    func directory(dataDir: String?) throws(CommandError) -> DataDirectory? {
+        guard let name else { return nil }
+        guard dataDir == nil else { throw CommandError("--name does not go with --data-dir") }
+        return try NamedCluster(existing: name).directory
+    }
+}
