@@ -27,6 +27,7 @@ class Operator:
         self.hosts = cluster.hosts
         # Of each server's backup file: when it was begun, and what the command said of it.
         self.saved: dict[str, tuple[float, Report]] = {}
+        self.incomplete: set[str] = set()
 
     def take(self, step: Step) -> None:
         getattr(self, f"do_{step.name}")(step.fault, *step.words)
@@ -42,6 +43,7 @@ class Operator:
         is_saved = code in (0, INCOMPLETE)
         if is_saved:
             self.saved[host.name] = begun, read_report(said)
+            self.incomplete = self.incomplete - {host.name} | ({host.name} if code else set())
             if code == 0 and read_report(said).missing:
                 raise Finding(f"`backup save` exits with 0 although it lacks a volume: {said}")
         if is_calm:
@@ -58,6 +60,11 @@ class Operator:
         flags = " --consistent" if consistent else ""
         if not (fault and self.save(self.hosts[name], flags, fault, is_calm=False)):
             self.save(self.hosts[name], flags)
+
+    def finish(self) -> None:
+        """`martlet status` fails on a server whose last backup is incomplete."""
+        for name in sorted(self.incomplete):
+            self.save(self.hosts[name])
 
     def await_scheduled_backup(self, host: Host) -> float:
         """Returns a time after which the host has begun one."""
@@ -237,7 +244,7 @@ class Operator:
 
     def do_manifests(self, _: Fault | None, edit: str) -> None:
         cluster = self.cluster
-        if edit == "add" or (edit == "drop" and len(cluster.manifests.files) < 3):
+        if edit in ("add", "drop"):
             cluster.add_shop()
         if edit == "drop":
             path = f"/api/v1/namespaces/{cluster.manifests.drop()}"
