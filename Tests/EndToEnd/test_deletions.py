@@ -1,4 +1,4 @@
-"""`--manifests` and `martlet reset` delete nothing on a guess."""
+"""`--manifests`, `martlet reset` and the controllers delete nothing on a guess."""
 
 import json
 import os
@@ -84,6 +84,32 @@ class Deletions(unittest.TestCase):
         self.up(f"--manifests={self.folder}/away")
         self.says("new to this server")
         wait_for("the new folder's object", lambda: self.names() == {"a", "b", "c"})
+
+    def test_a_claim_that_cannot_be_decoded_keeps_its_volume(self):
+        spec = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
+
+        def create(kind, name, **more):
+            self.cluster.kubectl("create", "-f", "-", input=json.dumps({
+                "apiVersion": "v1", "kind": kind, "metadata": {"name": name},
+                "spec": spec | more}))
+
+        def volume(name):
+            create("PersistentVolume", name, capacity={"storage": "1Mi"}, hostPath={"path": "/a"})
+
+        def phase(name):
+            return self.cluster.get_json("pv", name)["status"].get("phase")
+
+        self.up()
+        volume("a")
+        create("PersistentVolumeClaim", "a", resources={"requests": {"storage": "1Mi"}})
+        wait_for("the binding", lambda: phase("a") == "Bound")
+        key = "/registry/persistentvolumeclaims/default/a"
+        self.cluster.etcdctl("put", key, "not an object")
+        volume("later")
+        wait_for("the controller is past it", lambda: phase("later") == "Available")
+        self.assertEqual(phase("a"), "Bound")
+        self.cluster.etcdctl("del", key)
+        wait_for("the release", lambda: phase("a") == "Released")
 
     def test_reset(self):
         require_isolated_root()

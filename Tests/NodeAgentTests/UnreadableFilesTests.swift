@@ -58,6 +58,17 @@ final class UnreadableFilesTests {
         #expect(try Files.entries(root) == ["pod-a", "read-secret"])
     }
 
+    @Test func `A trash that cannot be read is not empty, and gives no older copy`() throws {
+        let trash = VolumeTrash(path: root + "/trash")
+        #expect(try !trash.restore(root + "/v"))
+        try Files.makeDirectories(root + "/trash/1/v")
+        try spoil("trash/2")
+        #expect(throws: FileError.self) { try trash.restore(root + "/v") }
+        #expect(throws: FileError.self) { try trash.purge(through: .max) }
+        Files.remove(root + "/trash/2")
+        #expect(try trash.restore(root + "/v"))
+    }
+
     @Test func `Usage and fsGroup reach any depth and any name, and follow no link`() throws {
         func python(_ body: String) throws -> String {
             let script = "import os, sys\nos.chdir(sys.argv[1])\n" + body

@@ -1,10 +1,12 @@
 import Glibc
-import Host
+package import Host
 
 /// Holds the directories of deleted volumes as `SECONDS/NAME`, by the time of their deletion.
 /// Every step is one rename, so a volume is either whole or cannot come back. Blocking.
-struct VolumeTrash: Sendable {
+package struct VolumeTrash: Sendable {
     let path: String
+
+    package init(path: String) { self.path = path }
 
     /// What is in here is partly removed.
     private var doomed: String { path + "/removing" }
@@ -30,7 +32,7 @@ struct VolumeTrash: Sendable {
 
     /// Moves the newest directory of that name back. False if there is none. After a failure no
     /// older one takes its place.
-    func restore(_ directory: String) throws(FileError) -> Bool {
+    package func restore(_ directory: String) throws(FileError) -> Bool {
         guard let name = directory.pathParts.last else { return false }
         for time in try times().reversed() {
             do {
@@ -45,7 +47,8 @@ struct VolumeTrash: Sendable {
 
     /// Removes what was deleted at or before `seconds`, and what an earlier call left.
     /// Returns whether anything was due, and the paths that could not be removed.
-    func purge(through seconds: Int64) throws(FileError) -> (wasDue: Bool, stuck: [String]) {
+    package func purge(through seconds: Int64) throws(FileError) -> (wasDue: Bool, stuck: [String])
+    {
         let due: [Int64] = try times().filter { $0 <= seconds }
         var stuck: [String] = []
         for time in due {
