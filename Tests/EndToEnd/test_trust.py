@@ -85,6 +85,8 @@ class Trust(unittest.TestCase):
                 ("root", "root", AUTHORITY), ("other", "other", AUTHORITY),
                 ("middle", "root", AUTHORITY), ("leaf", "middle", SERVER),
                 ("sibling", "middle", SERVER), ("by-leaf", "leaf", SERVER),
+                ("last", "root", AUTHORITY + ",pathlen:0"), ("extra", "last", AUTHORITY),
+                ("deep", "extra", SERVER),
                 ("client", "middle", SERVER + "\nextendedKeyUsage=clientAuth"),
                 ("alone", "alone", SERVER + "\nkeyUsage=critical,digitalSignature")]:
             cls.issue(name, signer, extension)
@@ -140,6 +142,7 @@ class Trust(unittest.TestCase):
                 ("leaf", "root", "not of the authority"),
                 ("leaf middle root", "other sibling", "not of the authority"),
                 ("by-leaf leaf middle", "leaf", "not of the authority"),
+                ("deep extra", "last", "path length"), ("deep", "extra", "reached"),
                 ("client", "middle", "purpose"), ("expired", "expired", "expired")]:
             cluster = {"certificate-authority-data": self.bundle(*trusted.split())}
             said = self.call(self.serve(*chain.split()), cluster)

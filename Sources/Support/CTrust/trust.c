@@ -66,13 +66,24 @@ void martlet_roots_add_folder(void *roots, const char *path) {
     closedir(folder);
 }
 
+/// BoringSSL lets any trusted certificate issue others, also one that is only a server's own.
+static int check_issuers(STACK_OF(X509) *chain) {
+    for (size_t index = 1; index < sk_X509_num(chain); index++) {
+        X509 *issuer = sk_X509_value(chain, index);
+        if (!X509_check_ca(issuer)) return X509_V_ERR_INVALID_CA;
+        long below_max = X509_get_pathlen(issuer);
+        if (below_max >= 0 && (long)index - 1 > below_max) return X509_V_ERR_PATH_LENGTH_EXCEEDED;
+    }
+    return X509_V_OK;
+}
+
 static int verify(X509_STORE *store, X509 *leaf, STACK_OF(X509) *others) {
     int result = X509_V_ERR_UNSPECIFIED;
     X509_STORE_CTX *context = X509_STORE_CTX_new();
     if (context != NULL && X509_STORE_CTX_init(context, store, leaf, others) &&
         X509_STORE_CTX_set_default(context, "ssl_server")) {
         if (X509_verify_cert(context) == 1) {
-            result = X509_V_OK;
+            result = check_issuers(X509_STORE_CTX_get0_chain(context));
         } else if (X509_STORE_CTX_get_error(context) != X509_V_OK) {
             result = X509_STORE_CTX_get_error(context);
         }
@@ -94,7 +105,9 @@ const char *martlet_roots_verify(void *roots, const uint8_t *chain, const size_t
     if (count > 0 && sk_X509_num(shown) == count) {
         // Alone first: a trusted leaf does not depend on what the server sends with it.
         result = verify(roots, sk_X509_value(shown, 0), NULL);
-        if (result != X509_V_OK && count > 1) result = verify(roots, sk_X509_value(shown, 0), shown);
+        if (result != X509_V_OK && count > 1) {
+            result = verify(roots, sk_X509_value(shown, 0), shown);
+        }
     }
     sk_X509_pop_free(shown, X509_free);
     ERR_clear_error();
