@@ -178,6 +178,9 @@ class ProcessTests(InUse, unittest.TestCase):
         self.assertIn("2 changed", run([MARTLET, "backup", "list", *place]).out)
         self.assertRegex(run([MARTLET, "status", *place], check=False).out,
                          "(?m)^backup +FAILED .*" + line)
+        page = json.loads(self.cluster.kubectl("get", "--raw", "/dashboard/api/store").out)
+        self.assertEqual([(one["claims"], one["complete"]) for one in page["backups"]],
+                         [("2 changed", False)])
         with restored(self.file) as (_, output):
             self.assertIn("note: volume of " + line, output)
         self.cluster.kubectl("delete", "pod", "counter")

@@ -174,4 +174,17 @@ struct BackupContentsTests {
         #expect(try save(1, [old, agent("s1")], mode).isComplete == (mode == .live))
         #expect(try restore(1).volumes.hasSuffix("a1/db restored-volumes/a1/log "))
     }
+
+    @Test func aLateErrorOfAnOlderAgentConcernsAllItsVolumes() throws {
+        try shop.sh("tar -cf old.tar --format=posix -C a1 .")
+        let old = VolumeCollector.Supplier(node: "a1") { [path = shop.path] _ in
+            var rest: Bytes? = try Files.read(path + "/old.tar")
+            func next() throws -> Bytes? {
+                guard rest != nil else { throw BackupError("a file is unreadable") }
+                return rest.take()
+            }
+            return try VolumeFrames.events(in: next, mode: .live)
+        }
+        #expect(try save(1, [old, agent("s1")]).summary.shortfalls == 2)
+    }
 }

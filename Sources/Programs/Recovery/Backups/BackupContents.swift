@@ -23,6 +23,10 @@ extension VolumeOutcome {
         VolumeOutcome(state: .missing, problem: reason)
     }
 
+    /// An agent of release 0.3 reports nothing for each volume, and errors only after the last.
+    static let unchecked = VolumeOutcome(
+        state: .saved, remark: "release 0.3 does not check for changes")
+
     func adding(_ problems: [String]) -> VolumeOutcome {
         var outcome: VolumeOutcome = self
         let all: [String] = (problem.map { [$0] } ?? []) + problems

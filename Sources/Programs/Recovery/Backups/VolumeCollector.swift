@@ -78,6 +78,9 @@ package final class VolumeCollector {
     private func fail(_ node: String, _ error: any Error) {
         current = nil
         failures[node] = failures[node] ?? "\(error)"
+        for (place, outcome) in outcomes where place.node == node && outcome == .unchecked {
+            outcomes[place] = outcome.adding(["its agent may have left files out: \(error)"])
+        }
     }
 
     private func pieces(

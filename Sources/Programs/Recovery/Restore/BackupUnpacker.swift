@@ -79,7 +79,7 @@ struct BackupUnpacker {
         }
         for name in try Files.volumeNames(in: work) {
             try Files.makeDirectories(folder(of: node))
-            try Files.rename("\(work)/\(name)", to: "\(folder(of: node))/\(name)")
+            try Files.moveVolume(name, from: work, to: folder(of: node))
             result.volumes[VolumePlace(node: node, name: name)] =
                 refused[name].map { [$0.text] } ?? []
         }

@@ -144,7 +144,7 @@ package enum RestoredVolumes {
                 Logger.process.warning("the restored volume \(name): \(omitted.text)")
             }
             try HostProgram.run("sync", ["--file-system", staging])
-            try Files.rename("\(staging)/\(name)", to: "\(storage)/\(name)")
+            try Files.moveVolume(name, from: staging, to: storage)
             try Files.sync(directory: storage)
         }
     }

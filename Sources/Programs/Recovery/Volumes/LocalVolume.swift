@@ -1,4 +1,5 @@
 import Documents
+import Glibc
 import Host
 import Settings
 
@@ -56,5 +57,16 @@ extension Files {
     /// The entries of a `storage` folder, but for the hidden ones, which are no volumes.
     static func volumeNames(in folder: String) throws -> [String] {
         try entriesIfPresent(folder).filter { $0.utf8.first != UInt8(ascii: ".") }
+    }
+
+    /// Also if its directory is read-only, which only root may move to another folder.
+    static func moveVolume(_ name: String, from folder: String, to target: String) throws {
+        let (old, new): (String, String) = ("\(folder)/\(name)", "\(target)/\(name)")
+        var status = stat()
+        let isReadOnly: Bool =
+            unsafe lstat(old, &status) == 0 && status.st_mode & (S_IFMT | S_IWUSR) == S_IFDIR
+        if isReadOnly { setMode(old, status.st_mode & 0o7777 | S_IWUSR) }
+        try rename(old, to: new)
+        if isReadOnly { setMode(new, status.st_mode & 0o7777) }
     }
 }

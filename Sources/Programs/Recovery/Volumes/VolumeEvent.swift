@@ -142,7 +142,7 @@ package enum VolumeFrames {
             let outcome: VolumeOutcome =
                 mode == .consistent
                 ? VolumeOutcome(state: .changed, problem: "release 0.3 cannot pause its writers")
-                : VolumeOutcome(state: .saved, remark: "release 0.3 does not check for changes")
+                : .unchecked
             return VolumeEvent.splitting({ try first.take() ?? body() }, outcome: outcome)
         }
         return {
