@@ -405,9 +405,9 @@ class WithData(RewindTools, unittest.TestCase):
         self.kubectl("-n check delete sa robot")
         self.assertIn("pod/db-0 keeps a token", self.martlet("undo -n check sa/robot -y").out)
 
-        name = spec["template"]["spec"]["containers"][0]["name"]
-        self.kubectl(f"-n check set image sts/db {name}=busybox:typo")
-        wait_for("a stuck pod", lambda: "ImagePull" in self.kubectl("-n check get pod db-0").out)
+        self.kubectl('-n check patch sts/db -p {"spec":{"template":{"spec":{"nodeSelector":'
+                     '{"disk":"typo"}}}}}')
+        wait_for("a stuck pod", lambda: "nodeSelector" in self.get("-n check pod db-0")["spec"])
         self.assertNotIn("db-0", self.martlet("undo -n check sts/db --dry-run --no-check").out)
         self.assertIn("pod/db-0 stays on the template",
                       self.martlet("undo -n check sts/db -y --restart").out)
