@@ -128,6 +128,7 @@ class Help(unittest.TestCase):
         up = self.flags("up")
         self.assertEqual(up[:4], ["--data-dir", "--nodes", "--replicas", "--runtime"])
         self.assertEqual(self.flags("start"), ["--name", "--forget", *up])
+        self.assertIn("USAGE: martlet start ", run([MARTLET, "start", "--help"]).out)
         of_servers = {"--oidc-issuer-url", "--audit-log-path", "--scheduler-config", "--plugin"}
         self.assertLess(of_servers, set(self.flags("server")))
         self.assertFalse(of_servers & {*self.flags("agent"), *self.flags("network")})

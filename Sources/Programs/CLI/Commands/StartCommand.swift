@@ -30,7 +30,7 @@ struct StartCommand: ParsableCommand {
     @OptionGroup(title: "Common") var own: Own
 
     /// Gives help and completion. Only `--data-dir` is parsed into it: see `StartArguments`.
-    @OptionGroup var up: UpCommand
+    @OptionGroup var up: UpFlags
 
     @Argument(parsing: .postTerminator, help: .private)
     var flags: [String] = []
@@ -93,7 +93,7 @@ struct StartCommand: ParsableCommand {
         var arguments: [String] = ["up", "--data-dir", directory.path] + flags
         arguments += try named?.withoutChosenPorts(kept) ?? kept
         let expanded: [String] = try ConfigFile.expand(arguments)
-        let up = try UpCommand.parse(Array(expanded.dropFirst()))
+        let up: UpFlags = try UpCommand.parse(Array(expanded.dropFirst())).flags
         if !directory.hasLayout, up.runtime.runtime == nil, up.restore.restore == nil,
             !up.storeOnly, up.nodes != 0
         {

@@ -11,6 +11,20 @@ struct UpCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "up", abstract: "Run a cluster on this machine until Ctrl-C.")
 
+    @OptionGroup var flags: UpFlags
+
+    func run() throws {
+        do {
+            try flags.runCluster()
+        } catch let error as CommandError {
+            reportError(error)
+            throw ExitCode(error.exitCode)
+        }
+    }
+}
+
+/// The flags of `martlet up`, which `martlet start` has too.
+struct UpFlags: ParsableArguments {
     struct Common: ParsableArguments {
         @Option(help: "Cluster data directory. By default .martlet.")
         var dataDir: String?
@@ -134,16 +148,7 @@ struct UpCommand: ParsableCommand {
         hosts?.split(separator: ",", omittingEmptySubsequences: false).map(String.init) ?? []
     }
 
-    func run() throws {
-        do {
-            try runCluster()
-        } catch let error as CommandError {
-            reportError(error)
-            throw ExitCode(error.exitCode)
-        }
-    }
-
-    private func runCluster() throws {
+    fileprivate func runCluster() throws {
         let directory = DataDirectory(dataDir)
         let shape = ClusterShape(
             replicaCount: replicaCount, hosts: hostList, nodeCount: nodeCount,
