@@ -28,7 +28,7 @@ struct Reach {
     private init(namespaces: Set<String>?) { self.namespaces = namespaces }
 
     init(_ question: PlanQuestion) {
-        var homes: Set<String> = []
+        var homes: Set<String> = question.namespaces
         for stored in question.changes {
             let name = ObjectName(key: stored.key)
             if name.map({ Self.harmlessKinds.contains($0.kind) }) == true { continue }

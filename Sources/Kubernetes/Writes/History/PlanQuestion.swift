@@ -18,6 +18,8 @@ package struct PlanQuestion: Sendable {
     /// The manifests, as admission has let them through.
     package var changes: [Stored] = []
     package var deletions: [Stored] = []
+    /// Of the manifests, also of those that change nothing.
+    package var namespaces: Set<String> = []
     /// Whether the report is to name the pods that the change replaces or leaves behind.
     package var checksUndo: Bool = false
     /// Names of nodes.
@@ -37,12 +39,14 @@ package struct PlanQuestion: Sendable {
             case [2]: deletions.append((key, value))
             case [3]: drained.append(String(decoding: key, as: UTF8.self))
             case [4]: lost.append(String(decoding: key, as: UTF8.self))
+            case [5]: namespaces.insert(String(decoding: key, as: UTF8.self))
             default: checksUndo = true
             }
         }
     }
 
     mutating func add(_ admitted: [ObjectChange]) {
+        namespaces.formUnion(admitted.map(\.subject.namespace).filter { !$0.isEmpty })
         for change in admitted where change.after?.json != change.before?.json {
             if let after: Object = change.after {
                 changes.append((change.subject.key, after.encodeStored()))
@@ -54,7 +58,8 @@ package struct PlanQuestion: Sendable {
 
     var bytes: Bytes {
         var writer = ByteWriter()
-        let names: [[Stored]] = [drained, lost, checksUndo ? [""] : []].map { (part: [String]) in
+        let lists: [[String]] = [drained, lost, namespaces.sorted(), checksUndo ? [""] : []]
+        let names: [[Stored]] = lists.map { (part: [String]) in
             part.map { (key: Bytes($0.utf8), value: []) }
         }
         for (part, entries) in ([objects, changes, deletions] + names).enumerated() {
