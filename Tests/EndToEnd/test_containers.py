@@ -207,7 +207,7 @@ class Containerd(SharedPodTests, unittest.TestCase):
         for project in "first", "last":
             self.hub.push(f"{project}/in-{project}:1", Image(Cmd=["echo", project]))
             self.create(pod(project, container(image=f"below.test/in-{project}:1")))
-        self.assertEqual([self.output("first"), self.output("last")], ["first", "last"])
+        self.assertEqual([self.output("first"), self.output("last")], ["first\n", "last\n"])
 
     def test_import_from_a_pipe_or_an_engine(self):
         folder = pathlib.Path(self.cluster.scratch) / "engines"
