@@ -119,6 +119,18 @@ struct DataTests {
         #expect(outcome.applied(to: [set, claim]).count == 2)
     }
 
+    @Test func aReplacedDependentFollowsItsReplacedOwner() throws {
+        func state(_ value: String) throws -> [Object] {
+            let yaml = "{data: {a: \(value)}, immutable: true}"
+            let owner = try make(.configMap, "owner", yaml, uid: value)
+            return [owner, try make(.configMap, "part", yaml, owner: owner)]
+        }
+        let (then, now) = (try state("good"), try state("bad"))
+        let outcome = try decide(then: then, now: now, prunes: true)
+        #expect(outcome.summary == ["replace owner", "replace part"])
+        #expect(outcome.applied(to: now).count == 2)
+    }
+
     @Test func aRegeneratedPasswordIsNamed() throws {
         let owner = try make(.configMap, "operator")
         let then = try make(.secret, "login", "data: {password: YQ==}", owner: owner)

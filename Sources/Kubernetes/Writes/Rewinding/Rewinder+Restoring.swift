@@ -13,7 +13,10 @@ extension Rewinder {
         for item in returns where !item.object.uid.isEmpty {
             uids[item.object.uid] = item.object.uid
             if case .revive = item.way { continue }
-            uids[item.object.uid] = Names.uid(using: &random)
+            let uid: String = Names.uid(using: &random)
+            uids[item.object.uid] = uid
+            // A replaced dependent still names the owner that is replaced too.
+            if let stored: Object = item.replaced, !stored.isStorage { uids[stored.uid] = uid }
         }
         // A claim brings its volume along.
         for item in returns where item.object.kind != .persistentVolume { write(item) }
