@@ -58,7 +58,7 @@ struct VolumeArchiveTests {
         ln -s $(printf 't%.0s' {1..300}) far
         truncate -s 9M sparse hole; echo middle | dd of=sparse bs=1 seek=5000000 conv=notrunc
         echo end >>sparse; touch -d '1960-01-01 00:00:00.25' empty
-        [ $UID != 0 ] || chown 3000000:5 rows; chmod 4750 rows; chmod 500 closed
+        chown 3000000:5 rows || true; chmod 4750 rows; chmod 500 closed
         """
 
     private func live() throws -> Bytes {
@@ -67,10 +67,8 @@ struct VolumeArchiveTests {
 
     @Test func gnuTarAgreesInBothDirections() throws {
         try shop.sh(Self.awkward)
-        let hasAttributes =
-            (try? shop.sh(
-                "python3 -c \"import os; os.setxattr('from/v/empty', 'user.a=%3D', b'x')\""))
-            != nil
+        let setting = "import os; os.setxattr('from/v/empty', 'user.a=%3D', b'x')"
+        let hasAttributes = try shop.sh("python3 -c \"\(setting)\" || echo unsupported").isEmpty
         let ours = try live()
         #expect(ours.count < 1 << 20)
         try Files.write(ours, to: shop.path + "/ours.tar")
