@@ -106,7 +106,7 @@ class Annotations(unittest.TestCase):
             self.assertEqual(self.ask("/", "POST", b"sent", Authorization=good).body, b"sent")
             self.assertNotIn("authorization", self.seen(Authorization=good))
             self.assertEqual(self.ask(Authorization=bad).status, 401)
-        self.route("auth", "/open", backend="new")
+        self.route("auth", "/open/", backend="new")
         wait_for("the open path", lambda: self.ask("/open").status == 200)
         for asked in ("/admin/..%2Fopen/a", "/open%2Fa", "/%6fpen/a"):
             self.assertEqual(self.seen(asked)["path"], "/open/a")
