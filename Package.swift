@@ -65,217 +65,481 @@ let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-col
 let arguments: Target.Dependency = .product(
     name: "ArgumentParser", package: "swift-argument-parser")
 
-/// The modules by folder of `Sources` (docs/internals/architecture.md). Each names the modules
-/// directly below it, and may also import what those depend on.
+/// The modules by folder of `Sources` (docs/internals/architecture.md). Every target names what it
+/// imports, which `tools/tidy` checks.
 let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = [
     "Support": [
-        "Basics": ["CMartlet", deque, heap, logging],
+        "Basics": ["CMartlet", logging],
         "Host": ["Basics", "CHost", "CMartlet"],
         "Documents": ["Basics", "CYAML"],
-        "ConfigFiles": ["Documents", "Host"],
-        "Disks": ["Host"],
+        "ConfigFiles": ["Basics", "Documents", "Host"],
+        "Disks": ["Basics", "Host"],
         "RE2": ["CRE2"],
         "HTTP": [
-            "Basics", "CNGHTTP2", "CTrust", "CZlib", nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS,
+            "Basics", "CNGHTTP2", "CTrust", "CZlib", logging, nioCore, nioHTTP1, nioPosix, nioSSL,
+            nioTLS,
         ],
-        "Streams": ["Documents", "HTTP", crypto, nioWebSocket],
+        "Streams": [
+            "Basics", "CMartlet", "CZlib", "Documents", "HTTP", crypto, nioCore, nioHTTP1, nioPosix,
+            nioSSL, nioWebSocket,
+        ],
         "PKI": ["Basics", asn1, crypto, x509],
     ],
     "Storage": [
         "Store": ["Basics"],
-        "RemoteStore": ["EtcdMessages", "HTTP"],
-        "LocalStore": ["Replica"],
+        "RemoteStore": ["Basics", "Documents", "EtcdMessages", "HTTP", "Store", nioCore],
+        "LocalStore": ["Basics", "HTTP", "Keyspace", "Replica", "ReplicaCore"],
         "Raft": ["Basics"],
         "LMDB": ["Basics", "CLMDB"],
-        "WriteAheadLog": ["Raft"],
-        "Keyspace": ["CZlib", "CZstd", "Disks", "LMDB", "Store"],
-        "ReplicaCore": ["Keyspace", "WriteAheadLog"],
-        "Replica": ["HTTP", "ReplicaCore"],
-        "Backup": ["CBackup", "Documents", "Keyspace", "WriteAheadLog"],
+        "WriteAheadLog": ["Basics", "Raft"],
+        "Keyspace": [
+            "Basics", "CMartlet", "CZlib", "CZstd", "Disks", "Host", "LMDB", "Store", heap,
+        ],
+        "ReplicaCore": ["Basics", "Disks", "Host", "Keyspace", "Raft", "WriteAheadLog"],
+        "Replica": [
+            "Basics", "CMartlet", "Disks", "HTTP", "Keyspace", "Raft", "ReplicaCore",
+            "WriteAheadLog", logging, nioCore, nioPosix, nioSSL, nioTLS,
+        ],
+        "Backup": [
+            "Basics", "CBackup", "Disks", "Documents", "Host", "Keyspace", "Raft", "WriteAheadLog",
+        ],
     ],
     "Etcd": [
         "Bolt": ["Basics"],
-        "EtcdMessages": ["Documents", "Store"],
-        "EtcdAPI": ["Bolt", "CCrypt", "EtcdMessages", "LocalStore", crypto, cryptoExtras],
+        "EtcdMessages": ["Basics", "Documents", "Store"],
+        "EtcdAPI": [
+            "Basics", "Bolt", "CCrypt", "Documents", "EtcdMessages", "HTTP", "Keyspace",
+            "LocalStore", "ReplicaCore", "Store", crypto, cryptoExtras, nioCore, nioPosix,
+        ],
     ],
     "Kubernetes/Model": [
         "ClusterMutants": [],
-        "Views": ["Documents"],
-        "Objects": ["Store", "Views"],
-        "CEL": ["Objects", "RE2"],
-        "CustomSchemas": ["CEL"],
-        "PodRules": ["Objects"],
-        "GatewayKinds": ["Objects"],
-        "Kinds": ["CustomSchemas", "PodRules", asn1, x509],
-        "Migration": ["CSodium", "ConfigFiles", "Kinds", crypto, cryptoExtras],
+        "Views": ["Basics", "Documents"],
+        "Objects": ["Basics", "Documents", "Store", "Views"],
+        "CEL": ["Basics", "Documents", "Objects", "RE2"],
+        "CustomSchemas": ["Basics", "CEL", "Documents", "Objects", "RE2"],
+        "PodRules": ["Documents", "Objects", "Views"],
+        "GatewayKinds": ["Documents", "Objects"],
+        "Kinds": [
+            "Basics", "CEL", "CustomSchemas", "Documents", "Objects", "PodRules", "Store", "Views",
+            asn1, crypto, x509,
+        ],
+        "Migration": [
+            "Basics", "CSodium", "ConfigFiles", "Documents", "Kinds", "Objects", "Store", "Views",
+            crypto, cryptoExtras,
+        ],
     ],
     "Kubernetes/Writes": [
-        "FieldManagement": ["Objects"],
-        "Journal": ["Documents", "Store"],
-        "Pipeline": ["FieldManagement", "Identity", "Journal", "ObjectCache", "Streams"],
-        "Admission": ["HostState", "Pipeline"],
-        "DynamicAdmission": ["Admission", "RBAC"],
-        "CustomResources": ["Pipeline"],
-        "Rewinding": ["FieldManagement", "Kinds"],
-        "History": ["CustomResources", "Host", "Rewinding"],
+        "FieldManagement": ["Basics", "Documents", "Objects"],
+        "Journal": ["Basics", "Documents", "Store"],
+        "Pipeline": [
+            "Basics", "ClusterMutants", "Documents", "FieldManagement", "HTTP", "Identity",
+            "Journal", "Kinds", "ObjectCache", "Objects", "PodRules", "Store", "Streams", "Views",
+        ],
+        "Admission": [
+            "Basics", "Documents", "HostState", "Identity", "Kinds", "ObjectCache", "Objects",
+            "Pipeline", "PodRules", "Store", "Views",
+        ],
+        "DynamicAdmission": [
+            "Admission", "Basics", "CEL", "Documents", "FieldManagement", "Identity", "Kinds",
+            "ObjectCache", "Objects", "Pipeline", "RBAC", "Store", "Streams", "Views", logging,
+            nioCore, nioPosix,
+        ],
+        "CustomResources": [
+            "Basics", "CustomSchemas", "Documents", "Kinds", "ObjectCache", "Objects", "Pipeline",
+            "Store", "Streams", logging,
+        ],
+        "Rewinding": ["Basics", "Documents", "FieldManagement", "Kinds", "Objects"],
+        "History": [
+            "Basics", "CustomResources", "Documents", "FieldManagement", "Host", "Identity",
+            "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "Rewinding", "Store",
+        ],
     ],
     "Kubernetes/Access": [
-        "Identity": ["Objects"],
-        "Tokens": ["Pipeline"],
-        "SignIn": ["CEL", "ConfigFiles", "Identity", "Streams", cryptoExtras],
-        "RBAC": ["PKI", "Tokens"],
-        "Audit": ["Host", "Identity"],
-        "Encryption": ["Kinds", crypto],
-        "Fairness": ["Identity", "ObjectCache"],
-        "GateCalls": ["ObjectCache", "RemoteStore"],
-        "NodeGate": ["GateCalls", "GatewayKinds", "Pipeline"],
+        "Identity": ["Basics", "Documents", "Objects", "Views"],
+        "Tokens": [
+            "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline",
+            "Views", crypto,
+        ],
+        "SignIn": [
+            "Basics", "CEL", "ConfigFiles", "Documents", "HTTP", "Host", "Identity", "Objects",
+            "Streams", crypto, cryptoExtras, logging, nioCore, nioPosix, nioSSL,
+        ],
+        "RBAC": [
+            "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline",
+            "PodRules", "Store", "Tokens", "Views",
+        ],
+        "Audit": ["Basics", "Documents", "Host", "Identity", "Objects", logging],
+        "Encryption": ["Basics", "Documents", "Kinds", "Objects", "Store", crypto],
+        "Fairness": [
+            "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Views",
+        ],
+        "GateCalls": [
+            "Basics", "Documents", "EtcdMessages", "HTTP", "Kinds", "ObjectCache", "Objects",
+            "RemoteStore", "Store", nioCore,
+        ],
+        "NodeGate": [
+            "Basics", "Documents", "GateCalls", "GatewayKinds", "Identity", "Journal", "Kinds",
+            "ObjectCache", "Objects", "Pipeline", "PodRules", "Store", "Views",
+        ],
     ],
     "Kubernetes/PluginKit": [
-        "ObjectCache": ["ClusterMutants", "Kinds"],
-        "HostState": ["GatewayKinds", "Host", "Kinds", crypto],
-        "PluginSettings": ["Kinds"],
-        "ClusterView": ["ObjectCache"],
-        "Reconciling": ["CCrashGuard", "ClusterView", "CustomResources", "DynamicAdmission"],
+        "ObjectCache": ["Basics", "Documents", "Kinds", "Objects", "Store", logging],
+        "HostState": [
+            "Basics", "Documents", "GatewayKinds", "Host", "Kinds", "Objects", "Store", "Views",
+            crypto, logging,
+        ],
+        "PluginSettings": ["Basics", "Kinds"],
+        "ClusterView": [
+            "Basics", "ClusterMutants", "Documents", "Kinds", "ObjectCache", "Objects", "Store",
+            "Views", logging,
+        ],
+        "Reconciling": [
+            "Basics", "CCrashGuard", "ClusterMutants", "ClusterView", "CustomResources",
+            "Documents", "DynamicAdmission", "Host", "Identity", "Journal", "Kinds", "ObjectCache",
+            "Objects", "Pipeline", "Store", "Streams", deque, heap, logging,
+        ],
     ],
     "Plugins": [
         "APIServer": [
-            "Audit", "CustomResources", "DynamicAdmission", "Fairness", "GateCalls", "History",
+            "Admission", "Audit", "Basics", "ClusterMutants", "CustomResources", "Documents",
+            "DynamicAdmission", "Fairness", "FieldManagement", "GateCalls", "HTTP", "History",
+            "HostState", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline",
+            "RBAC", "Store", "Streams", "Tokens", "Views", crypto, logging, nioCore, nioPosix,
         ],
-        "Controllers": ["PluginSettings", "Reconciling"],
-        "Scheduler": ["ConfigFiles", "Reconciling"],
-        "ServiceProxy": ["PluginSettings", "Reconciling"],
-        "ClusterDNS": ["CLDNS", "ClusterView", "PluginSettings", nioCore, nioPosix],
-        "Ingress": ["CCrypt", "GatewayKinds", "Reconciling"],
-        "Dashboard": ["Backup", "Pipeline", "SignIn"],
+        "Controllers": [
+            "Basics", "ClusterMutants", "ClusterView", "Documents", "HostState", "Identity",
+            "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings", "PodRules",
+            "RBAC", "Reconciling", "Store", "Tokens", "Views", logging,
+        ],
+        "Scheduler": [
+            "Basics", "CEL", "ClusterMutants", "ClusterView", "ConfigFiles", "Documents", "HTTP",
+            "Host", "Kinds", "ObjectCache", "Objects", "PodRules", "Reconciling", "Store",
+            "Streams", "Views", logging, nioCore, nioPosix,
+        ],
+        "ServiceProxy": [
+            "Basics", "ClusterMutants", "ClusterView", "Documents", "HTTP", "Host", "HostState",
+            "Kinds", "ObjectCache", "Objects", "PluginSettings", "Reconciling", "Store", "Views",
+            crypto, logging, nioCore, nioPosix,
+        ],
+        "ClusterDNS": [
+            "Basics", "CLDNS", "ClusterView", "Objects", "PluginSettings", "Views", logging,
+            nioCore, nioPosix,
+        ],
+        "Ingress": [
+            "Basics", "CCrypt", "ClusterView", "Documents", "GatewayKinds", "HTTP", "Kinds",
+            "ObjectCache", "Objects", "PKI", "RE2", "Reconciling", "Store", "Streams", "Views",
+            crypto, deque, logging, nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS,
+        ],
+        "Dashboard": [
+            "Backup", "Basics", "Documents", "HTTP", "Host", "Identity", "Keyspace", "Kinds",
+            "Objects", "Pipeline", "SignIn", "Store", crypto,
+        ],
     ],
     "Plugins/NodeAgent": [
-        "Resources": ["ConfigFiles", "Disks", "Kinds"],
-        "AgentCore": ["ClusterMutants", "HostState", "Resources"],
-        "CRIClient": ["HTTP", protobuf],
-        "PodRuntime": [
-            "AgentCore", "CNode", "CRIClient", "GateCalls", "PluginSettings", "Streams",
+        "Resources": [
+            "Basics", "ConfigFiles", "Disks", "Documents", "Host", "Kinds", "Objects", "PodRules",
+            "Views",
         ],
-        "Volumes": ["PodRuntime", "Reconciling"],
-        "DriverClient": ["PodRuntime"],
-        "CSI": ["DriverClient", "Volumes"],
-        "Devices": ["DriverClient"],
-        "CRI": ["PodRuntime"],
-        "ProcessRuntime": ["Volumes"],
-        "NodeAgent": ["CSI", "Devices"],
+        "AgentCore": [
+            "Basics", "ClusterMutants", "Documents", "Host", "HostState", "Kinds", "Objects",
+            "PodRules", "Resources", "Store", "Views",
+        ],
+        "CRIClient": ["Basics", "HTTP", nioCore, protobuf],
+        "PodRuntime": [
+            "AgentCore", "Basics", "CMartlet", "CNode", "CRIClient", "Documents", "GateCalls",
+            "Host", "Kinds", "Objects", "PluginSettings", "Resources", "Store", "Streams", "Views",
+            crypto, logging, nioCore, nioPosix,
+        ],
+        "Volumes": [
+            "AgentCore", "Basics", "CMartlet", "CNode", "Documents", "Host", "Kinds", "ObjectCache",
+            "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Views", logging,
+        ],
+        "DriverClient": [
+            "AgentCore", "Basics", "CNode", "Documents", "HTTP", "Host", "HostState", "PodRuntime",
+            protobuf,
+        ],
+        "CSI": [
+            "AgentCore", "Basics", "CMartlet", "Documents", "DriverClient", "HTTP", "Host", "Kinds",
+            "Objects", "PodRuntime", "Resources", "Store", "Views", "Volumes",
+        ],
+        "Devices": [
+            "AgentCore", "Basics", "ConfigFiles", "Documents", "DriverClient", "HTTP", "Host",
+            "Kinds", "Objects", "PodRuntime", "Store", "Views", protobuf,
+        ],
+        "CRI": [
+            "AgentCore", "Basics", "CMartlet", "CNode", "CRIClient", "Documents", "Host", "Objects",
+            "PluginSettings", "PodRules", "PodRuntime", "Resources", "Streams", "Views", logging,
+            nioCore, nioPosix,
+        ],
+        "ProcessRuntime": [
+            "AgentCore", "Basics", "CMartlet", "Documents", "Host", "PluginSettings", "PodRuntime",
+            "Resources", "Streams", "Views", "Volumes", nioCore, nioPosix,
+        ],
+        "NodeAgent": [
+            "AgentCore", "Basics", "CMartlet", "CNode", "CSI", "Devices", "Disks", "Documents",
+            "DriverClient", "GateCalls", "HTTP", "Host", "HostState", "Kinds", "ObjectCache",
+            "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Store", "Streams",
+            "Views", "Volumes", crypto, logging, nioCore, nioPosix,
+        ],
     ],
     "Sandbox": [
         "Sandbox": [
-            "APIServer", "AgentCore", "Controllers", "Keyspace", "NodeGate", "Scheduler",
-            "ServiceProxy",
+            "APIServer", "Admission", "AgentCore", "Basics", "ClusterView", "Controllers",
+            "CustomResources", "Documents", "DynamicAdmission", "Host", "HostState", "Identity",
+            "Journal", "Keyspace", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline",
+            "Reconciling", "Resources", "Scheduler", "ServiceProxy", "Store", "Views", heap,
+            logging,
         ],
-        "Planning": ["Sandbox"],
+        "Planning": [
+            "AgentCore", "Basics", "Controllers", "Documents", "History", "Identity", "Kinds",
+            "ObjectCache", "Objects", "Pipeline", "PodRules", "Rewinding", "Sandbox", "Scheduler",
+            "Store",
+        ],
     ],
     "Libraries": [
-        "MartletTesting": ["MartletPlugin", "Sandbox"],
-        "MartletStore": ["LocalStore"],
-        "MartletPlugin": ["Reconciling", "RemoteStore"],
+        "MartletTesting": [
+            "Controllers", "History", "Identity", "MartletPlugin", "ObjectCache", "Pipeline",
+            "Sandbox",
+        ],
+        "MartletStore": [
+            "Basics", "HTTP", "Host", "Keyspace", "LocalStore", "Replica", "ReplicaCore", "Store",
+            nioCore, nioPosix,
+        ],
+        "MartletPlugin": [
+            "Admission", "Basics", "Documents", "DynamicAdmission", "HTTP", "Host", "Kinds",
+            "ObjectCache", "Objects", "Pipeline", "Reconciling", "RemoteStore", "Store", "Streams",
+            "Views", logging, nioCore, nioPosix,
+        ],
     ],
     "Programs": [
-        "Supervisor": ["Documents", "Host"],
-        "Settings": ["Audit", "PluginSettings", "ReplicaCore", "SignIn", "Tokens", "PKI"],
+        "Supervisor": ["Basics", "CMartlet", "Documents", "Host", logging],
+        "Settings": [
+            "Audit", "Basics", "CMartlet", "ConfigFiles", "Documents", "HTTP", "Host", "Kinds",
+            "Objects", "PKI", "PluginSettings", "ReplicaCore", "SignIn", "Store", "Supervisor",
+            "Tokens", asn1, crypto, logging, nioCore, x509,
+        ],
         "Joining": [
-            "CRI", "Encryption", "LocalStore", "RemoteStore", "ServiceProxy", "Settings",
+            "Basics", "CMartlet", "CRI", "Documents", "Encryption", "GateCalls", "GatewayKinds",
+            "HTTP", "Host", "Identity", "Kinds", "LocalStore", "ObjectCache", "Objects", "PKI",
+            "Pipeline", "PluginSettings", "RemoteStore", "ReplicaCore", "ServiceProxy", "Settings",
+            "Store", "Supervisor", "Tokens", "Views", asn1, crypto, logging, nioCore, nioPosix,
+            x509,
+        ],
+        "Recovery": [
+            "APIServer", "AgentCore", "Backup", "Basics", "CHost", "Disks", "Documents",
+            "Encryption", "EtcdAPI", "HTTP", "Host", "Identity", "Joining", "Journal", "Keyspace",
+            "Kinds", "Migration", "Objects", "PodRuntime", "Raft", "Replica", "ReplicaCore",
+            "Resources", "Settings", "Store", "Supervisor", "WriteAheadLog", logging, nioCore,
+            nioPosix,
+        ],
+        "ManifestFolder": [
+            "Basics", "Documents", "HTTP", "History", "Host", "Joining", "Objects", "Settings",
             "Supervisor",
         ],
-        "Recovery": ["APIServer", "Backup", "EtcdAPI", "Joining", "Migration"],
-        "ManifestFolder": ["History", "Joining"],
-        "Housekeeping": ["Recovery"],
-        "Server": [
-            "ClusterDNS", "Dashboard", "Housekeeping", "Ingress", "ManifestFolder", "MartletPlugin",
-            "NodeAgent", "NodeGate", "Planning", "ProcessRuntime", "Scheduler",
+        "Housekeeping": [
+            "Basics", "Disks", "Documents", "EtcdAPI", "Host", "Keyspace", "LocalStore", "Recovery",
+            "RemoteStore", "Replica", "ReplicaCore", "Settings", "Store", "Supervisor", logging,
         ],
-        "Maintenance": ["Server"],
-        "CLI": ["Maintenance", arguments],
+        "Server": [
+            "APIServer", "AgentCore", "Basics", "CMartlet", "CRI", "ClusterDNS", "Controllers",
+            "Dashboard", "Documents", "EtcdAPI", "EtcdMessages", "GateCalls", "HTTP", "History",
+            "Host", "HostState", "Housekeeping", "Identity", "Ingress", "Joining", "Keyspace",
+            "Kinds", "LocalStore", "ManifestFolder", "MartletPlugin", "NodeAgent", "NodeGate",
+            "ObjectCache", "Objects", "PKI", "Pipeline", "Planning", "PluginSettings", "PodRuntime",
+            "ProcessRuntime", "RBAC", "Reconciling", "Recovery", "RemoteStore", "Replica",
+            "ReplicaCore", "Resources", "Sandbox", "Scheduler", "ServiceProxy", "Settings",
+            "SignIn", "Store", "Supervisor", "Views", logging, nioCore, nioPosix,
+        ],
+        "Maintenance": [
+            "Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds",
+            "NodeAgent", "Objects", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore",
+            "Server", "ServiceProxy", "Settings", "Store", "Supervisor", "Views", nioCore, nioPosix,
+        ],
+        "CLI": [
+            "AgentCore", "Backup", "Basics", "CMartlet", "ClusterDNS", "ConfigFiles", "Disks",
+            "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "History", "Host", "Housekeeping",
+            "Joining", "Keyspace", "Maintenance", "ManifestFolder", "Objects", "PKI",
+            "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Replica", "ReplicaCore",
+            "Resources", "Sandbox", "Scheduler", "Server", "ServiceProxy", "Settings", "SignIn",
+            "Store", "Streams", "Supervisor", arguments, logging, nioCore, nioPosix,
+        ],
     ],
 ]
 
 /// The folders of `Tests`, without that suffix. Tests/EndToEnd drives the built programs instead.
 let tests: KeyValuePairs<String, [Target.Dependency]> = [
-    "APIServer": ["APIServer", "TestSupport"],
-    "Admission": ["Audit", "Controllers", "Encryption", "NodeGate", "TestSupport"],
-    "Backup": ["Backup", "TestSupport"],
+    "APIServer": [
+        "APIServer", "Audit", "Basics", "Documents", "GateCalls", "HTTP", "Host", "Kinds",
+        "ObjectCache", "Objects", "RBAC", "Store", "TestSupport", "Tokens", nioCore, nioPosix,
+    ],
+    "Admission": [
+        "Admission", "Audit", "Basics", "Controllers", "Documents", "Encryption", "GateCalls",
+        "Host", "Identity", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline", "RBAC",
+        "Reconciling", "Store", "TestSupport", "Tokens", "Views",
+    ],
+    "Backup": ["Backup", "Basics", "Keyspace", "Raft", "TestSupport", "WriteAheadLog"],
     "Basics": ["Basics"],
-    "Bolt": ["Bolt"],
-    "CEL": ["CEL"],
-    "CLI": ["CLI", "TestSupport"],
-    "ClusterDNS": ["ClusterDNS"],
-    "ConfigFiles": ["ConfigFiles"],
-    "Controllers": ["Controllers", "Scheduler", "TestSupport"],
-    "CustomSchemas": ["CustomSchemas"],
-    "Dashboard": ["Dashboard", "TestSupport"],
-    "Disks": ["TestSupport"],
-    "Documents": ["Documents"],
-    "EtcdAPI": ["EtcdAPI", "RemoteStore", "TestSupport"],
-    "EtcdMessages": ["EtcdMessages", "Keyspace"],
-    "ExtremeValues": ["AgentCore", "Controllers", "Scheduler", "TestSupport"],
-    "Fairness": ["Fairness"],
-    "FieldManagement": ["FieldManagement", "Kinds"],
-    "FuzzTargets": ["FuzzTargets", "NetworkFuzzTargets", "ObjectFuzzTargets"],
-    "HTTP": ["PKI", "TestSupport"],
-    "History": ["History"],
-    "HostState": ["HostState", "TestSupport"],
-    "Host": ["Host"],
-    "Ingress": ["Ingress", nioEmbedded],
-    "Joining": ["Joining", "TestSupport"],
-    "Keyspace": ["TestSupport"],
-    "Kinds": ["Kinds"],
-    "LMDB": ["LMDB"],
-    "ManifestFolder": ["ManifestFolder"],
-    "MartletStore": ["MartletStore", "PKI"],
-    "NodeAgent": ["CRI", "NodeAgent", "ProcessRuntime"],
-    "ObjectCache": ["Reconciling", "TestSupport"],
-    "Objects": ["Kinds"],
-    "PKI": ["PKI"],
+    "Bolt": ["Basics", "Bolt"],
+    "CEL": ["Basics", "CEL", "Documents", "RE2"],
+    "CLI": [
+        "Basics", "CLI", "Disks", "Documents", "Host", "Housekeeping", "Maintenance", "ReplicaCore",
+        "Server", "Store", "Supervisor", "TestSupport",
+    ],
+    "ClusterDNS": ["Basics", "ClusterDNS", "Documents", "PluginSettings", "Views"],
+    "ConfigFiles": ["Basics", "ConfigFiles", "Documents"],
+    "Controllers": [
+        "Admission", "Basics", "ClusterView", "Controllers", "Documents", "DynamicAdmission",
+        "Host", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "PluginSettings",
+        "Reconciling", "Scheduler", "Store", "TestSupport", "Tokens", "Views", logging,
+    ],
+    "CustomSchemas": ["CEL", "CustomSchemas", "Documents", "Objects"],
+    "Dashboard": ["Basics", "Dashboard", "Identity", "TestSupport"],
+    "Disks": ["Basics", "Disks", "Host", "TestSupport"],
+    "Documents": ["Basics", "Documents"],
+    "EtcdAPI": [
+        "Basics", "Bolt", "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "Keyspace", "LocalStore",
+        "RemoteStore", "ReplicaCore", "Store", "TestSupport", crypto, cryptoExtras, nioCore,
+        nioPosix,
+    ],
+    "EtcdMessages": ["Basics", "Documents", "EtcdMessages", "Keyspace"],
+    "ExtremeValues": [
+        "Admission", "AgentCore", "Basics", "Controllers", "Documents", "Host", "Identity", "Kinds",
+        "ObjectCache", "Objects", "Pipeline", "PluginSettings", "Reconciling", "Resources",
+        "Scheduler", "Store", "TestSupport",
+    ],
+    "Fairness": ["Basics", "Fairness", "Identity"],
+    "FieldManagement": ["Basics", "Documents", "FieldManagement", "Kinds", "Objects"],
+    "FuzzTargets": ["Basics", "FuzzTargets", "NetworkFuzzTargets", "ObjectFuzzTargets"],
+    "HTTP": ["Basics", "HTTP", "PKI", "TestSupport", logging, nioCore, nioPosix],
+    "History": [
+        "Basics", "Documents", "History", "Identity", "Journal", "Objects", "Pipeline", "Rewinding",
+        "Store",
+    ],
+    "HostState": [
+        "Basics", "Documents", "Host", "HostState", "Kinds", "Objects", "Store", "TestSupport",
+        "Views", logging,
+    ],
+    "Host": ["Basics", "Host"],
+    "Ingress": [
+        "Basics", "Documents", "GatewayKinds", "HTTP", "Ingress", "Kinds", "ObjectCache", "Objects",
+        "Reconciling", "Store", "Streams", "Views", nioCore, nioEmbedded, nioHTTP1, nioPosix,
+    ],
+    "Joining": ["Basics", "Host", "Joining", "PKI", "Settings", "Supervisor", "TestSupport"],
+    "Keyspace": ["Basics", "Disks", "Host", "Keyspace", "LMDB", "Store", "TestSupport"],
+    "Kinds": ["Basics", "Documents", "Kinds", "Objects", "PodRules", "Views"],
+    "LMDB": ["Basics", "LMDB"],
+    "ManifestFolder": ["Basics", "Host", "ManifestFolder", "Settings"],
+    "MartletStore": ["Basics", "Host", "MartletStore", "PKI"],
+    "NodeAgent": [
+        "AgentCore", "Basics", "CRI", "CRIClient", "Devices", "Disks", "Documents", "DriverClient",
+        "Host", "Kinds", "NodeAgent", "Objects", "PluginSettings", "PodRules", "PodRuntime",
+        "ProcessRuntime", "Resources", "Store", "Views", "Volumes", nioPosix,
+    ],
+    "ObjectCache": [
+        "Basics", "Documents", "Kinds", "ObjectCache", "Objects", "Reconciling", "Store",
+        "TestSupport",
+    ],
+    "Objects": ["Basics", "Documents", "Kinds", "Objects", "Store", "Views"],
+    "PKI": ["Basics", "PKI"],
     "RE2": ["RE2"],
-    "Raft": ["Raft"],
-    "Reconciling": ["Reconciling"],
-    "Recovery": ["Recovery", "TestSupport"],
-    "ReplicaCore": ["TestSupport"],
-    "Replica": ["PKI", "TestSupport"],
-    "Rewinding": ["Rewinding"],
-    "Sandbox": ["MartletTesting", "Planning"],
-    "Scheduler": ["Scheduler"],
-    "ServiceProxy": ["ServiceProxy"],
-    "Settings": ["Settings", "TestSupport"],
-    "Simulator": ["Simulator"],
-    "StoreJudgement": ["StoreJudgement"],
-    "Streams": ["PKI", "Streams"],
-    "WriteAheadLog": ["WriteAheadLog"],
+    "Raft": ["Basics", "Raft"],
+    "Reconciling": ["Basics", "Documents", "Kinds", "Objects", "Reconciling", "Store"],
+    "Recovery": [
+        "Backup", "Basics", "Documents", "Host", "Joining", "Keyspace", "Recovery", "ReplicaCore",
+        "Settings", "Store", "TestSupport",
+    ],
+    "ReplicaCore": [
+        "Basics", "Disks", "Keyspace", "Raft", "ReplicaCore", "Store", "TestSupport",
+        "WriteAheadLog",
+    ],
+    "Replica": [
+        "Basics", "HTTP", "Keyspace", "LMDB", "LocalStore", "PKI", "Raft", "Replica", "ReplicaCore",
+        "Store", "TestSupport", "WriteAheadLog", nioCore, nioPosix,
+    ],
+    "Rewinding": ["Basics", "Documents", "Kinds", "Objects", "Rewinding"],
+    "Sandbox": [
+        "Basics", "Documents", "History", "Kinds", "MartletPlugin", "MartletTesting", "Objects",
+        "Planning",
+    ],
+    "Scheduler": ["Basics", "Documents", "Kinds", "Objects", "Reconciling", "Scheduler", "Store"],
+    "ServiceProxy": [
+        "Basics", "Documents", "HostState", "Kinds", "Objects", "Reconciling", "ServiceProxy",
+        "Views",
+    ],
+    "Settings": ["Host", "PluginSettings", "Settings", "TestSupport"],
+    "Simulator": ["Basics", "Keyspace", "Raft", "ReplicaCore", "Simulator", "WriteAheadLog"],
+    "StoreJudgement": ["Basics", "Keyspace", "Simulator", "Store", "StoreJudgement"],
+    "Streams": ["Basics", "HTTP", "PKI", "Streams", nioCore, nioPosix],
+    "WriteAheadLog": ["Basics", "Raft", "WriteAheadLog"],
 ]
 
 /// The programs, and the libraries that only they and the tests use.
 let tools: [Target] = [
     program("martlet", "Sources/Programs/martlet", ["CJemalloc", "CLI"], isStandalone: true),
-    library("TestSupport", "Tests/TestSupport", ["LocalStore"]),
-    library("NetworkFuzzTargets", "fuzz/NetworkFuzzTargets", ["ClusterDNS", "Ingress"]),
-    library("ObjectFuzzTargets", "fuzz/ObjectFuzzTargets", ["CEL", "FieldManagement"]),
-    library("Simulator", "fuzz/Simulator", ["ReplicaCore"]),
-    library("ClusterSimulator", "fuzz/ClusterSimulator", ["Sandbox"]),
+    library("TestSupport", "Tests/TestSupport", ["Basics", "Keyspace", "LocalStore", "Store"]),
+    library(
+        "NetworkFuzzTargets", "fuzz/NetworkFuzzTargets",
+        ["Basics", "ClusterDNS", "Ingress", "Streams", nioCore]),
+    library(
+        "ObjectFuzzTargets", "fuzz/ObjectFuzzTargets",
+        ["Basics", "CEL", "Documents", "FieldManagement", "Objects"]),
+    library(
+        "Simulator", "fuzz/Simulator",
+        ["Basics", "Disks", "Keyspace", "LMDB", "Raft", "ReplicaCore", "WriteAheadLog"]),
+    library(
+        "ClusterSimulator", "fuzz/ClusterSimulator",
+        [
+            "AgentCore", "Basics", "Controllers", "Documents", "HostState", "Identity", "Journal",
+            "Kinds", "ObjectCache", "Objects", "Pipeline", "Reconciling", "Sandbox", "ServiceProxy",
+            "Store",
+        ]),
     program(
-        "cluster-fuzz", "fuzz/cluster-fuzz", ["CJemalloc", "ClusterSimulator", arguments],
+        "cluster-fuzz", "fuzz/cluster-fuzz",
+        ["Basics", "CJemalloc", "ClusterMutants", "ClusterSimulator", "Host", arguments],
         isStandalone: true),
-    library("FuzzTargets", "fuzz/Targets", ["Backup", "Bolt", "EtcdMessages", "ReplicaCore"]),
-    program("crash-images", "fuzz/crash-images", ["CRecorder", "ReplicaCore"]),
+    library(
+        "FuzzTargets", "fuzz/Targets",
+        [
+            "Backup", "Basics", "Bolt", "Documents", "EtcdMessages", "Keyspace", "LMDB", "Raft",
+            "ReplicaCore", "WriteAheadLog",
+        ]),
     program(
-        "raft-fuzz", "fuzz/raft-fuzz", ["CJemalloc", "Simulator", arguments], isStandalone: true),
-    program("json-bench", "tools/programs/json-bench", ["CJemalloc", "Host", "ObjectCache"]),
-    program("keyspace-bench", "tools/programs/keyspace-bench", ["Keyspace", arguments]),
+        "crash-images", "fuzz/crash-images",
+        ["Basics", "CRecorder", "Keyspace", "Raft", "ReplicaCore", "WriteAheadLog"]),
     program(
-        "martlet-dump", "tools/programs/martlet-dump", ["Backup", "Migration", arguments],
+        "raft-fuzz", "fuzz/raft-fuzz", ["Basics", "CJemalloc", "Simulator", arguments],
+        isStandalone: true),
+    program(
+        "json-bench", "tools/programs/json-bench",
+        ["Basics", "CJemalloc", "Documents", "Host", "Kinds", "ObjectCache", "Objects"]),
+    program("keyspace-bench", "tools/programs/keyspace-bench", ["Basics", "Keyspace", arguments]),
+    program(
+        "martlet-dump", "tools/programs/martlet-dump",
+        [
+            "Backup", "Basics", "Documents", "Keyspace", "Kinds", "Migration", "Objects", "Raft",
+            "WriteAheadLog", arguments,
+        ],
         isStandalone: true
     ),
     program(
         "node-load", "tools/programs/node-load",
-        ["CJemalloc", "GateCalls", "Host", "PKI", arguments], isStandalone: true),
-    program("store-bench", "tools/programs/store-bench", ["EtcdMessages", "HTTP", arguments]),
-    library("StoreJudgement", "tools/programs/store-judgement", ["Simulator"]),
+        [
+            "Basics", "CJemalloc", "Documents", "GateCalls", "HTTP", "Host", "Kinds", "Objects",
+            "PKI", "RemoteStore", "Store", arguments, nioCore, nioPosix,
+        ], isStandalone: true),
     program(
-        "store-load", "tools/programs/store-load", ["RemoteStore", "StoreJudgement", arguments]),
+        "store-bench", "tools/programs/store-bench",
+        ["Basics", "Documents", "EtcdMessages", "HTTP", "Store", arguments, nioCore, nioPosix]),
+    library(
+        "StoreJudgement", "tools/programs/store-judgement",
+        ["Basics", "Keyspace", "Simulator", "Store"]),
+    program(
+        "store-load", "tools/programs/store-load",
+        [
+            "Basics", "HTTP", "Keyspace", "RemoteStore", "Simulator", "Store", "StoreJudgement",
+            arguments, nioCore, nioPosix,
+        ]),
 ]
 
 let cTargets: [Target] = [
@@ -431,11 +695,12 @@ func dependencyNames(of target: Target) -> [String] {
 }
 
 // SwiftPM recompiles a module only when a direct dependency changes. One that imports an indirect
-// dependency would keep the old layouts of its types, and crash.
+// dependency would keep the old layouts of its types, and crash. The form `.target` marks these
+// additions.
 for target in package.targets {
     let direct: [String] = dependencyNames(of: target)
     target.dependencies += reachable(from: direct).subtracting(direct).sorted().map {
-        .byName(name: $0)
+        .target(name: $0)
     }
 }
 

@@ -20,9 +20,17 @@ FAULTS = [
     ("Sources/Support/Scheduler/New.swift", "import Basics\n", "not listed under Support"),
     ("Sources/Plugins/ClusterDNS/New.swift", "import Keyspace\n", "part of the storage engine"),
     ("Sources/Plugins/Scheduler/New.swift", "import AgentCore\n", "part of another plugin"),
+    ("Sources/Programs/Settings/New.swift", "import ClusterDNS\n", "is in PluginSettings"),
     ("docs/file.md", "[a](missing.md)\n", "no such file"),
     ("docs/heading.md", "# One\n[a](#two)\n", "no such heading"),
 ]
+MANIFEST = """// swift-tools-version: 6.2
+import PackageDescription
+
+let low: Target = .target(name: "Low", dependencies: [%s], path: "Low")
+let high: Target = .target(name: "High", dependencies: [%s], path: "High")
+let package = Package(name: "sample", targets: [low, high])
+"""
 
 
 class CheckTests(unittest.TestCase):
@@ -49,6 +57,16 @@ class CheckTests(unittest.TestCase):
                 done = self.lint(self.write(name, text))
                 self.assertEqual(done.code, 1, done)
                 self.assertIn(message, done.out + done.err)
+
+    def test_a_target_declares_exactly_what_it_imports(self):
+        self.write("Low/Low.swift", "import Glibc\n")
+        self.write("High/High.swift", "import Low\n")
+        for low, high, message in [
+                ("", '"Low"', "lint: ok"),
+                ("", '.target(name: "Low")', "High imports Low, but does not declare it"),
+                ('"High"', '"Low"', "Low declares High, but does not import it")]:
+            manifest = self.write("Package.swift", MANIFEST % (low, high))
+            self.assertIn(message, self.lint(manifest).out)
 
     def test_a_moved_file_stays_exempt_but_a_namesake_is_checked(self):
         moved = self.write("Tests/Moved/wire.py", "import os\n")

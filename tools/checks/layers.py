@@ -71,7 +71,7 @@ FOLDER = {module: folder for folder, line in FOLDERS.items() for module in line.
 LAYER = {module: number for number, line in enumerate(LAYERS) for module in line.split()}
 IMPORT = re.compile(
     r"(?m)^ *(?:@\S+ )*(?:(?:public|package|internal|fileprivate|private) )?"
-    r"import (?:[a-z]+ )?(\w+)")
+    r"import (?:[a-z]+ )?([A-Z_]\w*)")
 
 
 def layer_violations(source: Path) -> Iterator[str]:
@@ -86,5 +86,7 @@ def layer_violations(source: Path) -> Iterator[str]:
             yield f"{source}: {module} imports {imported}, which is not in a lower layer"
         elif imported in ENGINE and module not in ENGINE_USERS:
             yield f"{source}: {module} imports {imported}, which is part of the storage engine"
+        elif module == "Settings" and FOLDER.get(imported, "").startswith("Plugins"):
+            yield f"{source}: Settings imports {imported}; what they share is in PluginSettings"
         elif FOLDER.get(imported) == "Plugins/NodeAgent" and folder == "Plugins":
             yield f"{source}: {module} imports {imported}, which is part of another plugin"
