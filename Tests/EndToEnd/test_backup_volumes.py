@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import sqlite3
@@ -232,6 +233,43 @@ class EarlierReleaseTests(unittest.TestCase):
             [row] = storage.glob("*/row")
             self.assertEqual(row.read_text(), (folder / "volume.txt").read_text())
             self.assertNotIn("volume of", output)
+
+
+class ScheduleTests(unittest.TestCase):
+    def test_volumes_that_do_not_fit_fail_status_until_a_retry_saves_them(self):
+        require_isolated_root()
+        disk = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        run(["mount", "-t", "tmpfs", "-o", "size=2m", "tmpfs", str(disk)])
+        self.addCleanup(run, ["umount", "-l", str(disk)])
+        cluster = self.enterContext(contextlib.closing(Cluster(replicas=1, flags=FLAGS)))
+        cluster.up()
+        items = [{"apiVersion": "v1", "kind": kind, "metadata": {"name": "data"}, "spec": spec}
+                 for kind, spec in (("PersistentVolumeClaim", CLAIM),
+                                    ("Pod", {**WRITER, "terminationGracePeriodSeconds": 1}))]
+        wait_for("the pod", lambda: cluster.kubectl("apply", "-f", "-", input=json.dumps(
+            {"apiVersion": "v1", "kind": "List", "items": items})))
+        [rows] = wait_for("rows", lambda: list(
+            pathlib.Path(cluster.directory).glob("node-1/storage/*/rows")))
+        cluster.stop()
+        large = rows.with_name("large")
+        large.write_bytes(os.urandom(4 << 20))
+        cluster.flags += ["--backup-volumes", "--backup-every=1h", f"--backup-dir={disk}"]
+        cluster.up()
+
+        def status():
+            return run([MARTLET, "status", "--data-dir", cluster.directory], check=False).out
+        wait_for("a failure", lambda: re.search(
+            "(?m)^backup +FAILED .*claim default/data on node-1: missing", status()), every=1)
+        large.unlink()
+        wait_for("a retry", lambda: re.search("(?m)^backup +ok .*1 saved", status()),
+                 seconds=120, every=1)
+
+        (disk / "later.backup").touch()
+        done = run([MARTLET, "up", "--data-dir", str(disk / "new"), "--restore", str(disk)],
+                   check=False)
+        self.assertIn("later.backup at byte 0: the file is empty", done.err)
+        self.assertRegex(run([MARTLET, "backup", "list", "--data-dir", cluster.directory]).out,
+                         "unreadable .*later.backup")
 
 
 class HostTests(unittest.TestCase):

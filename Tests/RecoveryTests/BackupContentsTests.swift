@@ -4,6 +4,7 @@ import Documents
 import Host
 import Recovery
 import Settings
+import Store
 import Testing
 
 /// The server s1 has the volume of the claim `own`, and the agent a1 those of `db` and `log`.
@@ -157,7 +158,7 @@ struct BackupContentsTests {
         let lacking = try save(4, [absent, agent("s1")])
         func spared(_ newest: BackupContents) -> Set<String> {
             BackupRetention.lastCopies(lackingIn: newest, among: [4, 3, 2, 1].map(file)) {
-                try BackupReport.verifying(shop.path + "/" + $0)
+                try BackupReport.verifying(shop.path + "/" + $0).holding
             }
         }
         #expect(spared(lacking) == [file(3), file(2)])
@@ -186,5 +187,59 @@ struct BackupContentsTests {
             return try VolumeFrames.events(in: next, mode: .live)
         }
         #expect(try save(1, [old, agent("s1")]).summary.shortfalls == 2)
+    }
+
+    @Test func eachPlaceKeepsItsOwnLastCopyAndRetriesDoNotCount() throws {
+        for minute in 1...3 { try save(minute, [agent("a1"), agent("s1")]) }
+        for minute in 4...5 { try save(minute, [absent, agent("s1")]) }
+        let newest = try #require(BackupName(file(6)))
+        let lacking = try save(6, [absent, agent("s1")])
+        func deleted(_ minutes: [Int], keeping count: Int, retried: [Int] = []) -> [String] {
+            BackupRetention.superfluous(
+                minutes.map(file), newest: newest, holding: lacking, keeping: count,
+                retried: Set(retried.compactMap { BackupName(file($0)) })
+            ) { try BackupReport.verifying(shop.path + "/" + $0).holding }
+        }
+        #expect(deleted([1, 2, 3, 4, 5, 6], keeping: 2) == [1, 2, 4].map(file))
+        #expect(deleted([1, 2, 4, 5, 6], keeping: 2) == [1, 4].map(file))
+        #expect(deleted([1, 2, 3, 4, 5, 6], keeping: 4, retried: [4, 5]) == [4, 5].map(file))
+        // Nothing is known of the first.
+        #expect(deleted([0, 4, 5, 6], keeping: 1) == [4, 5].map(file))
+    }
+
+    @Test func anIncompleteBackupDoesNotReplaceTheLastCopy() throws {
+        try save(1, [agent("a1"), agent("s1")])
+        try save(2, [absent, agent("s1")])
+        let (whole, part) = (shop.path + "/" + file(1), shop.path + "/" + file(2))
+        let (complete, lacking) = (
+            try BackupReport.verifying(whole), try BackupReport.verifying(part)
+        )
+        #expect(try BackupRetention.setAside(whole, replacedBy: complete) == nil)
+        #expect(try BackupRetention.setAside(part, replacedBy: lacking) == nil)
+        let aside = try #require(try BackupRetention.setAside(whole, replacedBy: lacking))
+        #expect(try BackupReport.verifying(aside).isComplete)
+        #expect(try BackupRetention.setAside(whole, replacedBy: lacking) == nil)
+    }
+
+    @Test func retriesWaitLongerWhileTheyGainNothing() throws {
+        let lacking = try save(1, [absent, agent("s1")])
+        let less = try save(2, [agent("a1", lost: 100_000), agent("s1")])
+        let complete = try save(3, [agent("a1"), agent("s1")])
+        var retry = BackupRetry()
+        var answers = [14, 15].map { retry.awaitedNodes(of: lacking, age: .seconds($0)) }
+        retry.noteRetry()
+        answers += [29, 30].map { retry.awaitedNodes(of: lacking, age: .seconds($0)) }
+        answers += [less, complete].map { retry.awaitedNodes(of: $0, age: .seconds(15)) }
+        #expect(answers == [[], ["a1"], [], ["a1"], ["a1"], []])
+    }
+
+    @Test func aClaimThatCannotBeDecodedIsAShortfall() throws {
+        let key = Bytes("/registry/persistentvolumeclaims/n/db".utf8)
+        let stored = KeyValue(key: key, value: [0], createRevision: 1, modRevision: 1, version: 1)
+        let inventory = try ClaimInventory { $0.contains(key) ? [stored] : [] }
+        let list = try VolumeCollector([], for: inventory, .live).nextMember()?.1()
+        let contents: BackupContents = try JoinCoding.decode(list ?? [])
+        #expect(contents.lines == ["claim n/db: missing: its stored object cannot be decoded"])
+        #expect(!contents.isComplete)
     }
 }

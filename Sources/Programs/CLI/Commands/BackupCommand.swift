@@ -51,10 +51,14 @@ struct BackupCommand: ParsableCommand {
                     remote.request.isEmpty
                     ? nil : try BackupSettings.resolve(remote.request, in: place.directory)
                 if Files.isDirectory(file) { throw CommandError("\(file) is a folder") }
-                let report: BackupReport = try await save(maker)
+                let (report, aside) = try await save(maker)
                 try? BackupCatalog.noteSaved(file, in: place.directory)
                 print("saved \(report.summary) to \(file)")
                 for line in report.contents?.lines ?? [] { print(line) }
+                if let aside {
+                    try? BackupCatalog.noteSaved(aside, in: place.directory)
+                    print("note: the earlier file may hold more, and is now \(aside)")
+                }
                 if let copy, let target = copy.remote {
                     let name = BackupName(
                         time: WallTime(milliseconds: report.header.createdMilliseconds),
@@ -71,7 +75,8 @@ struct BackupCommand: ParsableCommand {
             }
         }
 
-        private func save(_ maker: BackupMaker) async throws -> BackupReport {
+        /// Also returns the new name of the earlier file, if that is kept.
+        private func save(_ maker: BackupMaker) async throws -> (BackupReport, aside: String?) {
             let (file, mode, scratch) = (file, mode, file + ".martlet-scratch")
             // The lock keeps two commands off one file. A killed one may have left files.
             try Files.ensureDirectory(scratch, mode: 0o700)
@@ -89,9 +94,12 @@ struct BackupCommand: ParsableCommand {
             }
             let report: BackupReport =
                 if let stopped { stopped } else { try await saveRunning(maker, to: staged) }
+            let aside: String? = try await onThread {
+                try BackupRetention.setAside(file, replacedBy: report)
+            }
             try Files.rename(staged, to: file)
             try Files.syncFolder(of: file)
-            return report
+            return (report, aside)
         }
 
         /// One that has applied every write that was acknowledged so far.

@@ -12,7 +12,7 @@ import Supervisor
 package enum BackupCatalog {
     package struct Entry: Codable, Sendable, Hashable {
         package var server: String
-        /// `backup`, `backup+volumes` or `snapshot`.
+        /// `backup`, `backup+volumes`, `snapshot` or `unreadable`.
         package var kind: String
         /// RFC 3339.
         package var created: String
@@ -24,13 +24,15 @@ package enum BackupCatalog {
         package var claims: BackupContents.Summary?
     }
 
+    /// The kind of a file whose header or list cannot be read.
+    package static let unreadable: String = "unreadable"
     /// Ends the series of backups that hold volumes.
     package static let volumesMark: String = "-volumes"
     /// Lists the files of `martlet backup save`, which may be anywhere.
     static let savedName: String = "saved-backups.json"
     private static let entriesMax: Int = 200
 
-    /// The files on this host that are still there and have a valid header.
+    /// The files on this host that are still there.
     package static func local(
         _ directory: DataDirectory, snapshotFolder: String? = nil
     ) throws -> [Entry] {
@@ -95,22 +97,26 @@ package enum BackupCatalog {
     }
 
     private static func entry(_ path: String, server: String, _ index: BackupIndex) -> Entry? {
-        let (kind, made, revision): (String, UInt64, Int64)
-        var claims: BackupContents.Summary?
-        if let header = (try? BackupReader(path))?.header {
-            kind = header.volumeNodes.isEmpty ? "backup" : "backup+volumes"
-            claims = (try? index.report(of: path))?.contents?.summary
-            (made, revision) = (header.createdMilliseconds, header.revision)
-        } else if let header = try? SnapshotFile.header(path) {
-            (kind, made, revision) = ("snapshot", header.createdMilliseconds, header.revision)
-        } else {
-            return nil
-        }
         var status = stat()
-        return Entry(
-            server: server, kind: kind, created: WallTime(milliseconds: made).rfc3339,
-            revision: revision,
-            bytes: unsafe stat(path, &status) == 0 ? UInt64(status.st_size) : nil,
-            location: path, claims: claims)
+        let isKnown: Bool = unsafe stat(path, &status) == 0
+        guard isKnown || errno != ENOENT else { return nil }
+        var entry = Entry(
+            server: server, kind: unreadable,
+            created: WallTime(seconds: Int64(status.st_mtim.tv_sec)).rfc3339,
+            bytes: isKnown ? UInt64(status.st_size) : nil, location: path)
+        let made: UInt64
+        if let report: BackupReport = try? index.report(of: path) {
+            entry.kind = report.header.volumeNodes.isEmpty ? "backup" : "backup+volumes"
+            entry.claims = report.contents?.summary
+            (made, entry.revision) = (report.header.createdMilliseconds, report.header.revision)
+        } else if let header = try? SnapshotFile.header(path) {
+            entry.kind = "snapshot"
+            (made, entry.revision) = (header.createdMilliseconds, header.revision)
+        } else {
+            // Retention may have removed it meanwhile.
+            return (try? Files.isPresent(path)) == false ? nil : entry
+        }
+        entry.created = WallTime(milliseconds: made).rfc3339
+        return entry
     }
 }

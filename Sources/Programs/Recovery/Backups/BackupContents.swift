@@ -122,6 +122,7 @@ package struct BackupContents: Codable, Sendable, Hashable {
         guard mode != .omitted else { return [] }
         return records.filter { record in
             record.place != nil && record.outcome.problem != nil
+                || record.outcome.problem == ClaimInventory.unreadable
                 || mode == .consistent && record.outcome.state == .changed
         }
     }

@@ -7,6 +7,7 @@ import Settings
 /// Anything here may be deleted at any time. All calls block.
 struct BackupIndex {
     static let folderName: String = "backup-lists"
+    private static let remoteName: String = "remote"
 
     /// By path: the last error and when to read again, lest a damaged file be read in a loop.
     private static let failures: Locked<[String: (error: any Error, retry: MonotonicTime)]> =
@@ -46,10 +47,30 @@ struct BackupIndex {
 
     func forget(allBut headers: [BackupFile.Header]) throws {
         let kept = Set(headers.map(file))
-        for name in try Files.entriesIfPresent(folder) where !kept.contains("\(folder)/\(name)") {
+        for name in try Files.entriesIfPresent(folder)
+        where name != Self.remoteName && !kept.contains("\(folder)/\(name)") {
             Files.remove("\(folder)/\(name)")
         }
     }
+
+    /// A copy on the remote is encrypted, and may outlast its file.
+    func remember(_ contents: BackupContents, uploadedAs name: BackupName) throws {
+        try Files.makeDirectories(remoteFolder)
+        try Files.replace("\(remoteFolder)/\(name.text)", with: try JoinCoding.encode(contents))
+    }
+
+    func contents(uploadedAs name: BackupName) throws -> BackupContents {
+        try JoinCoding.decode(Files.load("\(remoteFolder)/\(name.text)"))
+    }
+
+    func forgetUploads(allBut names: [String]) throws {
+        let kept = Set(names.compactMap { BackupName($0)?.text })
+        for name in try Files.entriesIfPresent(remoteFolder) where !kept.contains(name) {
+            Files.remove("\(remoteFolder)/\(name)")
+        }
+    }
+
+    private var remoteFolder: String { "\(folder)/\(Self.remoteName)" }
 
     private func file(_ header: BackupFile.Header) -> String {
         "\(folder)/\(header.createdMilliseconds)-\(header.revision)-\(header.volumeNodes.count)"

@@ -84,12 +84,19 @@ package struct BackupMaker: Sendable {
 
     /// Writes a backup around a snapshot and reads it back. `path` changes only if both succeed.
     /// A volume that cannot be read is no error: the report names it.
+    ///
+    /// - Parameter failure: lists all volumes as missing for this reason, and reads none.
     func save(
         _ header: SnapshotHeader, snapshot: @escaping BackupFile.Source,
         of inventory: ClaimInventory,
-        _ mode: VolumeMode, isRunning: Bool = true, to path: String
+        _ mode: VolumeMode, isRunning: Bool = true, failure: String? = nil, to path: String
     ) throws -> BackupReport {
-        let suppliers = try suppliers(inventory, mode, isRunning: isRunning)
+        let refusals: [VolumeCollector.Supplier]? = failure.map { reason in
+            inventory.nodes.map {
+                VolumeCollector.Supplier(node: $0) { _ in throw CommandError(reason) }
+            }
+        }
+        let suppliers = try refusals ?? suppliers(inventory, mode, isRunning: isRunning)
         let volumes = VolumeCollector(suppliers, for: inventory, mode)
         let keys: [String] = try files(in: directory.pkiPath).filter { !$0.hasSuffix(".new") }
         let settings: [String] = try files(in: directory.path).filter {
@@ -137,7 +144,9 @@ package struct BackupMaker: Sendable {
     ) throws -> BackupReport {
         try save(
             try SnapshotFile.verify(snapshot), snapshot: try Self.pieces(of: snapshot),
-            of: try ClaimInventory(snapshot: snapshot), mode, isRunning: isRunning, to: path)
+            of: layout.isStoreOnly
+                ? ClaimInventory(claims: [], volumes: []) : ClaimInventory(snapshot: snapshot),
+            mode, isRunning: isRunning, to: path)
     }
 
     /// If no process of the cluster runs here, saves a backup from the replicas' files and keeps

@@ -85,14 +85,7 @@ package struct BackupRemote: Sendable, Hashable, CustomStringConvertible {
         return copy
     }
 
-    /// Deletes all but `count` of a series and the copies of `spared`, and returns the names left.
-    func retain(_ count: Int, newest: BackupName, sparing spared: Set<String>) throws -> [String] {
-        let all: [String] = try names()
-        let old: [String] = BackupName.superfluous(all, newest: newest, keeping: count)
-            .filter { !spared.contains(BackupName($0)?.text ?? $0) }
-        for name in old { try rclone(["deletefile"], [appending(name).text]) }
-        return all.filter { !old.contains($0) }
-    }
+    func delete(_ name: String) throws { try rclone(["deletefile"], [appending(name).text]) }
 
     private var text: String { remote + path }
 

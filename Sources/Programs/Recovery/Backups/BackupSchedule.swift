@@ -1,8 +1,12 @@
 import Backup
 package import Basics
+import Documents
 import Host
+import Joining
 import Keyspace
+import Kinds
 package import Logging
+import Objects
 import Raft
 package import Replica
 import ReplicaCore
@@ -21,6 +25,11 @@ package final class BackupSchedule: Sendable {
         var remoteNames: [String] = []
         var published: [BackupCatalog.Entry]?
         var newest: BackupName?
+        /// The newest that lack nothing, here and on the remote.
+        var complete: (local: BackupName?, remote: BackupName?)
+        var retry = BackupRetry()
+        /// The incomplete backups that retries have replaced.
+        var retried: Set<BackupName> = []
         /// By step: its last failure, and when to try again.
         var failures: [String: (message: String, retry: MonotonicTime)] = [:]
     }
@@ -79,12 +88,12 @@ package final class BackupSchedule: Sendable {
 
     package func writeMetrics(to text: inout MetricsText) {
         text.gauge("martlet_backup_interval_seconds", "Time between backups.", everySeconds)
-        let (newest, uploaded) = state.withLock { ($0.newest, $0.uploaded) }
+        let (newest, uploaded) = state.withLock { $0.complete }
         let targets = [("local", newest)] + (settings.remote == nil ? [] : [("remote", uploaded)])
         for (target, backup) in targets {
             text.sample(
                 "martlet_backup_last_success_timestamp_seconds", .gauge,
-                "When the newest scheduled backup was made; 0 without one.",
+                "When the newest complete scheduled backup was made; 0 without one.",
                 labels: "target=\"\(target)\"", value: "\(backup?.time.seconds ?? 0)")
         }
     }
@@ -119,29 +128,60 @@ package final class BackupSchedule: Sendable {
     private func takeIfDue() async throws {
         let now: WallTime = .now()
         // Backups from the future, after the clock was set back, do not hold up new ones.
-        let newest: BackupName? = try await onThread { [self] in
-            try Files.entriesIfPresent(folder).filter { $0.hasSuffix(".backup") }
-                .compactMap { BackupName($0) }.last { isOwn($0) && $0.time <= now }
+        let (newest, contents): (BackupName?, BackupContents?) = try await onThread { [self] in
+            let own: [BackupName] = try Files.entriesIfPresent(folder)
+                .filter { $0.hasSuffix(".backup") }.compactMap { BackupName($0) }
+                .filter { isOwn($0) && $0.time <= now }
+            let complete: BackupName? = own.last { (try? report(of: $0))?.isComplete == true }
+            state.withLock { ($0.newest, $0.complete.local) = (own.last, complete) }
+            return (own.last, own.last.flatMap { try? report(of: $0).contents })
         }
-        state.withLock { $0.newest = newest }
         if let newest, UInt64(clamping: now.seconds - newest.time.seconds) < everySeconds,
             try await !RotationBackup(directory).isDue(after: newest.time, now: now, in: store)
         {
-            return
-        }
-        if settings.hasVolumes, !isStoreOnly {
-            do {
-                let mode: VolumeMode = settings.isConsistent == true ? .consistent : .live
-                return try await onThread { try self.take(mode) }
-            } catch {
-                let message: String = CommandError(wrapping: error).message
-                warn("backups of volumes, and takes one without them: \(message)")
+            let age: Duration = .seconds(now.seconds - newest.time.seconds)
+            guard let contents, try await isRetryDue(contents, age: age) else { return }
+            state.withLock { state in
+                state.retry.noteRetry()
+                state.retried.insert(newest)
             }
         }
-        try await onThread { try self.take(.omitted) }
+        guard settings.hasVolumes, !isStoreOnly else {
+            return try await onThread { try self.take(.omitted) }
+        }
+        let mode: VolumeMode = settings.isConsistent == true ? .consistent : .live
+        do { try await onThread { try self.take(mode) } } catch {
+            let message: String = CommandError(wrapping: error).message
+            warn("backups of volumes, and takes one without them: \(message)")
+            try await onThread { try self.take(mode, failure: message) }
+        }
     }
 
-    private func take(_ mode: VolumeMode) throws {
+    private func isRetryDue(_ contents: BackupContents, age: Duration) async throws -> Bool {
+        for node in state.withLock({ $0.retry.awaitedNodes(of: contents, age: age) }) {
+            let key: Bytes = ResourceKind.node.key(namespace: "", name: node)
+            guard let found: KeyValue = try await store.record(key) else { continue }
+            let conditions: JSON? = try StoredValue(found.value).decode().path(
+                "status", "conditions")
+            if conditions?.elements.contains(where: {
+                $0["type"] == "Ready" && $0["status"] == "True"
+            }) == true {
+                return true
+            }
+        }
+        return false
+    }
+
+    private func report(of backup: BackupName) throws -> BackupReport {
+        try BackupIndex(directory).report(of: "\(folder)/\(backup.text)")
+    }
+
+    private func holding(ofFile name: String) throws -> BackupRetention.Holding {
+        try BackupIndex(directory).report(of: "\(folder)/\(name)").holding
+    }
+
+    /// - Parameter failure: why the volumes are left out after all. Such backups are counted apart.
+    private func take(_ mode: VolumeMode, failure: String? = nil) throws {
         guard let keyspace = replica.keyspace else { throw CommandError("the replica has no data") }
         try Files.makeDirectories(folder)
         // What a killed process left of this server's own files.
@@ -151,7 +191,7 @@ package final class BackupSchedule: Sendable {
             }
         }
         let now: WallTime = .now()
-        let mark: String = mode == .omitted ? "" : BackupCatalog.volumesMark
+        let mark: String = mode == .omitted || failure != nil ? "" : BackupCatalog.volumesMark
         let backup = BackupName(time: now, series: maker.series + mark)
         var stream: SnapshotStream? = try keyspace.snapshot(
             clusterID: replica.clusterID, createdMilliseconds: now.milliseconds)
@@ -166,11 +206,11 @@ package final class BackupSchedule: Sendable {
             guard !isStoreOnly else { return [] }
             var request = RangeRequest(range)
             (request.revision, request.isSerializable) = (header.revision, true)
-            return try blockOn { [request] in try await store.range(request).keyValues.map(\.value)
-            }
+            return try blockOn { [request] in try await store.range(request).keyValues }
         }
         let report: BackupReport = try maker.save(
-            header, snapshot: next, of: inventory, mode, to: "\(folder)/\(backup.text)")
+            header, snapshot: next, of: inventory, mode, failure: failure,
+            to: "\(folder)/\(backup.text)")
         state.withLock { $0.newest = backup }
         log.info("backup of revision \(header.revision) taken")
         let shortfalls: [String] = report.contents?.shortfalls.map(\.line) ?? []
@@ -178,38 +218,60 @@ package final class BackupSchedule: Sendable {
             log.warning(
                 "the backup is incomplete: " + shortfalls.prefix(10).joined(separator: "; "))
         }
-        let names: [String] = try Files.entries(folder)
-        let spared: Set<String> = try lastCopies(lackingIn: backup)
-        for old in BackupName.superfluous(names, newest: backup, keeping: keep)
-        where !spared.contains(old) {
+        for old in BackupRetention.superfluous(
+            try Files.entries(folder), newest: backup, holding: report.contents, keeping: keep,
+            retried: state.withLock { $0.retried }, read: holding(ofFile:))
+        {
             Files.remove("\(folder)/\(old)")
-        }
-    }
-
-    /// The older files of the series with the last copies of volumes that this backup lacks.
-    private func lastCopies(lackingIn backup: BackupName) throws -> Set<String> {
-        let index = BackupIndex(directory)
-        guard let contents = try index.report(of: "\(folder)/\(backup.text)").contents else {
-            return []
-        }
-        let older: [String] = BackupName.superfluous(
-            try Files.entries(folder), newest: backup, keeping: 1)
-        return BackupRetention.lastCopies(lackingIn: contents, among: older.reversed()) {
-            try index.report(of: "\(folder)/\($0)")
         }
     }
 
     private func upload() throws {
         let (newest, uploaded) = state.withLock { ($0.newest, $0.uploaded) }
         guard let remote = settings.remote, let newest, newest != uploaded else { return }
-        let file: String = "\(folder)/\(newest.text)"
-        let copy: BackupRemote = try remote.upload(
-            file, as: newest, to: settings.recipients, host: directory.path)
-        log.info("backup copied to \(copy)")
-        state.withLock { $0.uploaded = newest }
-        let names: [String] = try remote.retain(
-            keep, newest: newest, sparing: try lastCopies(lackingIn: newest))
-        state.withLock { $0.remoteNames = names.filter { BackupName($0).map(isOwn) ?? false } }
+        let index = BackupIndex(directory)
+        func send(_ backup: BackupName) throws {
+            let contents: BackupContents? = try report(of: backup).contents
+            let copy: BackupRemote = try remote.upload(
+                "\(folder)/\(backup.text)", as: backup, to: settings.recipients,
+                host: directory.path)
+            log.info("backup copied to \(copy)")
+            if let contents { try index.remember(contents, uploadedAs: backup) }
+        }
+        let contents: BackupContents? = try report(of: newest).contents
+        try send(newest)
+        state.withLock { state in
+            state.uploaded = newest
+            if contents?.isComplete != false { state.complete.remote = newest }
+        }
+        var names: [String] = try remote.names()
+        // The remote may have been down when the last copy of a volume was made.
+        let older: [String] = BackupName.superfluous(
+            try Files.entries(folder), newest: newest, keeping: 1)
+        let spared: Set<String>? = contents.map {
+            BackupRetention.lastCopies(
+                lackingIn: $0, among: older.reversed(), read: holding(ofFile:))
+        }
+        for backup in (spared ?? []).compactMap({ BackupName($0) })
+        where !names.contains(backup.text + BackupRemote.suffix) && (try? report(of: backup)) != nil
+        {
+            try send(backup)
+            names.append(backup.text + BackupRemote.suffix)
+        }
+        let old: [String] = BackupRetention.superfluous(
+            names, newest: newest, holding: contents, keeping: keep,
+            retried: state.withLock { $0.retried }
+        ) { name in
+            guard let backup = BackupName(name) else { return .nodes([]) }
+            return try (try? index.contents(uploadedAs: backup)).map { .listed($0) }
+                ?? report(of: backup).holding
+        }
+        for name in old { try remote.delete(name) }
+        names.removeAll(where: old.contains)
+        try index.forgetUploads(allBut: names)
+        state.withLock { [names] in
+            $0.remoteNames = names.filter { BackupName($0).map(isOwn) ?? false }
+        }
     }
 
     /// The keys of a store without Kubernetes all belong to its user.

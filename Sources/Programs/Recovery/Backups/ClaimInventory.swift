@@ -3,7 +3,7 @@ package import Documents
 import Keyspace
 import Kinds
 import Objects
-import Store
+package import Store
 
 /// The claims in one state of the store, and where their data is.
 package struct ClaimInventory {
@@ -19,6 +19,11 @@ package struct ClaimInventory {
         let place: Place
     }
 
+    /// The reason for a claim that may have a local volume, for all that is known.
+    static let unreadable: String = "its stored object cannot be decoded"
+    /// A field of what stands in for such an object.
+    private static let unreadableMark: String = "martlet.io/unreadable"
+
     let items: [Item]
     /// Those with any local volume.
     let nodes: Set<String>
@@ -32,6 +37,9 @@ package struct ClaimInventory {
         var items: [Item] = claims.map { claim in
             let subject: String = "claim \(name(claim, "namespace"))/\(name(claim))"
             let wanted: String = claim.path("spec", "volumeName")?.stringValue ?? ""
+            guard (byName[wanted] ?? claim)[Self.unreadableMark] == nil else {
+                return Item(subject: subject, place: .elsewhere(Self.unreadable))
+            }
             guard let volume: JSON = byName[wanted] else {
                 return Item(subject: subject, place: .elsewhere("it is bound to no volume"))
             }
@@ -46,11 +54,17 @@ package struct ClaimInventory {
         nodes = Set(local.map(\.node))
     }
 
-    /// - Parameter values: gives the stored values under a prefix.
-    init(reading values: (KeyRange) throws -> [Bytes]) throws {
-        // In a store without Kubernetes, these keys may hold anything.
+    /// - Parameter values: gives what is stored under a prefix.
+    package init(reading values: (KeyRange) throws -> [KeyValue]) throws {
         func objects(_ kind: ResourceKind) throws -> [JSON] {
-            try values(kind.prefix()).compactMap { try? StoredValue($0).decode() }
+            try values(kind.prefix()).map { found in
+                if let json = try? StoredValue(found.value).decode() { return json }
+                let names: [JSON] = found.key.split(separator: 0x2f).suffix(2).map {
+                    .string(String(decoding: $0, as: UTF8.self))
+                }
+                let metadata: JSON = ["namespace": names[0], "name": names[names.count - 1]]
+                return ["metadata": metadata, Self.unreadableMark: true]
+            }
         }
         self.init(
             claims: try objects(.persistentVolumeClaim), volumes: try objects(.persistentVolume))
@@ -60,13 +74,13 @@ package struct ClaimInventory {
     init(snapshot: String) throws {
         let ranges: [KeyRange] =
             [ResourceKind.persistentVolumeClaim.prefix(), ResourceKind.persistentVolume.prefix()]
-        var latest: [Bytes: Bytes] = [:]
+        var latest: [Bytes: KeyValue] = [:]
         let history = try SnapshotHistory(snapshot)
         while let item = try history.next() {
             guard case .change(let change) = item else { continue }
             let key: Bytes = change.keyValue.key
             guard ranges.contains(where: { $0.contains(key) }) else { continue }
-            latest[key] = change.isDelete ? nil : change.keyValue.value
+            latest[key] = change.isDelete ? nil : change.keyValue
         }
         try self.init { range in latest.filter { range.contains($0.key) }.map(\.value) }
     }

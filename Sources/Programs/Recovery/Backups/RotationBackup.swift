@@ -47,6 +47,10 @@ package struct RotationBackup: Sendable {
                 guard let name = BackupName(file), name.series.hasPrefix(series),
                     name.time <= .now(), try !isOutdated(name.time, now: .now())
                 else { continue }
+                let report = try BackupIndex(directory).report(of: "\(folder)/\(file)")
+                for record in report.contents?.shortfalls ?? [] {
+                    say("note: the backup is incomplete: \(record.line)")
+                }
                 return "\(folder)/\(file)"
             }
             try await Task.sleep(for: .milliseconds(500))

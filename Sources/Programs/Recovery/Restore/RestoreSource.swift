@@ -78,10 +78,14 @@ struct RestoreSource {
             names.contains(where: { BackupName($0) != nil })
                 || !names.contains(where: { $0.hasSuffix(".snapshot") })
         else { return [] }
-        return names.compactMap { name in
-            guard name.hasSuffix(".backup"),
-                let header = try? BackupReader("\(folder)/\(name)").header
-            else { return BackupCandidate(named: name) }
+        return try names.compactMap { name in
+            guard name.hasSuffix(".backup") else { return BackupCandidate(named: name) }
+            let header: BackupFile.Header
+            do { header = try BackupReader("\(folder)/\(name)").header } catch {
+                // If its name tells its time, it is an error only when it is needed.
+                if let candidate = BackupCandidate(named: name) { return candidate }
+                throw CommandError("\(error); it may be the newest, so name the backup to restore")
+            }
             return BackupCandidate(
                 name: name, time: WallTime(milliseconds: header.createdMilliseconds),
                 server: header.server, volumeNodes: header.volumeNodes)

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Disks
 import Glibc
 package import HTTP
 import Host
@@ -95,14 +96,18 @@ package enum RestoredVolumes {
         tls: TLSClientOptions
     ) async {
         let storage: String = directory.storagePath(node)
+        var wait: Duration = .seconds(10)
         while !Task.isCancelled {
             do {
                 guard let listed = try await call("GET", "", server, tls), !listed.isEmpty else {
                     return
                 }
-                for name in listed.split(separator: "\n").map(String.init)
-                where try isName(name) && isLost(name, in: storage) {
-                    try await onThread { try download(name, into: storage, server, tls) }
+                let names: [String] = listed.split(separator: "\n").map(String.init).filter(isName)
+                try await takeEach(names) { name in
+                    guard try isLost(name, in: storage) else { return }
+                    try await onThread {
+                        try download(name, into: storage, host: directory.path, server, tls)
+                    }
                     Logger.process.info("took the volume \(name) from the restored backup")
                     _ = try await call("DELETE", name, server, tls)
                 }
@@ -110,9 +115,22 @@ package enum RestoredVolumes {
                 return
             } catch {
                 if !Task.isCancelled { Logger.process.warning("restored volumes: \(error)") }
-                try? await Task.sleep(for: .seconds(10))
+                try? await Task.sleep(for: wait)
+                wait = min(wait * 2, .seconds(300))
             }
         }
+    }
+
+    /// Tries every volume, and then throws if any has failed.
+    package static func takeEach(_ names: [String], _ take: (String) async throws -> Void)
+        async throws
+    {
+        var problems: [String] = []
+        for name in names {
+            try Task.checkCancellation()
+            do { try await take(name) } catch { problems.append("\(name): \(error)") }
+        }
+        guard problems.isEmpty else { throw CommandError(problems.joined(separator: "; ")) }
     }
 
     /// A volume in the trash is newer than the backup's, and comes back by itself.
@@ -127,7 +145,7 @@ package enum RestoredVolumes {
 
     /// The volume appears whole or not at all.
     private static func download(
-        _ name: String, into storage: String, _ server: GRPCChannel.Endpoint,
+        _ name: String, into storage: String, host: String, _ server: GRPCChannel.Endpoint,
         _ tls: TLSClientOptions
     ) throws {
         // The download of an earlier connection may still be ending.
@@ -135,11 +153,19 @@ package enum RestoredVolumes {
             guard try isLost(name, in: storage) else { return }
             let staging: String = storage + "/.restoring"
             Files.remove(staging)
-            defer { Files.remove(staging) }
             try Files.makeDirectories(staging)
-            let archive = TarReader(
-                try VolumeStream.open(prefix + name, on: VolumeStream.connect(to: server, tls: tls))
-            )
+            let room = try DiskClaim(.backup, in: staging, host: host)
+            defer {
+                Files.remove(staging)
+                room.release()
+            }
+            let body: BackupFile.Source = try VolumeStream.open(
+                prefix + name, on: VolumeStream.connect(to: server, tls: tls))
+            let archive = TarReader {
+                let piece: Bytes? = try body()
+                try room.take(UInt64(piece?.count ?? 0), files: 1)
+                return piece
+            }
             for omitted in try TreeUnpacker.unpack(archive.next, into: staging).values {
                 Logger.process.warning("the restored volume \(name): \(omitted.text)")
             }

@@ -39,8 +39,8 @@ package struct StoredCluster {
             }
         }
         claims = try ClaimInventory { range in
-            var values: [Bytes] = []
-            _ = try inspector.values(range, revision: 0) { values.append($0.value) }.get()
+            var values: [KeyValue] = []
+            _ = try inspector.values(range, revision: 0) { values.append($0) }.get()
             return values
         }
         try each(.node) { stored in

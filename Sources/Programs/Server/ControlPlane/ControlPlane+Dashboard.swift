@@ -43,10 +43,12 @@ extension ControlPlane {
             .sorted { ($0.created, $0.server) > ($1.created, $1.server) }
         return .array(
             newest.prefix(10).map { entry in
-                [
+                let isUnreadable: Bool = entry.kind == BackupCatalog.unreadable
+                return [
                     "time": .string(entry.created), "server": .string(entry.server),
-                    "claims": .string(entry.claims?.text ?? "not listed"),
-                    "complete": .bool((entry.claims?.shortfalls ?? 0) == 0),
+                    "claims": .string(
+                        entry.claims?.text ?? (isUnreadable ? "unreadable" : "not listed")),
+                    "complete": .bool(!isUnreadable && (entry.claims?.shortfalls ?? 0) == 0),
                 ]
             })
     }
