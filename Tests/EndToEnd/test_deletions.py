@@ -85,6 +85,16 @@ class Deletions(unittest.TestCase):
         self.says("new to this server")
         wait_for("the new folder's object", lambda: self.names() == {"a", "b", "c"})
 
+        # After a restore, the same path may hold an older checkout.
+        backup = self.folder / "cluster.backup"
+        run([MARTLET, "backup", "save", str(backup), "--data-dir", str(self.data)])
+        self.cluster.stop()
+        (self.folder / "away/c.yaml").write_text(config("d"))
+        self.data = self.folder / "restored"
+        self.up(f"--manifests={self.folder}/away", f"--restore={backup}")
+        wait_for("c is kept", lambda: self.names() == {"a", "b", "c", "d"})
+        self.says("configmaps/c, which")
+
     def test_a_claim_that_cannot_be_decoded_keeps_its_volume(self):
         spec = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
 

@@ -67,12 +67,15 @@ final class ManifestScanTests {
         #expect(absence(since: carried) == .unclear(reason: "\(root) holds no manifests"))
     }
 
-    @Test func `The record survives a restart, and a damaged one knows no folder`() throws {
+    @Test func `The record survives a restart, and a copied or damaged one knows no folder`() throws
+    {
         try write("sub/b.yaml")
         let (known, directory) = (KnownFolder(ManifestScan(root)), DataDirectory(root))
         #expect(try KnownFolder(readFrom: directory) == nil)
         try known.write(to: directory)
         #expect(try KnownFolder(readFrom: directory) == known)
+        try Files.write(Files.read(root + "/manifests.json"), to: root + "/sub/manifests.json")
+        #expect(try KnownFolder(readFrom: DataDirectory(root + "/sub")) == nil)
         try write("manifests.json", "{")
         #expect(try KnownFolder(readFrom: directory) == nil)
     }

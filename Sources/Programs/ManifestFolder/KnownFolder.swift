@@ -28,11 +28,12 @@ package struct KnownFolder: Sendable, Equatable {
         subfolders = carried.union(scan.subfolders.filter(\.value).keys)
     }
 
-    /// Nil if there is no record, or one that this release does not understand. Blocking.
+    /// Nil if there is no record, one that this release does not understand, or one that was copied
+    /// from another data directory and so may speak of another machine's folder. Blocking.
     package init?(readFrom directory: DataDirectory) throws {
         guard let text = try Files.readTextIfPresent(Self.path(in: directory)),
             let json = try? JSON.parse(Bytes(text.utf8)), json["format"] == 1,
-            let root = json["folder"]?.stringValue
+            json["inode"] == Self.inode(of: directory), let root = json["folder"]?.stringValue
         else { return nil }
         self.root = root
         subfolders = Set((json["subfolders"]?.elements ?? []).compactMap(\.stringValue))
@@ -41,10 +42,15 @@ package struct KnownFolder: Sendable, Equatable {
     /// Blocking.
     package func write(to directory: DataDirectory) throws {
         let json: JSON = [
-            "format": 1, "folder": .string(root),
+            "format": 1, "folder": .string(root), "inode": Self.inode(of: directory),
             "subfolders": .array(subfolders.sorted().map(JSON.string)),
         ]
         try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
+    }
+
+    /// Without the device, whose number can change at a reboot.
+    private static func inode(of directory: DataDirectory) -> JSON {
+        .string(Files.identity(directory.path)?.last.map { String($0) } ?? "")
     }
 
     private static func path(in directory: DataDirectory) -> String {

@@ -10,9 +10,9 @@ import Supervisor
 
 /// Writes backups of the cluster in one data directory. All calls block.
 package struct BackupMaker: Sendable {
-    /// These describe a moment, not the cluster.
+    /// These describe a moment or this host, not the cluster.
     private static let transient: Set<String> = [
-        "joining.json", "servers.json", BackupCatalog.savedName,
+        "joining.json", "manifests.json", "servers.json", BackupCatalog.savedName,
     ]
 
     private let directory: DataDirectory
