@@ -95,6 +95,39 @@ class Deletions(unittest.TestCase):
         wait_for("c is kept", lambda: self.names() == {"a", "b", "c", "d"})
         self.says("configmaps/c, which")
 
+    def test_what_a_folder_still_needs_is_kept(self):
+        manifests = self.folder / "manifests"
+        manifests.mkdir()
+        containers = [
+            {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}},
+            {"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+             "metadata": {"name": "carts.example.com"},
+             "spec": {"group": "example.com", "scope": "Namespaced",
+                      "names": {"plural": "carts", "kind": "Cart"},
+                      "versions": [{"name": "v1", "served": True, "storage": True,
+                                    "schema": {"openAPIV3Schema": {"type": "object"}}}]}}]
+        (manifests / "containers.yaml").write_text("\n---\n".join(map(json.dumps, containers)))
+        cart = "{apiVersion: example.com/v1, kind: Cart, metadata: {name: a, namespace: shop}}"
+        (manifests / "cart.yaml").write_text(cart)
+        (manifests / "a.yaml").write_text(config("a"))
+        self.up(f"--manifests={manifests}")
+
+        def has_cart():
+            path = "/apis/example.com/v1/namespaces/shop/carts/a"
+            return self.cluster.kubectl("get", "--raw", path, check=False).code == 0
+
+        wait_for("the cart", has_cart)
+        (manifests / "containers.yaml").unlink()
+        self.says("kept namespaces/shop, because")
+        self.says("customresourcedefinitions/carts.example.com, because")
+
+        shutil.rmtree(manifests)
+        self.says("cannot list")
+        manifests.mkdir()
+        (manifests / "cart.yaml").write_text(cart)
+        self.says("kept namespaces/default/configmaps/a")
+        self.assertEqual((has_cart(), self.names()), (True, {"a"}))
+
     def test_a_claim_that_cannot_be_decoded_keeps_its_volume(self):
         spec = {"accessModes": ["ReadWriteOnce"], "storageClassName": ""}
 

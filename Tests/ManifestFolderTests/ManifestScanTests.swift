@@ -67,6 +67,22 @@ final class ManifestScanTests {
         #expect(absence(since: carried) == .unclear(reason: "\(root) holds no manifests"))
     }
 
+    @Test(arguments: ["", "sub/"])
+    func `A folder that is filled anew shows no removal, but an empty list does`(place: String)
+        throws
+    {
+        for name in ["a.yaml", "b.yaml"] { try write("m/" + place + name) }
+        let folder = root + "/m"
+        let known = KnownFolder(ManifestScan(folder))
+        Files.removeContents(of: folder + "/" + place)
+        try known.noting([ManifestScan(folder)]).write(to: DataDirectory(root))
+        let saved = try KnownFolder(readFrom: DataDirectory(root))
+        try write("m/" + place + "a.yaml")
+        #expect(KnownFolder.absence(from: ManifestScan(folder), known: saved) == .foreign)
+        try write("m/" + place + "a.yaml", "{apiVersion: v1, kind: List, items: []}")
+        #expect(KnownFolder.absence(from: ManifestScan(folder), known: saved) == .removed)
+    }
+
     @Test func `The record survives a restart, and a copied or damaged one knows no folder`() throws
     {
         try write("sub/b.yaml")

@@ -11,7 +11,7 @@ package struct KnownFolder: Sendable, Equatable {
     package enum Absence: Equatable {
         /// They were taken out, and are to be deleted.
         case removed
-        /// They came from another folder, and are no longer this server's business.
+        /// They came from another folder, or one that is being filled anew. They stay, unlisted.
         case foreign
         /// They may be in a part that is not mounted or not filled yet.
         case unclear(reason: String)
@@ -20,12 +20,29 @@ package struct KnownFolder: Sendable, Equatable {
     package let root: String
     /// Those that have had manifests.
     package let subfolders: Set<String>
+    /// Those seen without manifests since every listed object was last accounted for. The empty
+    /// name is the folder itself.
+    private var vacated: Set<String> = []
 
     /// - Parameter earlier: the record to carry over, while listed objects are unaccounted for.
     package init(_ scan: ManifestScan, adding earlier: KnownFolder? = nil) {
         root = scan.root
         let carried: Set<String> = earlier?.root == scan.root ? earlier?.subfolders ?? [] : []
         subfolders = carried.union(scan.subfolders.filter(\.value).keys)
+        if let earlier, earlier.root == root { vacated = earlier.noting([scan]).vacated }
+    }
+
+    /// The record with the folders that were empty or away in any of the scans.
+    package func noting(_ scans: [ManifestScan]) -> KnownFolder {
+        var result: KnownFolder = self
+        for scan in scans where scan.root == root {
+            if scan.files.isEmpty { result.vacated.insert("") }
+            // One that is not there was removed, unless it may be what could not be read.
+            for name in subfolders where !(scan.subfolders[name] ?? scan.failures.isEmpty) {
+                result.vacated.insert(name)
+            }
+        }
+        return result
     }
 
     /// Nil if there is no record, one that this release does not understand, or one that was copied
@@ -37,6 +54,7 @@ package struct KnownFolder: Sendable, Equatable {
         else { return nil }
         self.root = root
         subfolders = Set((json["subfolders"]?.elements ?? []).compactMap(\.stringValue))
+        vacated = Set((json["vacated"]?.elements ?? []).compactMap(\.stringValue))
     }
 
     /// Blocking.
@@ -44,6 +62,7 @@ package struct KnownFolder: Sendable, Equatable {
         let json: JSON = [
             "format": 1, "folder": .string(root), "inode": Self.inode(of: directory),
             "subfolders": .array(subfolders.sorted().map(JSON.string)),
+            "vacated": .array(vacated.sorted().map(JSON.string)),
         ]
         try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
     }
@@ -62,10 +81,12 @@ package struct KnownFolder: Sendable, Equatable {
             return .unclear(reason: "\(scan.root) holds no manifests")
         }
         guard let known, known.root == scan.root else { return .foreign }
-        guard let empty = known.subfolders.sorted().first(where: { scan.subfolders[$0] == false })
-        else { return .removed }
-        return .unclear(
-            reason:
-                "\(scan.root)/\(empty) has lost all its manifests; remove it to delete its objects")
+        if let empty = known.subfolders.sorted().first(where: { scan.subfolders[$0] == false }) {
+            let advice: String = "remove it to delete its objects"
+            return .unclear(reason: "\(scan.root)/\(empty) has lost all its manifests; \(advice)")
+        }
+        // Nothing tells when a copy into an empty folder is finished. An empty list is meant.
+        let isRefilled: Bool = known.vacated.contains { $0.isEmpty || scan.subfolders[$0] == true }
+        return isRefilled && !scan.parse().objects.isEmpty ? .foreign : .removed
     }
 }

@@ -36,15 +36,19 @@ package struct ManifestFolder: Sendable {
         var (seen, tried): (ManifestScan?, ManifestScan?) = (nil, nil)
         var due: MonotonicTime = .now()
         var told: [String] = []
+        // What was seen since the last sync, however briefly, without the files' contents.
+        var outlines: [ManifestScan] = []
         while (try? await Task.sleep(for: .seconds(1))) != nil {
             var problems: [String]
             do {
                 let scan: ManifestScan = try await onThread { ManifestScan(folder) }
                 // A file that is being written must not pass for one whose objects have left.
                 defer { seen = scan }
+                if !outlines.contains(scan.outline) { outlines.append(scan.outline) }
                 guard scan == seen, scan != tried || due <= .now() else { continue }
                 tried = scan
-                problems = try await sync(scan)
+                problems = try await sync(scan, after: outlines)
+                outlines = []
             } catch {
                 problems = ["\(error)"]
             }
@@ -55,7 +59,8 @@ package struct ManifestFolder: Sendable {
     }
 
     /// Returns the problems. While there is one, nothing is deleted.
-    private func sync(_ scan: ManifestScan) async throws -> [String] {
+    private func sync(_ scan: ManifestScan, after outlines: [ManifestScan]) async throws -> [String]
+    {
         let api = try await AdminClient(directory, user: ManifestInventories.manager)
         defer { api.connection.close() }
         let parsed = scan.parse()
@@ -71,9 +76,10 @@ package struct ManifestFolder: Sendable {
                 problems.append("\(file): \(error)")
             }
         }
-        let (server, known): (String?, KnownFolder?) = try await onThread {
+        let (server, saved): (String?, KnownFolder?) = try await onThread {
             (try HostSettings.read(directory)?.identity.name, try KnownFolder(readFrom: directory))
         }
+        let known: KnownFolder? = saved?.noting(outlines)
         let inventories = try await ManifestInventories(server: server ?? "local", api)
         let ids = Set(wanted.map(\.target.id))
         let absent: [ManifestTarget] = inventories.own.filter { !ids.contains($0.id) }
@@ -81,11 +87,12 @@ package struct ManifestFolder: Sendable {
         let left: [ManifestTarget] = absence == .foreign ? [] : absent
         try await inventories.write(wanted.map(\.target) + left)
         for target in absent where absence == .foreign {
-            say("manifests: kept \(target.id), which \(folder) lacks: it is new to this server")
+            let reason: String = "it is new to this server, or was empty"
+            say("manifests: kept \(target.id), which \(folder) lacks: \(reason)")
         }
         // A folder becomes known only when the inventory lists nothing from another.
         let record = KnownFolder(scan, adding: left.isEmpty ? nil : known)
-        if record != known, left.isEmpty || known?.root == folder {
+        if record != saved, left.isEmpty || known?.root == folder {
             do { try await onThread { try record.write(to: directory) } } catch {
                 problems.append("\(error)")
             }
@@ -104,7 +111,7 @@ package struct ManifestFolder: Sendable {
         guard problems.isEmpty else {
             return problems + ["nothing is deleted until that is solved"]
         }
-        try await prune(left, inventories, api)
+        try await prune(left, keeping: wanted.map(\.target), inventories, api)
         try await inventories.write(wanted.map(\.target))
         try await onThread { try KnownFolder(scan).write(to: directory) }
         return []
@@ -119,13 +126,21 @@ package struct ManifestFolder: Sendable {
     }
 
     private func prune(
-        _ targets: [ManifestTarget], _ inventories: ManifestInventories, _ api: AdminClient
+        _ targets: [ManifestTarget], keeping wanted: [ManifestTarget],
+        _ inventories: ManifestInventories, _ api: AdminClient
     ) async throws {
         let servers: [String] = try await onThread { try KnownServers(directory).all.map(\.name) }
-        let holders: [String: String] = try await inventories.holders(among: servers)
+        let others: [String: [ManifestTarget]] = try await inventories.others(among: servers)
+        var reasons: [String: String] = [:]
+        for target in wanted + others.values.joined() {
+            for id in target.containerIDs { reasons[id] = "because \(target.id) would go with it" }
+        }
+        for (name, listed) in others {
+            for target in listed { reasons[target.id] = "which \(name) lists" }
+        }
         for target in targets {
-            if let holder: String = holders[target.id] {
-                say("manifests: kept \(target.id), which \(holder) lists")
+            if let reason: String = reasons[target.id] {
+                say("manifests: kept \(target.id), \(reason)")
             } else {
                 try await prune(target, api)
             }

@@ -15,7 +15,7 @@ struct ManifestInventories {
     private let name: String
     let own: [ManifestTarget]
     /// By the ConfigMap's name.
-    private let others: [String: [ManifestTarget]]
+    private let rest: [String: [ManifestTarget]]
 
     init(server: String, _ api: AdminClient) async throws {
         let list: JSON? = try await api.call(
@@ -36,7 +36,7 @@ struct ManifestInventories {
         self.api = api
         self.name = name
         own = found.removeValue(forKey: name) ?? []
-        others = found
+        rest = found
     }
 
     /// Replaces this server's list.
@@ -50,13 +50,13 @@ struct ManifestInventories {
         try await api.apply(inventory, at: "\(Self.collection)/\(name)")
     }
 
-    /// The inventory of another server that lists an object, by the object's id.
+    /// What the other servers list, by the name of their inventory.
     ///
     /// A server that is not among `servers` and has no Node was removed, and its inventory is
     /// deleted. Either sign alone is also that of a server that is joining or recovering.
-    func holders(among servers: [String]) async throws -> [String: String] {
-        var holders: [String: String] = [:]
-        for (name, targets) in others {
+    func others(among servers: [String]) async throws -> [String: [ManifestTarget]] {
+        var current: [String: [ManifestTarget]] = [:]
+        for (name, targets) in rest {
             let server = String(name.trimmingPrefix(Self.manager + "-"))
             if server != name, !servers.contains(server),
                 try await api.call("GET", "/api/v1/nodes/\(server)") == nil
@@ -64,10 +64,10 @@ struct ManifestInventories {
                 _ = try await api.call("DELETE", "\(Self.collection)/\(name)")
                 say("manifests: dropped the inventory of \(server), which is no longer a server")
             } else {
-                for target in targets { holders[target.id] = name }
+                current[name] = targets
             }
         }
-        return holders
+        return current
     }
 }
 

@@ -49,6 +49,13 @@ package struct ManifestScan: Sendable, Equatable {
         }
     }
 
+    /// The same with at most one nameless, empty file, which stands for all.
+    var outline: ManifestScan {
+        var copy: ManifestScan = self
+        copy.files = files.isEmpty ? [:] : ["": []]
+        return copy
+    }
+
     /// The objects with the full paths of their files, and all that is wrong with the folder.
     ///
     /// A file without objects is wrong, because that is what a failed or unfinished command leaves.

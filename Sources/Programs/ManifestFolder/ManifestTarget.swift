@@ -42,6 +42,18 @@ struct ManifestTarget: Sendable, Hashable {
         return parts.dropFirst().joined(separator: "/")
     }
 
+    /// The ids of the Namespace and the definition whose deletion would delete this object too.
+    var containerIDs: [String] {
+        let parts: [Substring] = path.split(separator: "/")
+        guard parts.count >= 4 else { return [] }
+        var ids: [String] = isNamespaced ? ["namespaces/\(parts[parts.count - 3])"] : []
+        if parts[0] == "apis" {
+            let plural: Substring = parts[parts.count - 2]
+            ids.append("apiextensions.k8s.io/customresourcedefinitions/\(plural).\(parts[1])")
+        }
+        return ids
+    }
+
     var isNamespaced: Bool { path.split(separator: "/").count > 5 }
 
     private static func joined(_ parts: [String], _ field: String) throws -> String {
