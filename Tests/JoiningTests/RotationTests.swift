@@ -2,6 +2,7 @@ import Basics
 import Host
 import Joining
 import PKI
+import Settings
 import Supervisor
 import TestSupport
 import Testing
