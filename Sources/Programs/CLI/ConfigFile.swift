@@ -19,10 +19,17 @@ enum ConfigFile {
         else { return arguments }
         let help: JSON? = try? JSON.parse(Bytes(command._dumpHelp().utf8))
         let flags: [JSON] = help?.path("command", "arguments")?.elements ?? []
-        let given: Set<String> = Set(
+        var given: Set<String> = Set(
             arguments.filter { $0.hasPrefix("--") }.map {
                 String($0.dropFirst(2).prefix { $0 != "=" })
             })
+        // The command line then says how to join, whatever the file said at the first start.
+        if given.contains("rejoin") {
+            given.formUnion(["cluster-init", "restore"])
+            if !given.isDisjoint(with: ["token", "token-file"]) {
+                given.formUnion(["token", "token-file"])
+            }
+        }
         var result: [String] = arguments
         let (members, lines): (JSONObject, [Substring]) = try settings(path)
         for member in members {

@@ -29,7 +29,8 @@ public struct Martlet: AsyncParsableCommand {
         martlet_survive_file_limit()
         do {
             let arguments: [String] = LeadingFlags.reorder(Array(CommandLine.arguments.dropFirst()))
-            await main(try ConfigFile.expand(StartArguments.deferringFlagsOfUp(arguments)))
+            let whole: [String] = try BareCommand().complete(arguments)
+            await main(try ConfigFile.expand(StartArguments.deferringFlagsOfUp(whole)))
         } catch {
             reportError(error)
             exit(withError: ExitCode.validationFailure)

@@ -28,6 +28,8 @@ package struct JoinedHost {
             try ManifestFolder($0, directory: directory)
         }
         let setup: HostSetup = try await prepare()
+        // A full disk must not prevent the start.
+        do { try options.flags?.write(to: directory) } catch { say("warning: \(error)") }
         let folder: String = setup.host.cniConfiguration
         if setup.host.podNetwork == .cni, (try? Files.entries(folder))?.isEmpty != false {
             say("the node stays NotReady until \(folder) holds a CNI configuration")

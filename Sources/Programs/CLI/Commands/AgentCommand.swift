@@ -34,6 +34,12 @@ struct AgentCommand: AsyncParsableCommand {
         }
     }
 
+    /// Whether the command leaves it to the joined host to say how it runs.
+    func resumesHost(_ bare: BareCommand) -> Bool {
+        guard node == nil, kubernetes.process.config == nil else { return false }
+        return join.rejoin || (dataDir == nil && join.given == nil && bare.meansAgent)
+    }
+
     func run() async throws {
         let home = DataDirectory(dataDir ?? DataDirectory.hostDefault)
         let config: String? = kubernetes.process.config
@@ -47,6 +53,7 @@ struct AgentCommand: AsyncParsableCommand {
             }
             var options: HostOptions = try join.options(.agent)
             options.kubernetes = kubernetes.options
+            options.flags = try BareCommand().flagsOfThisProcess()
             return try await reportingErrors {
                 try await JoinedHost(directory: home, options: options).run()
             }

@@ -1,3 +1,5 @@
+import ArgumentParser
+package import Host
 import Settings
 
 /// Decides whether `martlet server` or `martlet agent`, given no data directory, means the joined
@@ -5,8 +7,13 @@ import Settings
 package struct BareCommand {
     private let home: DataDirectory
     private let workingDirectory: String
+    private let packagedConfig: String
 
-    package init(home: String = DataDirectory.hostDefault, workingDirectory: String = ".") {
+    package init(
+        home: String = DataDirectory.hostDefault, workingDirectory: String = ".",
+        packagedConfig: String = "/etc/martlet/config.yaml"
+    ) {
+        self.packagedConfig = packagedConfig
         self.home = DataDirectory(home)
         self.workingDirectory = workingDirectory
     }
@@ -20,5 +27,45 @@ package struct BareCommand {
     /// False in the folder of `martlet up`, where it runs that cluster's first agent.
     package var meansAgent: Bool {
         home.isJoinedHost && !DataDirectory(workingDirectory + "/.martlet").hasLayout
+    }
+
+    /// Adds the flags of the host's last start to a bare command or one with `--rejoin`, or else
+    /// the package's configuration file: defaults would shorten the history and turn auditing off.
+    /// Flags that are given win. Other commands are returned as they are.
+    package func complete(_ arguments: [String]) throws(CommandError) -> [String] {
+        let rest: [String] = Array(arguments.dropFirst())
+        let dataDir: String?
+        if arguments.first == "server", let command = try? ServerCommand.parse(rest),
+            command.resumesHost(self)
+        {
+            dataDir = command.dataDir
+        } else if arguments.first == "agent", let command = try? AgentCommand.parse(rest),
+            command.resumesHost(self)
+        {
+            dataDir = command.dataDir
+        } else {
+            return arguments
+        }
+        let directory: DataDirectory = dataDir.map { DataDirectory($0) } ?? home
+        // The flags of one role are not those of the other.
+        guard try HostSettings.read(directory)?.identity.role.rawValue == arguments.first else {
+            return arguments
+        }
+        let remembered = try RememberedFlags(directory)
+        var added: [String] = remembered.flags(except: RememberedFlags.names(in: rest))
+        if remembered.flags.isEmpty, directory == home,
+            Files.exists(packagedConfig) || Files.isHidden(packagedConfig)
+        {
+            added = ["--config=\(packagedConfig)"]
+        }
+        if dataDir == nil { added.append("--data-dir=\(directory.path)") }
+        return arguments.prefix(1) + added + rest
+    }
+
+    /// What a joined host remembers of the command that starts it.
+    func flagsOfThisProcess() throws(CommandError) -> RememberedFlags {
+        let arguments: [String] = try complete(Array(CommandLine.arguments.dropFirst()))
+        return RememberedFlags(
+            arguments: Array(arguments.dropFirst()), workingDirectory: currentDirectory())
     }
 }

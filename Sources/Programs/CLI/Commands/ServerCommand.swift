@@ -102,6 +102,16 @@ struct ServerCommand: AsyncParsableCommand {
         }
     }
 
+    /// Whether the command leaves it to the joined host to say how it runs.
+    func resumesHost(_ bare: BareCommand) -> Bool {
+        guard replica == nil, kubernetes.process.config == nil, !describeEtcdFlags else {
+            return false
+        }
+        return join.host.rejoin
+            || (dataDir == nil && join.given == nil && external.store == nil
+                && bare.meansServer(etcdFlags: etcdFlags, environment: Self.environment()))
+    }
+
     private var runsHost: Bool {
         let isConfigured: Bool = kubernetes.process.config != nil
         let isBare: Bool =
@@ -125,6 +135,7 @@ struct ServerCommand: AsyncParsableCommand {
         }
         var options: HostOptions = try join.options()
         options.kubernetes = kubernetes.options
+        options.flags = try BareCommand().flagsOfThisProcess()
         options.backups = backups.request
         options.apiPort = apiPort.map { UInt16(clamping: $0) }
         options.externalStore = external.store

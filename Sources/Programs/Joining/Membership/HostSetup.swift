@@ -173,7 +173,8 @@ package struct HostSetup {
         guard try !Files.isPresent(rejoinPath) else {
             throw CommandError("a --rejoin was interrupted; \(options.role.rejoinAdvice)")
         }
-        if let token = try? options.readToken(),
+        // After a rejoin, a configuration file may still hold a token of the earlier CAs.
+        if host.rejoinToken == nil, let token = try? options.readToken(),
             !token.pins(try directory.apiTrust()),
             try !Authorities.installed(in: directory).formerPins.contains(token.authorityHash)
         {

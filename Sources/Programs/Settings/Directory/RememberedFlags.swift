@@ -2,7 +2,8 @@ import Basics
 import Documents
 package import Host
 
-/// `DATA-DIR/flags.json`: the flags of the last `martlet up`, which `martlet start` passes again.
+/// `DATA-DIR/flags.json`: the flags of the last `martlet up`, which `martlet start` passes again,
+/// or those of a joined host's last start.
 package struct RememberedFlags: Sendable {
     private static let formatVersion: Int64 = 1
     /// These hold for one start, or have a file of their own, as do the `--backup` flags.
@@ -11,6 +12,7 @@ package struct RememberedFlags: Sendable {
         "no-backup-consistent", "replicas",
         "nodes", "runtime", "container-runtime-endpoint", "registry-mirror", "service-cidr",
         "cluster-cidr", "proxy-mode", "secrets-encryption", "write-cni-config",
+        "cluster-init", "server", "token", "token-file", "rejoin", "node-name",
     ]
     /// How the names of the flags end whose value is a path.
     private static let pathEndings: [String] = [

@@ -9,6 +9,8 @@ package struct HostOptions: Sendable {
     package var tokenPath: String?
     /// Whether a host that has joined before takes new credentials with the token.
     package var rejoins: Bool = false
+    /// For a later start without flags.
+    package var flags: RememberedFlags?
     package var name: String?
     package var address: IPAddress?
     package var ipv6Address: IPAddress?
