@@ -384,7 +384,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "CEL": ["Basics", "CEL", "Documents", "RE2"],
     "CLI": [
         "Basics", "CLI", "Disks", "Documents", "Host", "Housekeeping", "Maintenance", "ReplicaCore",
-        "Server", "Store", "Supervisor", "TestSupport",
+        "Server", "Settings", "Store", "Supervisor", "TestSupport",
     ],
     "ClusterDNS": ["Basics", "ClusterDNS", "Documents", "PluginSettings", "Views"],
     "ConfigFiles": ["Basics", "ConfigFiles", "Documents"],

@@ -86,7 +86,8 @@ class CheckTests(unittest.TestCase):
             for name in ("guides/orphan", "three")]))
 
     def stages(self, script):
-        return run(["bash", "-euo", "pipefail", "-c", f"source tools/shell/stages; {script}; finish"],
+        script = f"source tools/shell/stages; {script}; finish"
+        return run(["bash", "-euo", "pipefail", "-c", script],
                    check=False, cwd=ROOT)
 
     def test_a_stage_without_its_peer_counts_as_skipped(self):

@@ -1,9 +1,9 @@
 public import Basics
+public import ClusterView
 public import Logging
 public import NIOCore
 import NIOPosix
 import Objects
-public import ClusterView
 public import PluginSettings
 import Views
 
