@@ -1,4 +1,4 @@
-"""`martlet start`, `stop`, `status` and `kubeconfig`, and new CAs for a cluster on one machine."""
+"""`martlet start` and `stop`, `martlet status`, `kubeconfig`, and new CAs, on one machine."""
 
 import base64
 import json

@@ -130,6 +130,8 @@ IN_SENTENCES = {
     "martlet plan -f app.yaml": "docs/guides/history.md",
     "martlet fork": "docs/guides/history.md",
     "martlet start": "Tests/EndToEnd/test_first_minute.py",
+    "martlet status": "Tests/EndToEnd/test_first_minute.py",
+    "martlet backup": "docs/runbooks/restore-cluster.md",
     "tools/up": "test_0_up",
     "tools/up --help": "test_1_flags",
     "martlet up": "test_0_up",
