@@ -69,7 +69,9 @@ export async function send(path, options = {}) {
     headers.set('kubectl-session', session);
     headers.set('kubectl-command', 'dashboard');
   }
-  const fieldManager = method === 'GET' ? undefined : 'martlet-dashboard';
+  // An apply has its own manager, and a plan would take the parameter as a request for another.
+  const isManaged = method !== 'GET' && !path.startsWith('/martlet/');
+  const fieldManager = isManaged && 'martlet-dashboard';
   const response = await fetch(path + search({ ...query, fieldManager }), {
     method,
     headers,
