@@ -85,6 +85,16 @@ class CheckTests(unittest.TestCase):
             f"lint: docs/{name}.md: not within two links of docs/README.md"
             for name in ("guides/orphan", "three")]))
 
+    def test_the_manual_has_a_word_limit_and_the_internals_have_none(self):
+        self.write("docs/README.md", "[a](one.md) [b](internals/two.md)\n")
+        self.write("docs/internals/two.md", "word " * 60_000)
+        self.write("docs/one.md", "word " * 49_998)
+        self.assertEqual(self.lint(self.root / "docs").out, "lint: ok\n")
+        readme = self.write("README.md", "word\n")
+        done = run([*map(str, [self.root / "tools/lint", readme, self.root / "docs"])], check=False)
+        self.assertEqual(done.code, 1, done)
+        self.assertIn("has 50,001 words, and may have 50,000", done.out)
+
     def stages(self, script):
         script = f"source tools/shell/stages; {script}; finish"
         return run(["bash", "-euo", "pipefail", "-c", script],

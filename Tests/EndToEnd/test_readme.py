@@ -138,7 +138,6 @@ IN_SENTENCES = {
     "etcdctl auth enable": "test_3_etcdctl",
     "etcdctl snapshot save": "test_5_snapshots_for_etcd",
     "etcdutl snapshot restore": "test_5_snapshots_for_etcd",
-    "martlet store recover --force-new-cluster": "docs/runbooks/lost-quorum.md",
     "martlet server": "EtcdFlagsPageTests",
 }
 

@@ -110,13 +110,15 @@ class Table:
         return lines
 
     def markdown(self, section: str) -> str:
+        if section == "heat":
+            return self.mean_line(False) + "\n"
         text = "| figure | Martlet | etcd | ratio | server CPU ratio |\n|---|---|---|---|---|\n"
         for name, row in self.of(section).items():
             values = " | ".join(f"{value:,.0f}" if value >= 1000 else f"{value:.3g}"
                                 for value in map(row.median, KINDS))
             cpu = f"{row.ratio('cpu'):.2f}x" if row.cost() else ""
             text += f"| {name} | {values} | {row.ratio():.2f}x | {cpu} |\n"
-        return text + (f"\n{self.mean_line(False)}\n" if section == "heat" else "")
+        return text
 
     def mean_line(self, with_goal=True):
         rows = self.of("heat").values()

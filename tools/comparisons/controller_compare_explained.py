@@ -1,4 +1,4 @@
-"""The known differences from Kubernetes' controllers. docs/reference/workloads.md lists them."""
+"""The known differences from Kubernetes' controllers. The docs list them."""
 
 import re
 from collections.abc import Callable
