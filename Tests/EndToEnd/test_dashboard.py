@@ -9,7 +9,7 @@ import unittest
 from unittest import mock
 
 from api_client import Client
-from browser import chromium, keep_addresses_stable, new_page, playwright, sign_in_link
+from browser import capture, chromium, keep_addresses_stable, new_page, playwright, sign_in_link
 from cluster import MARTLET, ROOT, Cluster, run, wait_for
 from pods import IDLE, container, pod, resource
 
@@ -100,8 +100,9 @@ class Dashboard(DashboardTools, unittest.TestCase):
         self.expect(self.page.locator(".logs div")).to_have_text([MARKUP])
         self.click("Terminal", role="link")
         self.see("Connected")
-        self.page.keyboard.type("echo sum$((40+2))\n")
+        self.page.keyboard.type(r"printf '\033[38;2;255;128;0msum%s\033[0m\n' $((40+2))" + "\n")
         self.see("sum42", ".screen")
+        capture(self.page, "terminal")
 
     def test_03_restart_and_roll_back(self):
         self.go("/r/deployments.apps/default/web")

@@ -1,31 +1,12 @@
 import { ApiError, call, pathOf, token } from '../core/api.js';
-import { fill, h, load } from '../core/dom.js';
+import { fill, h } from '../core/dom.js';
 import { redraw } from '../core/route.js';
 import { badge, button, field, notice } from '../widgets/basics.js';
+import { createTerminal, loadTerminal } from '../widgets/xterm.js';
 import { containerMenu } from './logs.js';
 
 const channels = { input: 0, status: 3, resize: 4 };
 const shell = 'export TERM=xterm-256color; command -v bash >/dev/null && exec bash; exec sh';
-
-/** @type {Map<string, {exports: any}>} */
-const instances = new Map();
-
-/**
- * Runs one of xterm's CommonJS modules.
- * @param {string} path @returns {any}
- */
-function xterm(path) {
-  let instance = instances.get(path);
-  if (!instance) {
-    instances.set(path, (instance = { exports: {} }));
-    xtermModules[`${path}.js`](
-      name => xterm(new URL(name, `file://${path}`).pathname),
-      instance.exports,
-      instance,
-    );
-  }
-  return instance.exports;
-}
 
 /**
  * A browser hides why a WebSocket was refused, so this asks first.
@@ -64,11 +45,7 @@ function connect(subject, container) {
 
 /** @param {Page} page @param {Subject} subject */
 export async function terminalTab(page, subject) {
-  await Promise.all([
-    requirePermission(subject),
-    load('vendor/xterm-modules.js'),
-    load('vendor/xterm/xterm.css'),
-  ]);
+  await Promise.all([requirePermission(subject), loadTerminal()]);
   if (page.signal.aborted) return null;
   const [screen, state, problem] = [
     h('div', 'screen'),
@@ -77,29 +54,24 @@ export async function terminalTab(page, subject) {
   ];
   const reconnect = button('Reconnect', redraw);
   const menu = containerMenu(page, subject.object, redraw);
-  const terminal = new (xterm('/xterm'))({
-    screenReaderMode: true,
-    fontSize: 13,
-    scrollback: 5000,
-    theme: { background: '#0d1017', foreground: '#dbe0ea' },
-    fontFamily: getComputedStyle(document.body).getPropertyValue('--mono'),
+  /** @type {WebSocket | undefined} */
+  let socket;
+  /** @param {number} channel @param {string} text */
+  const write = (channel, text) =>
+    socket?.readyState === WebSocket.OPEN &&
+    socket.send(new TextEncoder().encode(String.fromCharCode(channel) + text));
+  function resize() {
+    write(channels.resize, JSON.stringify({ Width: terminal.cols, Height: terminal.rows }));
+  }
+  const terminal = createTerminal(screen, page.signal, {
+    open,
+    input: text => write(channels.input, text),
+    resize,
   });
 
-  function start() {
-    terminal.open(screen);
-    const socket = connect(subject, menu.value);
-    page.signal.addEventListener('abort', () => socket.close());
-    /** @param {number} channel @param {string} text */
-    const write = (channel, text) =>
-      socket.readyState === WebSocket.OPEN &&
-      socket.send(new TextEncoder().encode(String.fromCharCode(channel) + text));
-    const resize = () =>
-      write(channels.resize, JSON.stringify({ Width: terminal.cols, Height: terminal.rows }));
-    terminal.on('data', (/** @type {string} */ text) => write(channels.input, text));
-    terminal.on('resize', resize);
-    terminal.attachCustomKeyEventHandler(
-      (/** @type {KeyboardEvent} */ event) => !(event.key === 'Tab' && event.shiftKey),
-    );
+  function open() {
+    socket = connect(subject, menu.value);
+    page.signal.addEventListener('abort', () => socket?.close());
     socket.onopen = () => {
       fill(state, badge('Connected', 'good'));
       resize();
@@ -116,17 +88,6 @@ export async function terminalTab(page, subject) {
       fill(problem, notice('The connection failed. The container must be running and contain sh.'));
     socket.onclose = () => fill(state, badge('Closed'));
   }
-  // The terminal can measure itself only once it is in the page.
-  const observer = new ResizeObserver(() => {
-    if (!screen.clientWidth) return;
-    if (!terminal.element) start();
-    xterm('/addons/fit/fit').fit(terminal);
-  });
-  observer.observe(screen);
-  page.signal.addEventListener('abort', () => {
-    observer.disconnect();
-    terminal.dispose();
-  });
   return [
     h(
       'div',
