@@ -7,6 +7,7 @@ import { borrowToken } from './core/tabs.js';
 import { draft, remember, route } from './core/route.js';
 import { changesPage, deletedPage } from './pages/changes.js';
 import { deployPage } from './pages/deploy.js';
+import { releasePage, releasesPage } from './pages/helm.js';
 import { kindsPage, listPage } from './pages/lists.js';
 import { objectPage } from './pages/object.js';
 import { overviewPage } from './pages/overview.js';
@@ -34,6 +35,8 @@ async function content(path, page) {
       return deletedPage(page);
     case 'deploy':
       return deployPage(page, id);
+    case 'helm':
+      return namespace ? releasePage(page, id, namespace) : releasesPage(page);
     case 'kinds':
       return kindsPage(page);
     case 'store':

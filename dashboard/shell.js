@@ -15,6 +15,7 @@ const pages = /** @type {const} */ ([
   ['/', 'Overview', 'grid'],
   ['/changes', 'Changes', 'changes'],
   ['/deleted', 'Recently deleted', 'trash'],
+  ['/helm', 'Helm releases', 'wheel'],
   ['/store', 'Store', 'store'],
   ['/kinds', 'All kinds', 'box'],
 ]);
@@ -26,20 +27,31 @@ const sections = {
     'daemonsets.apps',
     'jobs.batch',
     'cronjobs.batch',
+    'horizontalpodautoscalers.autoscaling',
   ],
   Network: ['services', 'ingresses.networking.k8s.io'],
-  'Config and storage': ['configmaps', 'secrets', 'persistentvolumeclaims'],
+  'Config and storage': [
+    'configmaps',
+    'secrets',
+    'persistentvolumeclaims',
+    'persistentvolumes',
+    'storageclasses.storage.k8s.io',
+  ],
   Cluster: ['nodes', 'namespaces', 'events'],
+  Access: [
+    'serviceaccounts',
+    ...['roles', 'rolebindings', 'clusterroles', 'clusterrolebindings'].map(
+      plural => `${plural}.rbac.authorization.k8s.io`,
+    ),
+  ],
+  Policies: [
+    'networkpolicies.networking.k8s.io',
+    'poddisruptionbudgets.policy',
+    'resourcequotas',
+    'limitranges',
+    'validatingadmissionpolicies.admissionregistration.k8s.io',
+  ],
 };
-
-const alsoSearched = [
-  'serviceaccounts',
-  'persistentvolumes',
-  'horizontalpodautoscalers.autoscaling',
-  'networkpolicies.networking.k8s.io',
-  'roles.rbac.authorization.k8s.io',
-  'rolebindings.rbac.authorization.k8s.io',
-];
 
 /**
  * The kinds in the navigation, by section.
@@ -78,7 +90,9 @@ function navigation() {
 const search = () =>
   goTo(
     [...pages.map(page => [...page]), ['/deploy', 'Deploy']],
-    [...groups().flatMap(([, ids]) => ids), ...alsoSearched].filter(id => id !== 'events'),
+    groups()
+      .flatMap(([, ids]) => ids)
+      .filter(id => id !== 'events'),
   );
 
 /** @param {KeyboardEvent} event */

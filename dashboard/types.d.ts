@@ -76,6 +76,7 @@ interface Action {
   before: number;
   time: string;
   user: string;
+  manager: string;
   command: string;
   count: number;
   objects: (Omit<Change, 'fields'> & { paths: string[]; helmRecord?: boolean })[];

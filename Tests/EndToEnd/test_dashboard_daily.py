@@ -1,10 +1,13 @@
 """The dashboard on a bad day: failures, their causes, previews and the way back."""
 
 import json
+import os
+import pathlib
+import re
 import unittest
 
 from browser import capture, new_page, sign_in_link
-from cluster import wait_for
+from cluster import run, wait_for
 from pods import IDLE, container, pod, resource
 from test_dashboard import MARKUP, DashboardTools
 
@@ -14,6 +17,10 @@ OVERFLOWING = """() => [...document.querySelectorAll('main, .topbar, .timebar, d
     .filter(one => one.scrollWidth > one.clientWidth + 1
         || one.getBoundingClientRect().right > innerWidth)
     .map(one => one.tagName + one.className)"""
+# The badges that a phone would cut off.
+HIDDEN_BADGES = """() => [...document.querySelectorAll('h1 .badge, td > .badge')]
+    .filter(one => one.getBoundingClientRect().right > innerWidth).map(one => one.textContent)"""
+HELM = os.environ.get("MARTLET_TEST_HELM", "helm")
 
 
 def deployment(name, *containers, replicas=1, **spec):
@@ -32,11 +39,11 @@ class Daily(DashboardTools, unittest.TestCase):
             self.kubectl("create -f - -n", namespace, input="".join(map(json.dumps, objects)))
 
     def look(self, name):
-        """Checks that the page fits a phone."""
+        """Checks that the page fits a phone, and shows every status there."""
         capture(self.page, name)
         size = self.page.viewport_size
         self.page.set_viewport_size({"width": 390, "height": 844})
-        overflowing = self.page.evaluate(OVERFLOWING)
+        overflowing = self.page.evaluate(OVERFLOWING) + self.page.evaluate(HIDDEN_BADGES)
         self.page.set_viewport_size(size)
         self.assertEqual(overflowing, [], name)
 
@@ -88,7 +95,7 @@ class Daily(DashboardTools, unittest.TestCase):
             "op": "replace", "path": "/spec/template/spec/initContainers/0/env/0/value",
             "value": "two"}]))
         self.see("1/1 ready", "h1 .badge.warn")
-        self.see("RolloutUnfinished", "main .notice")
+        self.see("1 pod of an earlier version remains", "main .notice.warn")
         for text in (MARKUP, "Secret key, key word"):
             self.see(text, ".card:has(> h2:text-is('Environment'))")
         self.assertNotIn("sesame", self.page.content())
@@ -97,8 +104,10 @@ class Daily(DashboardTools, unittest.TestCase):
         self.look("workload")
         self.go("/?ns=roll")
         self.see("earlier version", self.failing("Deployment api"))
-        self.see("exited with code 1", self.failing("Pod api"))
-        self.click("Changes before this", self.failing("Pod api"), "link")
+        self.see("1 of 2 pods is not ready: container schema exited with code 1",
+                 self.failing("Deployment api"))
+        self.see("1 problem", "h1")
+        self.click("Changes before this", self.failing("Deployment api"), "link")
         self.see("The last changes before")
         self.see("kubectl patch", ".timeline li:first-child")
         self.go("/r/deployments.apps/roll/api/logs")
@@ -106,6 +115,157 @@ class Daily(DashboardTools, unittest.TestCase):
             ["schema of one", "schema of two"])
         self.see("Logs of 2 pods")
         self.look("logs")
+
+    def helm(self, *arguments):
+        env = {**os.environ, "KUBECONFIG": self.cluster.directory + "/kubeconfig",
+               "HOME": self.cluster.scratch}
+        run([HELM, *arguments], env=env, cwd=self.cluster.scratch)
+
+    def test_a_helm_upgrade_that_crashes(self):
+        script = (f"printf '\\033[1;31mfatal\\033[0m: %s\\n' '{MARKUP}'; "
+                  f"test $MODE = fast || exit 3; {IDLE}")
+        main = container(script, env=[{"name": "MODE", "value": "{{ .Values.mode }}"}])
+        web = deployment("web", main, replicas=2)
+        web["spec"]["strategy"] = {"type": "Recreate"}
+        chart = pathlib.Path(self.cluster.scratch, "chart")
+        (chart / "templates").mkdir(parents=True)
+        (chart / "Chart.yaml").write_text(json.dumps(
+            {"apiVersion": "v2", "name": "shop", "version": "1.2.0", "appVersion": MARKUP}))
+        (chart / "templates/web.yaml").write_text(json.dumps(web))
+        self.start("helm")
+        self.helm("-n", "helm", "install", "store", "./chart", "--set", "mode=fast")
+        for line in ["expose deploy/web --port=80", "autoscale deploy/web --min=2 --max=5",
+                     "create ingress site --rule=web.localhost/cart*=web:80"]:
+            self.kubectl("-n helm " + line)
+        self.helm("-n", "helm", "upgrade", "store", "./chart", "--set", "mode=sesame")
+
+        self.go("/?ns=helm")
+        self.expect(self.page.locator(".problems .prose")).to_have_text([re.compile(
+            "^2 of 2 pods are not ready: container main exited with code 3[^.;]*; "
+            r"Service web and Ingress site have no backend\.$")])
+        self.look("failures")
+        self.click("web", ".problems", "link")
+        for text in ("0 of 2 ready", main["image"], "2 to 5 pods"):
+            self.see(text, ".facts")
+        self.see(f"fatal: {MARKUP}", ".tail")
+        self.look("crashing-workload")
+        port = self.get("-n helm ingress site")["status"]["loadBalancer"]["ingress"][0]["ports"][0]
+        url = f"http://web.localhost:{port['port']}/"
+        self.expect(self.page.locator(".path a[target]")).to_have_attribute("href", url + "cart")
+        self.page.locator("h2 a[href*='/pods/']").first.click()
+        self.see("Pod in helm", ".heading")
+        self.see(f"fatal: {MARKUP}", ".tail")
+        self.look("crashing-pod")
+        self.click("Whole log", role="link")
+        self.fill("Search the log", "al: <img")
+        self.expect(self.page.locator(".logs mark")).to_have_text(["al", ": <img"])
+        self.expect(self.page.locator(".logs .bold")).to_have_css("color", "rgb(255, 123, 133)")
+        self.look("colours")
+        self.click("Ingresses", "aside", "link")
+        self.expect(self.page.locator("td a[target]")).to_have_attribute("href", url)
+        self.look("ingresses")
+
+        self.kubectl("-n helm create secret generic sh.helm.release.v1.odd.v1")
+        self.kubectl("-n helm label secret sh.helm.release.v1.odd.v1 owner=helm name=odd version=1")
+        self.click("Helm releases", "aside", "link")
+        self.see(f"storeDeployedhelm2shop 1.2.0{MARKUP}", "tr:has-text('store')")
+        self.see("Unreadable", "tr:has-text('odd')")
+        self.look("releases")
+        self.click("store", role="link")
+        self.see("Deployment web0/2 ready")
+        self.see("Revision 1Supersededshop 1.2.0")
+        self.assertNotIn("sesame", self.page.content())
+        self.page.get_by_text("Values", exact=True).click()
+        self.see("mode: sesame")
+        self.look("release")
+        self.click("Changes and undo", role="link")
+        upgrade = ".timeline li:has-text('helm upgrade')"
+        self.see("env[0].value: fast", upgrade + " del")
+        self.see("env[0].value: sesame", upgrade + " ins")
+        self.look("values")
+        self.click("HorizontalPodAutoscalers", "aside", "link")
+        self.see("Deployment/web")
+        self.click("Time travel", ".topbar")
+        self.page.locator(".marks a:has-text('Before kubectl autoscale')").press("Enter")
+        self.see("No HorizontalPodAutoscalers")
+        self.expect(self.page.locator(".marks a:has-text('Before helm')")).to_have_count(2)
+        self.look("marks")
+        for title in ("ClusterRoleBindings", "PersistentVolumes", "NetworkPolicies"):
+            self.see(title, "aside")
+
+    def test_an_undo_offers_restarts_and_a_restore_brings_dependents(self):
+        main = container(IDLE, envFrom=[{"secretRef": {"name": "key"}}])
+        self.start("back", resource("Secret", "key", stringData={"word": "first"}))
+        self.kubectl("-n back create cm parent --from-literal=n=1")
+        for line in ['cm parent -p {"data":{"n":"2"}}', 'cm parent -p {"data":{"n":"3"}}',
+                     'secret key -p {"stringData":{"word":"second"}}']:
+            self.kubectl("-n back patch " + line)
+        self.kubectl("-n back create -f -", input=json.dumps(deployment("web", main)))
+        self.kubectl("-n back rollout status deploy/web")
+        [old] = [one["metadata"]["name"] for one in self.get("-n back pods")["items"]]
+        self.go("/changes?ns=back")
+        self.expect(self.page.locator(".values")).to_have_text([
+            f"- data.{key}: {was}+ data.{key}: {new}"
+            for key, was, new in [("word", "(hidden)", "(hidden)"), ("n", 2, 3), ("n", 1, 2)]])
+        self.go("/r/secrets/back/key/timeline")
+        self.click("Undo")
+        self.see(f"pod/{old} keeps the values that it read from secret/key", ".findings")
+        self.page.get_by_label("Restart 1 pod afterwards").check()
+        self.look("restarts")
+        self.confirm("Revert")
+        self.see("restarted 1 pod", "#toasts")
+        wait_for("the pod's end", lambda: old not in self.kubectl("-n back get pods"))
+
+        child = resource("ConfigMap", "child")
+        child["metadata"]["ownerReferences"] = [{
+            "apiVersion": "v1", "kind": "ConfigMap", "name": "parent", "controller": True,
+            "uid": self.get("-n back cm parent")["metadata"]["uid"]}]
+        self.kubectl("-n back create -f -", input=json.dumps(child))
+        self.kubectl("-n back delete cm parent --cascade=foreground")
+        self.go("/deleted?ns=back")
+        self.click("Restore", "tr:has-text('parent')")
+        self.expect(self.page.locator("dialog summary strong")).to_have_count(2)
+        self.see("The check found no problem", ".findings")
+        self.look("restore")
+        self.confirm("Restore")
+        self.get("-n back cm child")
+
+    def test_nodes_of_one_host_count_once(self):
+        def node(name, boot):
+            return {"metadata": {"name": name}, "usage": {"cpu": "1", "memory": "1Gi"}, "status": {
+                "nodeInfo": {"bootID": boot}, "allocatable": {"cpu": "4", "memory": "8Gi"}}}
+        nodes = {"metadata": {"resourceVersion": "1"},
+                 "items": [node("a", "one"), node("b", "one"), node("c", "two")]}
+        pattern = re.compile(r"/(api/v1|metrics.k8s.io/v1beta1)/nodes(?!.*watch=)")
+        self.page.route(pattern, lambda route: route.fulfill(json=nodes))
+        self.addCleanup(self.page.unroute, pattern)
+        self.go("/?hosts")
+        self.see("2 coresof 8 cores on 2 hosts (25%)", ".chart.cpu")
+        self.see("2 GiBof 16 GiB on 2 hosts", ".chart.memory")
+
+    def test_escapes_in_logs_and_hosts_in_links(self):
+        def runs(*lines):
+            return self.page.evaluate("""async lines => {
+                const read = (await import('./core/ansi.js')).colourReader();
+                return lines.flatMap(read).map(({ text, pen }) => [text, pen.color ?? null]);
+            }""", lines)
+        self.assertEqual(
+            runs("\x1b[38;5;196ma", "b\x1b[38;2;1;2;3;1mc\x1b[38:2::4:5:6md\x1b[38;5;999me"),
+            [["a", "rgb(255,0,0)"], ["b", "rgb(255,0,0)"], ["c", "rgb(1,2,3)"],
+             ["d", "rgb(4,5,6)"], ["e", None]])
+        self.assertEqual(runs("\x1b]8;;javascript:x\x1b\\a\x1b]0;title\x07\x1b[2K\x1b(Bb\r\x1b["),
+                         [["ab", None]])
+        many = runs("\x1b[31ma\x1b[32mb" * 1000)
+        self.assertEqual((len(many), "".join(text for text, _ in many)), (100, "ab" * 1000))
+        ingress = {"spec": {"tls": [{"hosts": ["*.safe.test"]}]}, "status": {"loadBalancer": {
+            "ingress": [{"ip": "fd00::1", "ports": [{"port": 80}, {"port": 8443}]}]}}}
+        for host, path, url in [
+                ("a.safe.test", "/", "https://a.safe.test:8443/"), ("*.safe.test", "/", None),
+                ("a.test", "/api(/|$)(.*)", "http://a.test/api"), ("", "/", "http://[fd00::1]/"),
+                ("a.test", "//b.test", "http://a.test//b.test"), ("a@b.test", "/", None)]:
+            self.assertEqual(self.page.evaluate(
+                "async all => (await import('./core/traffic.js')).ingressURL(...all)",
+                [ingress, host, path]), url)
 
     def test_a_pods_log_opens_on_its_failing_init_container(self):
         self.start("init", pod("p", container(IDLE), initContainers=[
@@ -143,7 +303,11 @@ class Daily(DashboardTools, unittest.TestCase):
         self.fill("Back to", "9d")
         self.see("oldest time available", "dialog")
         self.fill("Back to", str(then))
-        self.see("configmap/newer is left out", "dialog")
+        self.see("configmap/newer is left out: it is newer; Prune removes it", "dialog")
+        self.fill("Leave out", "cm/needle-0, cm/needle-2")
+        self.see("What differs is not taken back", "dialog")
+        self.fill("Leave out", "")
+        self.see("2 objects to put back", "dialog")
         self.look("rewind")
         self.page.get_by_label("Remove newer objects").check()
         self.see("3 objects to put back", "dialog")
@@ -159,6 +323,7 @@ class Daily(DashboardTools, unittest.TestCase):
     def test_usage_in_lists_and_the_previews_of_an_edit_and_a_drain(self):
         self.start("try", deployment("web", container(IDLE)))
         self.kubectl("-n try create pdb web --selector=app=web --min-available=1")
+        self.kubectl("-n try expose deploy/web --port=80")
         self.kubectl("-n try rollout status deploy/web")
         self.go("/r/pods?ns=try")
         self.see("CPUMemory", "thead")
@@ -166,8 +331,9 @@ class Daily(DashboardTools, unittest.TestCase):
         self.look("pods")
         self.go("/r/deployments.apps/try/web/yaml")
         self.replace("resources: {}", "resources: {requests: {cpu: 5000}}")
+        self.replace("maxUnavailable: 25%", "maxUnavailable: 1")
         self.click("Review changes")
-        for text in ("Does not settle", "Pending", "Insufficient cpu"):
+        for text in ("Does not settle", "Pending", "Insufficient cpu", "loses all its ready pods"):
             self.see(text, ".plan")
         self.look("edit")
         self.confirm("Cancel")

@@ -30,6 +30,35 @@ export function failingContainer({ status }) {
   return (down.find(hasFailed) ?? down[0])?.name;
 }
 
+/**
+ * A container that is down after a failure, or that had one in the last ten minutes. `previous`
+ * says whether that run's log is the previous one.
+ * @param {Json} pod @param {number} now
+ */
+export function crashedContainer({ status }, now) {
+  const all = [status?.initContainerStatuses, status?.containerStatuses].flatMap(items);
+  for (const { name, ready, state = {}, lastState } of all.sort((a, b) => a.ready - b.ready)) {
+    const exit = state.terminated ?? lastState?.terminated;
+    const hasFailed = exit?.exitCode || (exit && state.waiting?.reason === 'CrashLoopBackOff');
+    if (hasFailed && (!ready || now - Date.parse(exit.finishedAt) < 600_000))
+      return { name, exit, previous: !state.terminated };
+  }
+  return undefined;
+}
+
+/**
+ * The latest of these Warning events for each object, by its UID.
+ * @param {Json[]} events @returns {Map<string, Json>}
+ */
+export const latestWarnings = events =>
+  new Map(
+    events
+      // Every pod of the process runtime has this one.
+      .filter(event => event.reason !== 'ImageIgnored')
+      .sort((a, b) => a.metadata.resourceVersion - b.metadata.resourceVersion)
+      .map(event => [event.involvedObject?.uid, event]),
+  );
+
 /** @param {Json} pod @param {Json} warning @returns {Problem} */
 function podProblem(pod, warning) {
   const { status = {} } = pod;
@@ -50,7 +79,7 @@ function podProblem(pod, warning) {
       exit?.message,
       waiting?.message?.replace(/ restarting failed container=.*/, ''),
     ];
-    return { reason: (waiting ?? exit).reason, message: parts.filter(Boolean).join('; ') };
+    return { reason: (waiting ?? exit).reason, message: parts.filter(Boolean).join(', ') };
   }
   const unready = condition(pod, 'Ready', 'False');
   return condition(pod, 'PodScheduled', 'False') ?? (unready && (warning ?? unready));

@@ -33,6 +33,45 @@ export const cellOf = (list, row, column) =>
   String(row.cells[list.columns.findIndex(one => one.name === column)] ?? '');
 
 /**
+ * The object of a row that was listed without its content. Undefined if it is gone.
+ * @param {Page} page @param {Kind} kind @param {Row} row @returns {Promise<Json>}
+ */
+export async function readWhole({ signal, revision }, kind, { object: { metadata } }) {
+  const query = {
+    fieldSelector: `metadata.name=${metadata.name}`,
+    resourceVersion: revision,
+    resourceVersionMatch: revision && 'Exact',
+  };
+  return (await call(pathOf({ kind, namespace: metadata.namespace }), { query, signal })).items[0];
+}
+
+/**
+ * Gives the last object that was read for a row, and reads it again when the row has changed.
+ * @param {Page} page @param {Kind} kind @param {() => void} changed
+ * @returns {(row: Row) => Json}
+ */
+export function wholeReader(page, kind, changed) {
+  /** @type {Map<string, {row?: Row, object?: Json}>} */
+  const known = new Map();
+  return row => {
+    if (known.size > 2000) known.clear();
+    const entry = known.get(row.object.metadata.uid) ?? {};
+    known.set(row.object.metadata.uid, entry);
+    if (entry.row === row) return entry.object;
+    entry.row = row;
+    readWhole(page, kind, row).then(
+      object => {
+        if (entry.row !== row) return;
+        entry.object = object;
+        changed();
+      },
+      () => (entry.row = undefined),
+    );
+    return entry.object;
+  };
+}
+
+/**
  * Lists and watches until the page is left. In the past it lists once.
  * @param {Page} page @param {Place & {query?: Query, whole?: boolean}} source
  * @param {(list: LiveList) => void} listener Never called before this function returns.

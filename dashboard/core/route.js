@@ -52,5 +52,8 @@ export function redraw() {
   dispatchEvent(new HashChangeEvent('hashchange', { oldURL: location.href }));
 }
 
+/** The time that the pages show, in milliseconds; 0 for the present. */
+export const past = { time: 0 };
+
 /** Set by a page that holds unsaved text. */
 export const draft = { isDirty: false };

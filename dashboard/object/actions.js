@@ -10,7 +10,7 @@ import { deletion, restartPatch } from '../widgets/bulk.js';
 import { ask } from '../widgets/dialog.js';
 import { objectDiff } from '../widgets/diff.js';
 import { planPreview } from '../widgets/plan.js';
-import { rewindButton } from '../widgets/rewind.js';
+import { rewindButton } from '../widgets/undo.js';
 
 /** @param {Subject} subject @param {Json} body */
 const patch = (subject, body, subresource = '') =>

@@ -10,7 +10,7 @@ import { ask } from '../widgets/dialog.js';
 import { objectDiff } from '../widgets/diff.js';
 import { editor } from '../widgets/editor.js';
 import { affectsPods, planPreview } from '../widgets/plan.js';
-import { rewindButton } from '../widgets/rewind.js';
+import { rewindButton } from '../widgets/undo.js';
 
 /**
  * Undefined if the two are equal.

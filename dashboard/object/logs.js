@@ -1,4 +1,5 @@
 // The log of a pod, or those of a workload's pods in the order of their times.
+import { colourReader } from '../core/ansi.js';
 import { codeOf, isTransient, lines, pathOf, send, sleep } from '../core/api.js';
 import { fill, h, refresh } from '../core/dom.js';
 import { counted, items } from '../core/format.js';
@@ -63,19 +64,15 @@ function logPanel(page, subject, sample) {
         ({ error }) => !!error && notice(messageOf(error), codeOf(error) === 403 ? 'bad' : 'warn'),
       ),
     );
-  /** @param {string} source @param {string} raw */
-  function lineOf(source, raw) {
-    const text = raw.slice(0, 20_000).replace(/\x1b\[[\d;?]*[A-Za-z]/g, '');
-    if (!isShared) return { source, label: '', time: 0, text };
+  /** @param {string} source @param {string} raw @param {ReturnType<typeof colourReader>} runsOf */
+  function lineOf(source, raw, runsOf) {
+    const text = raw.slice(0, 20_000);
+    if (!isShared) return { source, label: '', time: 0, runs: runsOf(text) };
     const [stamp] = text.split(' ', 1);
     const time = Date.parse(stamp);
     const isCut = time && !options.timestamps;
-    return {
-      source,
-      label: source,
-      time: time || 0,
-      text: isCut ? text.slice(stamp.length + 1) : text,
-    };
+    const runs = runsOf(isCut ? text.slice(stamp.length + 1) : text);
+    return { source, label: source, time: time || 0, runs };
   }
 
   /** @param {string} name @param {string} run @returns {Promise<void>} */
@@ -96,9 +93,10 @@ function logPanel(page, subject, sample) {
       const response = await send(logPath(name), { query, signal });
       view.clear(name);
       showProblems();
+      const runsOf = colourReader();
       let isFollowing = false;
       for await (const batch of lines(response, signal)) {
-        const added = batch.map(raw => lineOf(name, raw));
+        const added = batch.map(raw => lineOf(name, raw, runsOf));
         view.add(added, isFollowing);
         isFollowing ||= added.length > 0;
       }

@@ -6,7 +6,16 @@ import { workloads } from '../core/health.js';
 import { kindOf, kinds, referencedKind, selectorText } from '../core/kinds.js';
 import { cellOf, live, objectsOf } from '../core/live.js';
 import { ingressID, routesOf, sliceID, trafficCheck } from '../core/traffic.js';
-import { badge, button, card, icon, objectLink, problemNotice, toast } from '../widgets/basics.js';
+import {
+  badge,
+  button,
+  card,
+  icon,
+  objectLink,
+  problemNotice,
+  siteLink,
+  toast,
+} from '../widgets/basics.js';
 import { referenceLink } from '../widgets/events.js';
 import { rowTable } from '../widgets/rows.js';
 
@@ -254,7 +263,10 @@ export function traffic(page, subject) {
                   'div',
                   '',
                   own.map(one =>
-                    hop(objectLink(ingressID, one.ingress.metadata), h('small', '', one.text)),
+                    hop(
+                      objectLink(ingressID, one.ingress.metadata),
+                      h('small', '', siteLink(one.text, one.url)),
+                    ),
                   ),
                   !own.length && gap(ingresses.error ? 'Not accessible' : 'No Ingress'),
                 ),

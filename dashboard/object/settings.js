@@ -3,6 +3,12 @@ import { h } from '../core/dom.js';
 import { counted, items, label } from '../core/format.js';
 import { card, objectLink, prose, table } from '../widgets/basics.js';
 
+/**
+ * The spec of a pod, from its own or from that of a workload.
+ * @param {Json} spec
+ */
+export const podSpec = spec => (spec?.jobTemplate?.spec ?? spec)?.template?.spec ?? spec;
+
 /** @param {Json} pod A pod's spec. */
 const containersOf = pod => [...items(pod?.initContainers), ...items(pod?.containers)];
 

@@ -1,22 +1,15 @@
 import { h, refresh } from '../core/dom.js';
 import { dateTime, decoded, isMap, items, label } from '../core/format.js';
-import { isNegative, problemOf } from '../core/health.js';
+import { isNegative } from '../core/health.js';
 import { selectorText } from '../core/kinds.js';
+import { ingressID } from '../core/traffic.js';
 import { toYAML } from '../core/yaml.js';
-import {
-  age,
-  badge,
-  button,
-  card,
-  objectLink,
-  problemNotice,
-  prose,
-  table,
-} from '../widgets/basics.js';
+import { age, badge, button, card, objectLink, prose, table } from '../widgets/basics.js';
 import { eventsCard, referenceLink } from '../widgets/events.js';
 import { usageCharts } from '../widgets/usage.js';
+import { trouble, workloadTiles } from './headline.js';
 import { dependents, owners, traffic, trafficProblem } from './related.js';
-import { environment, probes } from './settings.js';
+import { environment, podSpec, probes } from './settings.js';
 
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Fields that name another object. */
@@ -96,9 +89,6 @@ function simpleFields({ apiVersion, kind, metadata, spec, status, ...rest }) {
   return pairs.slice(0, 9);
 }
 
-/** @param {Json} spec */
-const podSpec = spec => (spec?.jobTemplate?.spec ?? spec)?.template?.spec ?? spec;
-
 /** @param {string} key @param {Json} value @param {string} [namespace] */
 function nestedValue(key, value, namespace) {
   const isFlat = isMap(value) && Object.values(value).every(one => typeof one !== 'object');
@@ -141,24 +131,24 @@ function containers({ spec, status }) {
       : (own?.state?.waiting ?? own?.state?.terminated)?.reason;
     return [
       container.name,
+      ...(states.length ? [badge(state ?? 'Waiting'), own?.restartCount] : []),
       h('code', '', container.image),
       items(container.ports)
         .map(port => `${port.containerPort}/${port.protocol}`)
         .join(', ') || '–',
       chips(container.resources?.requests) || '–',
       chips(container.resources?.limits) || '–',
-      ...(states.length ? [badge(state ?? 'Waiting'), own?.restartCount] : []),
     ];
   });
   const titles = [
     'Name',
+    ...(states.length ? ['State', 'Restarts'] : []),
     'Image',
     'Ports',
     'Requests',
     'Limits',
-    ...(states.length ? ['State', 'Restarts'] : []),
   ];
-  return rows.length > 0 && card('Containers', table(titles, rows));
+  return rows.length > 0 && card('Containers', table(titles, rows, 'records'));
 }
 
 /** @param {Json} condition @returns {Tone} */
@@ -178,7 +168,7 @@ function conditions({ status }) {
   ]);
   return (
     rows.length > 0 &&
-    card('Conditions', table(['Type', 'Status', 'Reason', 'Message', 'Since'], rows))
+    card('Conditions', table(['Type', 'Status', 'Reason', 'Message', 'Since'], rows, 'records'))
   );
 }
 
@@ -221,13 +211,13 @@ function records(object) {
 /** @param {Page} page @param {Subject} subject */
 export function summaryTab(page, subject) {
   const { kind, namespace, name } = subject;
-  const [top, metadata, details, bottom] = [h('div'), h('div'), card(''), h('div', 'stack')];
+  const [own, metadata, details, bottom] = [h('div'), h('div'), card(''), h('div', 'stack')];
   const isSecret = kind.id === 'secrets';
   let isHidden = isSecret;
   function draw() {
     const { object } = subject;
     const { creationTimestamp, uid, labels, annotations, finalizers } = object.metadata;
-    refresh(top, problemNotice(problemOf(kind.id, object), namespace));
+    refresh(own, containers(object));
     refresh(
       metadata,
       facts([
@@ -268,7 +258,6 @@ export function summaryTab(page, subject) {
             : toYAML(value);
     refresh(
       bottom,
-      containers(object),
       environment(podSpec(object.spec), namespace),
       probes(podSpec(object.spec)),
       h('div', 'columns even', nestedFields(kind, object)),
@@ -284,14 +273,27 @@ export function summaryTab(page, subject) {
     );
   }
   subject.observe(draw);
+  const [tiles, { notice, log }] = [workloadTiles(page, subject), trouble(page, subject)];
+  const about = h(
+    'div',
+    'columns even',
+    card('Metadata', metadata, owners(page, subject)),
+    details,
+  );
+  const related = [traffic(page, subject), dependents(page, subject)];
+  const isLedByState = tiles || kind.id === 'pods' || kind.id === ingressID;
   return [
-    top,
+    notice,
     trafficProblem(page, subject),
-    h('div', 'columns even', card('Metadata', metadata, owners(page, subject)), details),
+    tiles,
+    log,
+    !isLedByState && about,
+    !tiles && own,
     kind.id === 'nodes' && usageCharts(page, `nodes/${name}`, () => [subject.object]),
     kind.id === 'pods' && usageCharts(page, `namespaces/${namespace}/pods/${name}`, () => []),
-    traffic(page, subject),
-    dependents(page, subject),
+    related,
+    tiles && own,
+    isLedByState && about,
     bottom,
     eventsCard(page, subject),
   ];

@@ -4,7 +4,7 @@ import { counted, dateTime } from '../core/format.js';
 import { permitted } from '../core/rights.js';
 import { button, card, checkbox, failure, icon, loading } from '../widgets/basics.js';
 import { disclosure, fieldDiff, operationBadge } from '../widgets/diff.js';
-import { undo } from '../widgets/undo.js';
+import { undoObject } from '../widgets/undo.js';
 
 /** @param {Page} page @param {Subject} subject */
 export function timelineTab({ signal, revision: past }, subject) {
@@ -28,10 +28,15 @@ export function timelineTab({ signal, revision: past }, subject) {
   /** @param {Change} change @param {number} index */
   function entry(change, index) {
     const { operation, revision, fields, user, manager, time } = change;
+    const verb = subject.object ? 'Revert' : 'Restore';
     /** @param {Child} text @param {Query} target */
     const action = (text, target) =>
       permitted(
-        button(text, () => undo(change, { ...target, showSecrets: query.showSecrets }), 'small'),
+        button(
+          text,
+          () => undoObject(verb, change, { ...target, showSecrets: query.showSecrets }),
+          'small',
+        ),
         (subject.object ? ['update', 'patch'] : ['create']).map(verb => [verb, subject]),
         'some',
       );

@@ -20,8 +20,8 @@ import {
   tabs,
 } from '../widgets/basics.js';
 import { changeList, operationBadge } from '../widgets/diff.js';
-import { rewindButton, undoChange } from '../widgets/rewind.js';
-import { undo } from '../widgets/undo.js';
+import { rewindButton, undoChange, undoObject } from '../widgets/undo.js';
+import { valueLoader } from '../widgets/values.js';
 
 const objectsShownMax = 6;
 
@@ -41,12 +41,12 @@ function undoRights(changes) {
   });
 }
 
-/** @param {Page} page @param {Action} action */
-function actionCard({ namespace, revision: past }, action) {
+/** @param {Page} page @param {Action} action @param {(object: Action['objects'][0]) => Child} values */
+function actionCard({ namespace, revision: past }, action, values) {
   const own = action.objects.filter(one => !one.helmRecord);
   const objects = own.length ? own : action.objects;
   const unlisted = action.count - action.objects.length;
-  const lines = objects.map(one =>
+  const lines = objects.map(one => [
     h(
       'div',
       'toolbar written',
@@ -54,9 +54,9 @@ function actionCard({ namespace, revision: past }, action) {
       h('span', 'muted', one.kind),
       objectLink(one.resource, one, 'timeline'),
       !namespace && one.namespace && h('span', 'muted', `in ${one.namespace}`),
-      one.paths.length > 0 && h('code', 'muted clip grow', one.paths.join(', ')),
     ),
-  );
+    one.operation === 'updated' && values(one),
+  ]);
   const rest = lines.slice(objectsShownMax);
   const homes = new Set(objects.map(one => one.namespace).filter(Boolean));
   const home = namespace || (homes.size === 1 ? [...homes][0] : '');
@@ -97,13 +97,28 @@ function actionList(page) {
   const { query, namespace, signal, revision } = page;
   const until = query.get('until');
   const [list, footer] = [h('ol', 'timeline'), h('div', 'muted')];
-  /** @param {string | number | undefined} end */
+  const loadValues = valueLoader(signal);
+  /** @type {Map<string, number>} For each object, the revision before its last listed action. */
+  const ends = new Map();
+  /** The revision at which the list starts. */
+  let newest = 0;
+  /** @param {Action} action */
+  function entry(action) {
+    /** @param {Action['objects'][0]} object */
+    const key = ({ resource, namespace, name }) => `${resource} ${namespace}/${name}`;
+    const element = actionCard(page, action, one =>
+      loadValues(action, one, ends.get(key(one)) ?? newest),
+    );
+    for (const one of action.objects) ends.set(key(one), action.before);
+    return element;
+  }
+  /** @param {number} end */
   async function read(end) {
     const result = await call('/martlet/v1/changes', {
       signal,
       query: { namespace, since: 0, until: end, limit: 30 },
     });
-    list.append(...result.items.map((/** @type {Action} */ one) => actionCard(page, one)));
+    list.append(...result.items.map(entry));
     fill(
       footer,
       result.continue
@@ -121,7 +136,9 @@ function actionList(page) {
         'info',
       ),
     deferred(page, async () => {
-      await read(until ?? revision);
+      const query = { at: until ?? revision };
+      newest = (await call('/martlet/v1/revision', { query, signal })).revision;
+      await read(newest);
       return [list.firstChild ? list : card('', empty('No changes', '', 'changes')), footer];
     }),
   ];
@@ -218,10 +235,15 @@ export function deletedPage(page) {
             change.user ?? '–',
             !revision &&
               permitted(
-                button([icon('undo'), 'Restore'], () => undo(change, {}, redraw), 'small end'),
+                button(
+                  [icon('undo'), 'Restore'],
+                  () => undoObject('Restore', change, {}, redraw),
+                  'small end',
+                ),
                 undoRights([change]),
               ),
           ]),
+          'records',
         ),
       );
     }),

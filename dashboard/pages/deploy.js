@@ -18,7 +18,7 @@ import { ask } from '../widgets/dialog.js';
 import { changeList } from '../widgets/diff.js';
 import { editor } from '../widgets/editor.js';
 import { affectsPods, planPreview } from '../widgets/plan.js';
-import { rewindButton } from '../widgets/rewind.js';
+import { rewindButton } from '../widgets/undo.js';
 
 /** Passed from the form to the editor. */
 let carriedText = '';

@@ -4,6 +4,7 @@ import { workloads } from '../core/health.js';
 import { discover, kinds } from '../core/kinds.js';
 import { live } from '../core/live.js';
 import { href, remember } from '../core/route.js';
+import { ingressID } from '../core/traffic.js';
 import {
   card,
   checkbox,
@@ -62,7 +63,8 @@ export function listPage(page, kind) {
     remember({ q: input.value });
     draw();
   });
-  const list = live(page, { kind, namespace, whole: isEvent || workloads.includes(kind.id) }, draw);
+  const whole = isEvent || [...workloads, ingressID].includes(kind.id);
+  const list = live(page, { kind, namespace, whole }, draw);
   function draw() {
     const words = input.value.toLowerCase().split(/\s+/).filter(Boolean);
     const rows = [...list.rows.values()].filter(row =>

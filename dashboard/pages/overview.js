@@ -1,9 +1,17 @@
-import { call, codeOf, pathOf, poll } from '../core/api.js';
+import { call, codeOf, poll } from '../core/api.js';
 import { coalesced, h, refresh } from '../core/dom.js';
+import { activePods, groupFailures, isReady, podReason, sentence } from '../core/failures.js';
 import { counted } from '../core/format.js';
-import { condition, gatewayGroup, problemOf, storeProblems, workloads } from '../core/health.js';
+import {
+  condition,
+  gatewayGroup,
+  latestWarnings,
+  problemOf,
+  storeProblems,
+  workloads,
+} from '../core/health.js';
 import { kindOf, kinds } from '../core/kinds.js';
-import { cellOf, live, objectsOf } from '../core/live.js';
+import { live, objectsOf, wholeReader } from '../core/live.js';
 import { causesHref, href } from '../core/route.js';
 import { ingressID, sliceID, trafficCheck } from '../core/traffic.js';
 import {
@@ -30,8 +38,8 @@ const checked = [
   'jobs.batch',
   'persistentvolumeclaims',
   ...['gateways', 'httproutes', 'grpcroutes', 'tlsroutes'].map(one => `${one}.${gatewayGroup}`),
-  ingressID,
   'services',
+  ingressID,
 ];
 
 /** @param {Json} workload */
@@ -83,30 +91,21 @@ export function overviewPage(page) {
     }
   });
 
-  /**
-   * Pods are listed without their status, so only those on screen are read in full.
-   * @type {WeakMap<Row, Json>}
-   */
-  const wholePods = new WeakMap();
-  /** @param {Row} row @param {Json} warning */
-  function podProblem(row, warning) {
-    const pod = wholePods.get(row);
-    if (wholePods.has(row)) return pod && problemOf('pods', pod, warning);
-    wholePods.set(row, undefined);
-    const { metadata } = row.object;
-    const query = {
-      fieldSelector: `metadata.name=${metadata.name}`,
-      resourceVersion: revision,
-      resourceVersionMatch: revision && 'Exact',
-    };
-    call(pathOf({ kind: kindOf('pods'), namespace: metadata.namespace }), { query, signal }).then(
-      list => {
-        wholePods.set(row, list.items[0]);
-        redraw();
-      },
-      () => wholePods.delete(row),
-    );
-    return undefined;
+  // Pods are listed without their status, so only those on screen are read in full.
+  const wholePod = wholeReader(page, kindOf('pods'), redraw);
+  /** @param {import('../core/failures.js').Failure} failure @param {Map<string, Json>} warnings */
+  function line(failure, warnings) {
+    const { id, metadata, problem } = failure;
+    const row = failure.pods.at(0);
+    const pod = row && wholePod(row);
+    const cause = pod && problemOf('pods', pod, warnings.get(pod.metadata.uid));
+    return [
+      [h('span', 'muted', `${kindOf(id).kind} `), objectLink(id, metadata)],
+      metadata.namespace ?? '–',
+      row ? badge(podReason(pods, row)) : badge(problem?.reason ?? '', 'bad'),
+      prose(sentence(failure, cause)),
+      causesLink(causesHref(metadata.namespace, (cause ?? problem)?.since)),
+    ];
   }
 
   /** @param {string} title @param {string} id @param {boolean[]} states */
@@ -128,10 +127,7 @@ export function overviewPage(page) {
   }
 
   function draw() {
-    const active = [...pods.rows.values()].filter(
-      row => !/Completed|Terminating/.test(cellOf(pods, row, 'Status')),
-    );
-    const ready = active.map(row => /^(\d+)\/\1$/.test(cellOf(pods, row, 'Ready')));
+    const ready = activePods(pods).map(row => isReady(pods, row));
     const trafficProblem = trafficCheck(lists.services, lists[sliceID]);
     /** @param {string} id @param {Json} object @param {Json} [warning] */
     const check = (id, object, warning) =>
@@ -164,46 +160,19 @@ export function overviewPage(page) {
       ),
     );
 
-    /** @param {string} id @param {Json} object @param {Child} reason @param {Json} problem */
-    const line = (id, { metadata }, reason, problem) => [
-      [h('span', 'muted', `${kindOf(id).kind} `), objectLink(id, metadata)],
-      metadata.namespace ?? '–',
-      reason,
-      prose(problem?.message),
-      causesLink(causesHref(metadata.namespace, problem?.since)),
-    ];
-    const warnings = new Map(
-      objectsOf(events)
-        // Every pod of the process runtime has this one.
-        .filter(event => event.reason !== 'ImageIgnored')
-        .sort((a, b) => a.metadata.resourceVersion - b.metadata.resourceVersion)
-        .map(event => [event.involvedObject?.uid, event]),
-    );
-    const failing = Object.entries(lists)
-      .filter(([id]) => checked.includes(id))
-      .flatMap(([id, list]) =>
-        objectsOf(list).flatMap(object => {
-          const problem = check(id, object, warnings.get(object.metadata.uid));
-          return problem ? [() => line(id, object, badge(problem.reason, 'bad'), problem)] : [];
+    const warnings = latestWarnings(objectsOf(events));
+    const found = checked
+      .filter(id => lists[id])
+      .flatMap(id =>
+        objectsOf(lists[id]).map(object => {
+          return { id, object, problem: check(id, object, warnings.get(object.metadata.uid)) };
         }),
-      );
+      )
+      .filter(one => one.problem);
+    const failing = groupFailures(lists, found).map(failure => () => line(failure, warnings));
     for (const { reason, message } of storeProblems(store)) {
       const link = h('a', { href: href('/store') }, 'Store');
       failing.unshift(() => [link, '–', badge(reason, 'bad'), prose(message), '']);
-    }
-    /** @param {Row} row */
-    const isWaiting = row => +/Pending|Creating/.test(cellOf(pods, row, 'Status'));
-    for (const row of active
-      .filter((_, index) => !ready[index])
-      .sort((a, b) => isWaiting(a) - isWaiting(b))) {
-      failing.push(() =>
-        line(
-          'pods',
-          row.object,
-          badge(cellOf(pods, row, 'Status').replace('Running', 'NotReady')),
-          podProblem(row, warnings.get(row.object.metadata.uid)),
-        ),
-      );
     }
     const isKnown =
       !pods.error && [events, ...Object.values(lists)].every(list => list.state === 'ready');
@@ -244,7 +213,7 @@ export function overviewPage(page) {
     usageCharts(
       page,
       namespace ? `namespaces/${encodeURIComponent(namespace)}/pods` : 'nodes',
-      () => objectsOf(lists.nodes),
+      () => (lists.nodes.state === 'ready' ? objectsOf(lists.nodes) : undefined),
     ),
     eventsCard(page),
   ];

@@ -1,7 +1,7 @@
 import { codeOf, connection, isTransient } from '../core/api.js';
 import { fill, h, svg } from '../core/dom.js';
 import { dateTime, duration, toneOf } from '../core/format.js';
-import { causesHref, objectHref, route } from '../core/route.js';
+import { causesHref, objectHref, past } from '../core/route.js';
 
 const circle = 'M21 12a9 9 0 1 1-18 0 9 9 0 0 1 18 0';
 const icons = {
@@ -21,6 +21,7 @@ const icons = {
   rewind: 'M11 6l-8 6 8 6zM21 6l-8 6 8 6z',
   leave: 'M10 4H5v16h5M15 8l4 4-4 4M19 12H10',
   arrow: 'M4 12h16M15 7l5 5-5 5',
+  wheel: `${circle}M14.5 12a2.5 2.5 0 1 1-5 0 2.5 2.5 0 0 1 5 0M12 2v7.5M12 14.5V22M2 12h7.5M14.5 12H22`,
   menu: 'M4 6h16M4 12h16M4 18h16',
 };
 
@@ -157,14 +158,21 @@ export const tile = (title, value, detail, href) =>
     h('div', 'muted', detail),
   );
 
-/** @param {Child[]} titles @param {Child[][]} rows */
-export const table = (titles, rows) =>
+/** @param {Child} title Of its column. @param {Child} content */
+export const tableCell = (title, content) =>
+  h('td', { 'data-title': typeof title === 'string' && title }, content);
+
+/**
+ * With the style `records`, a phone shows each row as a block that starts with its status.
+ * @param {Child[]} titles @param {Child[][]} rows
+ */
+export const table = (titles, rows, style = '') =>
   h(
     'div',
     'scroll',
     h(
       'table',
-      '',
+      style,
       h(
         'thead',
         '',
@@ -181,7 +189,7 @@ export const table = (titles, rows) =>
           h(
             'tr',
             '',
-            row.map(cell => h('td', '', cell)),
+            row.map((cell, index) => tableCell(titles[index], cell)),
           ),
         ),
       ),
@@ -197,6 +205,13 @@ export const prose = text => h('div', 'prose', text);
 /** @param {string} id @param {{namespace?: string, name: string}} object */
 export const objectLink = (id, object, tab = '') =>
   h('a', { href: objectHref(id, object, tab) }, object.name);
+
+/**
+ * A link to another site, or plain text without a URL.
+ * @param {string} text @param {string} [href]
+ */
+export const siteLink = (text, href) =>
+  href ? h('a', { href, target: '_blank', rel: 'noopener noreferrer' }, text) : text;
 
 /** @param {string[][]} links Each a title and a URL. @param {string} current */
 export const tabs = (links, current) =>
@@ -259,8 +274,7 @@ export function deferred({ signal }, make) {
 }
 
 /** @param {string} time */
-const since = time =>
-  duration((Date.parse(route().query.get('at') ?? '') || Date.now()) - Date.parse(time));
+const since = time => duration((past.time || Date.now()) - Date.parse(time));
 
 /**
  * An age that keeps counting.

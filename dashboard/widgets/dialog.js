@@ -43,5 +43,5 @@ export function ask({ title, body, verb, danger, wide }, action) {
       submit.focus();
     }
   };
-  return { submit };
+  return { submit, closed: closed.signal };
 }

@@ -118,13 +118,30 @@ export function disclosure(summary, content, open) {
   return element;
 }
 
+const notesMax = 10;
+
+/** @param {string[]} notes The server's, which may start with a name such as `pod/web`. */
+export function noteList(notes) {
+  /** @param {string[]} part */
+  const lines = part =>
+    part.map(note => h('p', '', `${/^\S+\//.test(note) ? note : capitalized(note)}.`));
+  const rest = notes.slice(notesMax);
+  return (
+    notes.length > 0 &&
+    notice([
+      lines(notes.slice(0, notesMax)),
+      rest.length > 0 &&
+        disclosure(counted(rest.length, 'more note'), () => h('div', '', lines(rest)), false),
+    ])
+  );
+}
+
 /**
  * The result of a diff, or the preview of an undo or an apply.
  * @param {{items: Change[], notes: string[]}} result
  */
 export const changeList = ({ items, notes }, isDone = false) => [
-  notes.length > 0 &&
-    notice(notes.map(note => h('p', '', `${/^\S+\//.test(note) ? note : capitalized(note)}.`))),
+  noteList(notes),
   items.length > 0 &&
     h(
       'div',

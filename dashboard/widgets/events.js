@@ -40,7 +40,11 @@ export function eventsCard(page, subject) {
       body,
       pending(list) ||
         (rows.length
-          ? table(['Reason', subject ? 'Source' : 'Object', 'Message', 'Last seen'], rows)
+          ? table(
+              ['Reason', subject ? 'Source' : 'Object', 'Message', 'Last seen'],
+              rows,
+              'records',
+            )
           : empty('No recent events', '', 'changes')),
     );
   });

@@ -6,7 +6,45 @@ import { searchBox } from './basics.js';
 
 export const linesMax = 5000;
 
-/** @typedef {{source: string, label: string, time: number, text: string}} Line */
+/** @typedef {import('../core/ansi.js').Run} Run */
+/** @typedef {{source: string, label: string, time: number, runs: Run[]}} Line */
+
+/** @param {Run[]} runs */
+const textOf = runs => runs.map(run => run.text).join('');
+
+/** @param {Run['pen']} pen @param {Child} content */
+function painted({ color, background, inverse, ...styles }, content) {
+  const classes = Object.entries(styles).flatMap(([name, isOn]) => (isOn ? name : []));
+  if (!color && !background && !inverse && !classes.length) return content;
+  const element = h('span', classes.join(' '), content);
+  const [ink, paper] = inverse ? [background, color ?? '#dbe0ea'] : [color, background];
+  // The named colours are light, so dark text is what can be read on them.
+  element.style.color = paper?.startsWith('#') ? '#0d1017' : (ink ?? '');
+  element.style.backgroundColor = paper ?? '';
+  return element;
+}
+
+/**
+ * @param {Run[]} runs
+ * @param {RegExp} [pattern] Has one group. Its matches are marked, also across colours.
+ */
+export function logLine(runs, pattern, label = '') {
+  /** Every second piece is a match. */
+  const pieces = pattern ? textOf(runs).split(pattern) : [textOf(runs)];
+  let index = 0;
+  const spans = runs.map(({ text, pen }) => {
+    const content = [];
+    for (let left = text.length; left > 0; ) {
+      const part = pieces[index].slice(0, left);
+      content.push(index % 2 ? h('mark', '', part) : part);
+      left -= part.length;
+      pieces[index] = pieces[index].slice(part.length);
+      if (!pieces[index]) index++;
+    }
+    return painted(pen, content);
+  });
+  return h('div', '', label && h('span', 'source', `${label} `), spans.length ? spans : ' ');
+}
 
 /** @param {Page} page */
 export function logView({ query }) {
@@ -32,17 +70,9 @@ export function logView({ query }) {
     const isAtEnd = output.scrollHeight - output.scrollTop - output.clientHeight < 40;
     const pattern = new RegExp(`(${input.value.replace(/[^\w\s]/g, '\\$&')})`, 'i');
     if (fresh >= log.length) fill(output);
-    for (const { label, text } of log.slice(Math.max(0, log.length - fresh))) {
-      if (!pattern.test(text)) continue;
-      const parts = input.value ? text.split(pattern) : [text || ' '];
-      output.append(
-        h(
-          'div',
-          '',
-          label && h('span', 'source', `${label} `),
-          parts.map((part, index) => (index % 2 ? h('mark', '', part) : part)),
-        ),
-      );
+    for (const { label, runs } of log.slice(Math.max(0, log.length - fresh))) {
+      if (!input.value) output.append(logLine(runs, undefined, label));
+      else if (pattern.test(textOf(runs))) output.append(logLine(runs, pattern, label));
     }
     fresh = 0;
     for (let surplus = output.childElementCount - linesMax; surplus > 0; surplus--)

@@ -3,6 +3,7 @@ import { call } from '../core/api.js';
 import { fill, h } from '../core/dom.js';
 import { capitalized, counted, items } from '../core/format.js';
 import { badge, messageOf, notice } from './basics.js';
+import { noteList } from './diff.js';
 
 const linesMax = 20;
 /** @type {Record<string, Tone>} */
@@ -77,12 +78,16 @@ export function planPreview(query, body) {
   call('/martlet/v1/plan', { method: 'POST', query, body, signal: closed.signal }).then(
     report => {
       const workloads = items(report.items).sort((a, b) => a.settles - b.settles);
+      // The dialog of a drain has its own warnings in place of kubectl's.
+      const notes = [...items(report.warnings), ...items(report.notes)]
+        .filter(note => !note.startsWith('kubectl drain refuses'))
+        .map(note => note.replace(/; --helm-release .*/, ''));
       verdict.replaceWith(
         report.settles ? badge('Settles', 'good') : badge('Does not settle', 'bad'),
       );
       fill(
         content,
-        items(report.notes).map(note => notice(`${capitalized(note)}.`)),
+        noteList([...new Set(notes)]),
         workloads.slice(0, 50).map(outcome),
         workloads.length > 50 && h('p', 'muted', `and ${workloads.length - 50} more workloads`),
         !workloads.length && h('p', 'muted', 'No pod changes.'),

@@ -1,8 +1,9 @@
 // A sortable, paged table over the columns that the server prints for a kind.
 import { h, refresh } from '../core/dom.js';
-import { counted, lastSeen, quantity } from '../core/format.js';
+import { counted, items, lastSeen, quantity } from '../core/format.js';
 import { problemOf } from '../core/health.js';
-import { age, badge, button, objectLink, prose } from './basics.js';
+import { ingressID, ingressURL } from '../core/traffic.js';
+import { age, badge, button, objectLink, prose, siteLink, tableCell } from './basics.js';
 import { referenceLink } from './events.js';
 
 const collator = new Intl.Collator(undefined, { numeric: true });
@@ -23,6 +24,17 @@ function cell(column, value) {
   if (column === 'Restarts') return text.split(' ')[0];
   if (column === 'Message') return prose(text);
   return text.length > 40 ? h('div', { class: 'clip', title: text }, text) : text;
+}
+
+/** @param {Json} ingress */
+function hostLinks(ingress) {
+  const hosts = [...new Set(items(ingress.spec?.rules).map(rule => rule.host))];
+  return [
+    (hosts.length ? hosts : [undefined])
+      .slice(0, 3)
+      .map(host => h('div', 'clip', siteLink(host ?? '*', ingressURL(ingress, host)))),
+    hosts.length > 3 && h('small', '', `and ${hosts.length - 3} more`),
+  ];
 }
 
 /** @param {Kind} kind @param {LiveList} list @param {{namespaces?: boolean, wide?: boolean}} options */
@@ -70,7 +82,9 @@ function columnsOf(kind, list, { namespaces, wide }) {
         cell: ({ cells, object }) =>
           name === 'Ready' && !hasStatus && /^\d+\/\d+$/.test(cells[index])
             ? badge(cells[index], readyTone(cells[index], kind, object))
-            : cell(name, cells[index]),
+            : name === 'Hosts' && kind.id === ingressID
+              ? hostLinks(object)
+              : cell(name, cells[index]),
       });
     }
   });
@@ -92,7 +106,11 @@ export function rowTable(kind, options) {
   const element = h(
     'div',
     '',
-    h('div', 'scroll', h('table', { 'aria-label': kind.title }, h('thead', '', head), body)),
+    h(
+      'div',
+      'scroll',
+      h('table', { class: 'records sorted', 'aria-label': kind.title }, h('thead', '', head), body),
+    ),
     footer,
   );
 
@@ -153,7 +171,10 @@ export function rowTable(kind, options) {
           '',
           columns.map((one, index) => {
             const box = !index && options.box?.(`Select ${row.object.metadata.name}`, [row]);
-            return h('td', '', box ? h('div', 'chosen', box, one.cell(row)) : one.cell(row));
+            return tableCell(
+              one.name,
+              box ? h('div', 'chosen', box, one.cell(row)) : one.cell(row),
+            );
           }),
         ),
       ),

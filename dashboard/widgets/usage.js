@@ -1,7 +1,7 @@
 // CPU and memory charts. The metrics API has no past, so samples accumulate in the page.
 import { call, codeOf, poll, sleep } from '../core/api.js';
 import { h, refresh, svg } from '../core/dom.js';
-import { bytes, cores, items, quantity } from '../core/format.js';
+import { bytes, cores, counted, items, quantity } from '../core/format.js';
 import { card, empty, failure, loading } from './basics.js';
 
 /** @typedef {{time: number, cpu: number, memory: number}} Sample */
@@ -9,8 +9,32 @@ import { card, empty, failure, loading } from './basics.js';
 const series = new Map();
 const windowMilliseconds = 15 * 60_000;
 
-/** @param {Sample[]} samples @param {'cpu' | 'memory'} resource @param {number} capacity */
-function chart(samples, resource, capacity) {
+/**
+ * The nodes of one host each report all of it, so the largest figure stands for the host.
+ * @param {Json[]} nodes @param {[name: string, amount: number][]} amounts By node.
+ */
+function sumOfHosts(nodes, amounts) {
+  const boots = new Map(nodes.map(one => [one.metadata.name, one.status?.nodeInfo?.bootID]));
+  /** @type {Map<string, number>} */
+  const hosts = new Map();
+  for (const [name, amount] of amounts) {
+    const host = boots.get(name) || `node ${name}`;
+    hosts.set(host, Math.max(amount, hosts.get(host) ?? 0));
+  }
+  return [...hosts.values()].reduce((total, amount) => total + amount, 0);
+}
+
+/** @param {Sample[]} samples @param {'cpu' | 'memory'} resource @param {Json[]} nodes */
+function chart(samples, resource, nodes) {
+  /** @param {(node: Json) => number} amount */
+  const total = amount =>
+    sumOfHosts(
+      nodes,
+      nodes.map(one => [one.metadata.name, amount(one)]),
+    );
+  const capacity = total(node => quantity(node.status?.allocatable?.[resource]));
+  const hosts = total(() => 1);
+  const sharing = hosts < nodes.length ? ` on ${counted(hosts, 'host')}` : '';
   const format = resource === 'cpu' ? cores : bytes;
   const [first, last] = [samples[0], samples[samples.length - 1]];
   const [least, base] = resource === 'cpu' ? [0.01, 10] : [1 << 20, 2];
@@ -27,7 +51,7 @@ function chart(samples, resource, capacity) {
           `L${100 - ((last.time - sample.time) / (last.time - first.time || 1)) * 100} ${y(sample)}`,
       )
       .join('');
-  const share = `of ${format(capacity)} (${Math.round((last[resource] / capacity) * 100)}%)`;
+  const share = `of ${format(capacity)}${sharing} (${Math.round((last[resource] / capacity) * 100)}%)`;
   return h(
     'div',
     `chart ${resource}`,
@@ -101,13 +125,22 @@ export function usageColumns({ signal, revision, namespace }, kind, changed) {
 
 /**
  * @param {Page} page @param {string} path Within the metrics API.
- * @param {() => Json[]} nodes Those whose capacity the usage is compared with.
+ * @param {() => Json[] | undefined} nodes Those whose capacity the usage is compared with, once
+ *   they are known.
  */
 export function usageCharts({ signal, revision }, path, nodes) {
   if (revision) return null;
   const bodies = { cpu: h('div', 'usage', loading()), memory: h('div', 'usage', loading()) };
-  /** @param {Json[]} lists @param {string} name */
-  const sum = (lists, name) => lists.reduce((total, list) => total + quantity(list?.[name]), 0);
+  /** @param {Json[]} reports @param {string} name */
+  const sum = (reports, name) =>
+    path.startsWith('nodes')
+      ? sumOfHosts(
+          nodes() ?? [],
+          reports.map(one => [one.metadata.name, quantity(one.usage?.[name])]),
+        )
+      : reports
+          .flatMap(one => items(one.containers))
+          .reduce((total, one) => total + quantity(one.usage?.[name]), 0);
   /** @param {(resource: 'cpu' | 'memory') => Child} make */
   const show = make => {
     refresh(bodies.cpu, make('cpu'));
@@ -117,9 +150,8 @@ export function usageCharts({ signal, revision }, path, nodes) {
   poll(signal, 5, async () => {
     try {
       const result = await call(`/apis/metrics.k8s.io/v1beta1/${path}`, { signal });
-      const usages = items(result.items ?? [result])
-        .flatMap(one => one.containers ?? one)
-        .map(one => one.usage);
+      while (!nodes() && !signal.aborted) await sleep(100);
+      const usages = items(result.items ?? [result]);
       if (!usages.length) return show(none);
       const time = Date.now();
       const samples = (series.get(path) ?? []).filter(
@@ -127,16 +159,7 @@ export function usageCharts({ signal, revision }, path, nodes) {
       );
       samples.push({ time, cpu: sum(usages, 'cpu'), memory: sum(usages, 'memory') });
       series.set(path, samples);
-      show(name =>
-        chart(
-          samples,
-          name,
-          sum(
-            nodes().map(node => node.status?.allocatable),
-            name,
-          ),
-        ),
-      );
+      show(name => chart(samples, name, nodes() ?? []));
     } catch (error) {
       const keepsChart = codeOf(error) === 0 && bodies.cpu.querySelector('.chart');
       if (!keepsChart) show(codeOf(error) === 404 ? none : () => failure(error));
