@@ -35,12 +35,13 @@ SUPPORTED = {
 }
 
 
-def commands():
+def commands(with_hidden=False):
+    """What the help shows. A later build may hide it, as long as it still takes it."""
     def describe(command, words):
         name = " ".join([*words, command["commandName"]])
         yield f"command {name}"
         for argument in command.get("arguments", []):
-            if not argument["shouldDisplay"]:
+            if not (argument["shouldDisplay"] or with_hidden):
                 continue
             labels = [("--" if one["kind"] == "long" else "-") + one["name"]
                       for one in argument.get("names", [])]

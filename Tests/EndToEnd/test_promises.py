@@ -20,7 +20,7 @@ class PromiseTests(unittest.TestCase):
             self.assertEqual(promises.broken(recorded, present, kinds), [], record.stem)
 
     def test_commands_flags_and_defaults(self):
-        self.check(promises.commands(), COMMAND_KINDS)
+        self.check(promises.commands(with_hidden=True), COMMAND_KINDS)
 
     def test_routes_and_listening_addresses(self):
         self.check(promises.running(RECORDS[-1].read_text().splitlines()),

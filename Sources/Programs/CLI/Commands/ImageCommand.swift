@@ -15,11 +15,11 @@ struct ImageCommand: AsyncParsableCommand {
     struct Location: ParsableArguments {
         @OptionGroup var cluster: ClusterNameFlag
 
-        @Option(help: "Data directory of the running cluster. By default .martlet.")
-        var dataDir: String?
+        @Option(help: "Data directory of the running cluster.")
+        var dataDir: Defaulted = Defaulted(".martlet")
 
         func directory() throws(CommandError) -> DataDirectory {
-            try cluster.directory(dataDir: dataDir) ?? DataDirectory(dataDir ?? ".martlet")
+            try cluster.directory(dataDir: dataDir.given) ?? DataDirectory(dataDir.value)
         }
     }
 
@@ -43,14 +43,14 @@ struct ImageCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("A name for the image, if it has none.", valueName: "image"))
         var tag: String?
 
-        @Option(help: "Data directory of the running cluster. By default .martlet.")
-        var dataDir: String?
+        @Option(help: "Data directory of the running cluster.")
+        var dataDir: Defaulted = Defaulted(".martlet")
 
         func validate() throws {
             if let from, !["docker", "podman"].contains(from) {
                 throw ValidationError("--from is docker or podman, not \(from)")
             }
-            if name != nil, tag != nil, dataDir != nil {
+            if name != nil, tag != nil, dataDir.given != nil {
                 throw ValidationError("with --data-dir, give either --name or --tag")
             }
             let images: [(String, String?)] = [
@@ -85,8 +85,8 @@ struct ImageCommand: AsyncParsableCommand {
         }
 
         private func target() throws(CommandError) -> (DataDirectory, image: String?) {
-            let local = DataDirectory(dataDir ?? ".martlet")
-            guard let name, dataDir == nil else { return (local, tag ?? name) }
+            let local = DataDirectory(dataDir.value)
+            guard let name, dataDir.given == nil else { return (local, tag ?? name) }
             if tag == nil, local.hasLayout || name.contains(":"), !NamedCluster.exists(name) {
                 return (local, name)
             }

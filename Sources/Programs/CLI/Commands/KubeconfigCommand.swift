@@ -24,13 +24,13 @@ struct KubeconfigCommand: AsyncParsableCommand {
     @Option(
         help: """
             A cluster that `martlet start --name` made. With --merge and any other cluster: the \
-            name of the context, which replaces one of that name; by default martlet.
+            name of the context, which replaces one of that name.
             """)
-    var name: String?
+    var name: Defaulted = Defaulted("martlet")
 
     func validate() throws {
-        if name == "" { throw ValidationError("--name needs a value") }
-        if let name, name != "martlet", !merge, place.dataDir != nil {
+        if name.value.isEmpty { throw ValidationError("--name needs a value") }
+        if name.value != "martlet", !merge, place.dataDir != nil {
             throw ValidationError("--name with --data-dir names a context, and needs --merge")
         }
     }
@@ -48,7 +48,7 @@ struct KubeconfigCommand: AsyncParsableCommand {
             if let named { return try named.addContext() }
             let source: JSON = try ConfigDocument.parse(own)
             let path: String = try UserKubeconfig.paths()[0]
-            let context: String = name ?? "martlet"
+            let context: String = name.value
             try CallingUser.become()
             try UserKubeconfig.edit(path) { $0.setContext(context, from: source, owner: nil) }
             say("\(path) has the context \(context), and it is the current one")
@@ -57,7 +57,7 @@ struct KubeconfigCommand: AsyncParsableCommand {
 
     /// Nil where `--name` is absent or names a context.
     private func namedCluster() throws(CommandError) -> NamedCluster? {
-        guard let name, place.dataDir == nil else { return nil }
+        guard let name: String = name.given, place.dataDir == nil else { return nil }
         if merge || name == "martlet", !NamedCluster.exists(name) { return nil }
         return try NamedCluster(existing: name)
     }

@@ -11,9 +11,8 @@ struct ResetCommand: AsyncParsableCommand {
         commandName: "reset",
         abstract: "Remove a stopped host's containers, mounts, links and packet rules.")
 
-    @Option(
-        help: "Data directory. By default /var/lib/martlet; required if .martlet holds a cluster.")
-    var dataDir: String?
+    @Option(help: "Data directory. Required if .martlet holds a cluster.")
+    var dataDir: Defaulted = Defaulted(DataDirectory.hostDefault)
 
     @Flag(help: "Also delete the data directory: store, keys, images and local volumes.")
     var deleteData: Bool = false
@@ -23,15 +22,15 @@ struct ResetCommand: AsyncParsableCommand {
 
     func validate() throws {
         // An unset variable must not name the current directory.
-        if dataDir == "" { throw ValidationError("--data-dir is empty") }
+        if dataDir.value.isEmpty { throw ValidationError("--data-dir is empty") }
     }
 
     func run() async throws {
         try await reportingErrors {
             let directory: DataDirectory =
-                try dataDir.map { DataDirectory($0) }
+                try dataDir.given.map { DataDirectory($0) }
                 ?? HostReset.directory(
-                    host: DataDirectory(DataDirectory.hostDefault), local: DataDirectory(".martlet")
+                    host: DataDirectory(dataDir.value), local: DataDirectory(".martlet")
                 )
             let asks: Bool = deleteData && !yes && isatty(STDIN_FILENO) == 1
             try await HostReset(directory).run(deletingData: deleteData) {

@@ -51,7 +51,7 @@ struct StartCommand: ParsableCommand {
         let given: [String] = try ConfigFile.expand(["up"] + flags)
         let configured: Substring? = given.first { $0.hasPrefix("--data-dir=") }?
             .trimmingPrefix("--data-dir=")
-        let dataDir: String? = up.common.dataDir ?? configured.map(String.init)
+        let dataDir: String? = up.common.dataDir.given ?? configured.map(String.init)
         guard let name: String = own.name else {
             return try start(in: DataDirectory(dataDir ?? ".martlet"), given: given, named: nil)
         }

@@ -26,8 +26,8 @@ struct UpCommand: ParsableCommand {
 /// The flags of `martlet up`, which `martlet start` has too.
 struct UpFlags: ParsableArguments {
     struct Common: ParsableArguments {
-        @Option(help: "Cluster data directory. By default .martlet.")
-        var dataDir: String?
+        @Option(help: "Cluster data directory.")
+        var dataDir: Defaulted = Defaulted(".martlet")
 
         @Option(
             help: "Number of node agents. Defaults to the current number, or 1 for a new cluster.")
@@ -81,7 +81,7 @@ struct UpFlags: ParsableArguments {
 
     @OptionGroup(title: "Store") var external: ExternalStoreOptions
 
-    var dataDir: String { common.dataDir ?? ".martlet" }
+    var dataDir: String { common.dataDir.value }
     var nodes: Int? { common.nodes }
     var replicas: Int? { common.replicas }
 
