@@ -95,6 +95,36 @@ class Deletions(unittest.TestCase):
         wait_for("c is kept", lambda: self.names() == {"a", "b", "c", "d"})
         self.says("configmaps/c, which")
 
+    def test_a_refusal_and_a_lost_mount_and_another_servers_deletion(self):
+        require_isolated_root()
+        manifests = self.folder / "manifests"
+        manifests.mkdir()
+        (manifests / "a.yaml").write_text(config("stale"))
+        run(["mount", "-t", "tmpfs", "tmpfs", str(manifests)])
+        self.addCleanup(run, ["umount", str(manifests)], check=False)
+        (manifests / "a.yaml").write_text(config("a"))
+        (manifests / "b.yaml").write_text(
+            config("b") + "---\n{apiVersion: v1, kind: Namespace, metadata: {name: kube-public}}")
+        (manifests / "c.yaml").write_text(config("c") + config("z").replace("z}", "z, namespace: "
+                                                                            "kube-system}"))
+        self.up(f"--manifests={manifests}")
+        wait_for("the objects", lambda: self.names() == {"a", "b", "c"})
+        path = "/api/v1/namespaces/default/configmaps/b"
+        self.cluster.kubectl("create", "-n", "kube-system", "-f", "-", input=json.dumps({
+            "apiVersion": "v1", "kind": "ConfigMap",
+            "metadata": {"name": "martlet-manifests-node-1",
+                         "labels": {"martlet.io/manifests": "true"}},
+            "data": {"format": "1", "objects": path, "leaving": path}}))
+        (manifests / "b.yaml").unlink()
+        self.says("cannot delete namespaces/kube-public")
+        (manifests / "c.yaml").unlink()
+        self.says("deleted namespaces/kube-system/configmaps/z")
+        self.assertEqual(self.names(), {"a"})
+
+        run(["umount", str(manifests)])
+        self.says("kept namespaces/default/configmaps/a, which")
+        wait_for("the file below the mount", lambda: self.names() == {"a", "stale"})
+
     def test_what_a_folder_still_needs_is_kept(self):
         manifests = self.folder / "manifests"
         manifests.mkdir()

@@ -20,25 +20,31 @@ package struct KnownFolder: Sendable, Equatable {
     package let root: String
     /// Those that have had manifests.
     package let subfolders: Set<String>
-    /// Those seen without manifests since every listed object was last accounted for. The empty
-    /// name is the folder itself.
+    /// As `ManifestScan` has them.
+    private let fileSystems: [String: String]
+    /// Those seen without manifests, or on another file system, since every listed object was last
+    /// accounted for. The empty name is the folder itself.
     private var vacated: Set<String> = []
 
     /// - Parameter earlier: the record to carry over, while listed objects are unaccounted for.
     package init(_ scan: ManifestScan, adding earlier: KnownFolder? = nil) {
         root = scan.root
+        fileSystems = scan.fileSystems
         let carried: Set<String> = earlier?.root == scan.root ? earlier?.subfolders ?? [] : []
         subfolders = carried.union(scan.subfolders.filter(\.value).keys)
         if let earlier, earlier.root == root { vacated = earlier.noting([scan]).vacated }
     }
 
-    /// The record with the folders that were empty or away in any of the scans.
+    /// The record with the folders that were empty, away or replaced by a mount in any of the scans.
     package func noting(_ scans: [ManifestScan]) -> KnownFolder {
         var result: KnownFolder = self
         for scan in scans where scan.root == root {
             if scan.files.isEmpty { result.vacated.insert("") }
             // One that is not there was removed, unless it may be what could not be read.
             for name in subfolders where !(scan.subfolders[name] ?? scan.failures.isEmpty) {
+                result.vacated.insert(name)
+            }
+            for (name, found) in scan.fileSystems where fileSystems[name] ?? found != found {
                 result.vacated.insert(name)
             }
         }
@@ -54,6 +60,11 @@ package struct KnownFolder: Sendable, Equatable {
         else { return nil }
         self.root = root
         subfolders = Set((json["subfolders"]?.elements ?? []).compactMap(\.stringValue))
+        fileSystems = Dictionary(
+            (json["fileSystems"]?.elements ?? []).map {
+                ($0["name"]?.stringValue ?? "", $0["mount"]?.stringValue ?? "")
+            },
+            uniquingKeysWith: { first, _ in first })
         vacated = Set((json["vacated"]?.elements ?? []).compactMap(\.stringValue))
     }
 
@@ -62,6 +73,10 @@ package struct KnownFolder: Sendable, Equatable {
         let json: JSON = [
             "format": 1, "folder": .string(root), "inode": Self.inode(of: directory),
             "subfolders": .array(subfolders.sorted().map(JSON.string)),
+            "fileSystems": .array(
+                fileSystems.sorted { $0.key < $1.key }.map {
+                    ["name": .string($0.key), "mount": .string($0.value)]
+                }),
             "vacated": .array(vacated.sorted().map(JSON.string)),
         ]
         try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)

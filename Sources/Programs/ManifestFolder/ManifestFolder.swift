@@ -85,9 +85,11 @@ package struct ManifestFolder: Sendable {
         let absent: [ManifestTarget] = inventories.own.filter { !ids.contains($0.id) }
         let absence: KnownFolder.Absence = KnownFolder.absence(from: scan, known: known)
         let left: [ManifestTarget] = absence == .foreign ? [] : absent
-        try await inventories.write(wanted.map(\.target) + left)
+        let kept: [ManifestTarget] = wanted.map(\.target)
+        try await inventories.write(
+            kept + left, leaving: left.filter { inventories.leaving.contains($0.id) })
         for target in absent where absence == .foreign {
-            let reason: String = "it is new to this server, or was empty"
+            let reason: String = "it is new to this server, was empty, or is another mount"
             say("manifests: kept \(target.id), which \(folder) lacks: \(reason)")
         }
         // A folder becomes known only when the inventory lists nothing from another.
@@ -111,10 +113,13 @@ package struct ManifestFolder: Sendable {
         guard problems.isEmpty else {
             return problems + ["nothing is deleted until that is solved"]
         }
-        try await prune(left, keeping: wanted.map(\.target), inventories, api)
-        try await inventories.write(wanted.map(\.target))
-        try await onThread { try KnownFolder(scan).write(to: directory) }
-        return []
+        // Written before the others' lists are read: of two servers, at least one sees the other's.
+        try await inventories.write(kept, leaving: left)
+        let latest = try await ManifestInventories(server: server ?? "local", api)
+        let refused = try await prune(left, keeping: kept, latest, api)
+        try await inventories.write(kept, leaving: refused.map(\.target))
+        if refused.isEmpty { try await onThread { try KnownFolder(scan).write(to: directory) } }
+        return refused.map { "cannot delete \($0.target.id): \($0.reason)" }
     }
 
     /// The last look before a deletion; applying the objects may have taken long.
@@ -125,10 +130,11 @@ package struct ManifestFolder: Sendable {
         }
     }
 
+    /// Returns the objects that could not be deleted.
     private func prune(
         _ targets: [ManifestTarget], keeping wanted: [ManifestTarget],
         _ inventories: ManifestInventories, _ api: AdminClient
-    ) async throws {
+    ) async throws -> [(target: ManifestTarget, reason: String)] {
         let servers: [String] = try await onThread { try KnownServers(directory).all.map(\.name) }
         let others: [String: [ManifestTarget]] = try await inventories.others(among: servers)
         var reasons: [String: String] = [:]
@@ -138,13 +144,15 @@ package struct ManifestFolder: Sendable {
         for (name, listed) in others {
             for target in listed { reasons[target.id] = "which \(name) lists" }
         }
+        var refused: [(target: ManifestTarget, reason: String)] = []
         for target in targets {
             if let reason: String = reasons[target.id] {
                 say("manifests: kept \(target.id), \(reason)")
             } else {
-                try await prune(target, api)
+                do { try await prune(target, api) } catch { refused.append((target, "\(error)")) }
             }
         }
+        return refused
     }
 
     private static func marked(_ object: JSON) -> JSON {

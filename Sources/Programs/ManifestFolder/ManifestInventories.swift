@@ -14,7 +14,9 @@ struct ManifestInventories {
     private let api: AdminClient
     private let name: String
     let own: [ManifestTarget]
-    /// By the ConfigMap's name.
+    /// The ids of those in `own` that this server has set out to delete.
+    let leaving: Set<String>
+    /// What the others still want, by the ConfigMap's name.
     private let rest: [String: [ManifestTarget]]
 
     init(server: String, _ api: AdminClient) async throws {
@@ -23,30 +25,42 @@ struct ManifestInventories {
         guard let items: [JSON] = list?["items"]?.arrayValue else {
             throw CommandError("cannot list the ConfigMaps with the label \(Self.label)")
         }
+        let name: String = "\(Self.manager)-\(server)"
         var found: [String: [ManifestTarget]] = [:]
+        var mine: (listed: [ManifestTarget], leaving: Set<String>) = ([], [])
         for item in items {
             guard item.path("data", "format") == "1" else {
                 throw CommandError("a ConfigMap with the label \(Self.label) has an unknown format")
             }
-            found[item.path("metadata", "name")?.stringValue ?? ""] =
-                (item.path("data", "objects")?.stringValue ?? "").split(separator: "\n")
-                .map { ManifestTarget(path: String($0)) }
+            func targets(_ key: String) -> [ManifestTarget] {
+                (item.path("data", key)?.stringValue ?? "").split(separator: "\n")
+                    .map { ManifestTarget(path: String($0)) }
+            }
+            let owner: String = item.path("metadata", "name")?.stringValue ?? ""
+            let leaving = Set(targets("leaving").map(\.id))
+            if owner == name {
+                mine = (targets("objects"), leaving)
+            } else {
+                found[owner] = targets("objects").filter { !leaving.contains($0.id) }
+            }
         }
-        let name: String = "\(Self.manager)-\(server)"
         self.api = api
         self.name = name
-        own = found.removeValue(forKey: name) ?? []
-        rest = found
+        (own, leaving, rest) = (mine.listed, mine.leaving, found)
     }
 
-    /// Replaces this server's list.
-    func write(_ targets: [ManifestTarget]) async throws {
+    /// Replaces this server's list. Those in `leaving` stay listed, but other servers may delete
+    /// them.
+    func write(_ targets: [ManifestTarget], leaving: [ManifestTarget] = []) async throws {
         var inventory: JSON = ["apiVersion": "v1", "kind": "ConfigMap"]
         var labels: JSON = [:]
         labels[Self.label] = "true"
         inventory["metadata"] = ["name": .string(name), "labels": labels]
-        let paths: String = Set(targets.map(\.path)).sorted().joined(separator: "\n")
-        inventory["data"] = ["format": "1", "objects": .string(paths)]
+        func lines(_ targets: [ManifestTarget]) -> JSON {
+            .string(Set(targets.map(\.path)).sorted().joined(separator: "\n"))
+        }
+        inventory["data"] = ["format": "1", "objects": lines(targets + leaving)]
+        if !leaving.isEmpty { inventory["data"]?["leaving"] = lines(leaving) }
         try await api.apply(inventory, at: "\(Self.collection)/\(name)")
     }
 

@@ -13,6 +13,8 @@ package struct ManifestScan: Sendable, Equatable {
     package private(set) var files: [String: Bytes] = [:]
     /// Every subfolder, and whether there is a manifest anywhere below it.
     package private(set) var subfolders: [String: Bool] = [:]
+    /// The file system of each subfolder, and under the empty name that of the folder.
+    private(set) var fileSystems: [String: String] = [:]
     /// One sentence for each entry that could not be read.
     package private(set) var failures: [String] = []
 
@@ -20,6 +22,14 @@ package struct ManifestScan: Sendable, Equatable {
     package init(_ root: String) {
         self.root = root
         read("", depth: 0)
+        do {
+            let mounts = try MountPoints()
+            for name in subfolders.keys + [""] {
+                fileSystems[name] = mounts.describe(root + "/" + name)
+            }
+        } catch {
+            failures.append("\(error)")
+        }
     }
 
     private mutating func read(_ prefix: String, depth: Int) {
