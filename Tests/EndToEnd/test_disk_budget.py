@@ -1,4 +1,4 @@
-"""Backups, the trash and a replica that catches up share a disk without harming each other."""
+"""Backups, images, the trash and a replica that catches up share a disk without harming each other."""
 
 import os
 import pathlib
@@ -6,6 +6,7 @@ import tempfile
 import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
+from images import Image, Registry, require_containerd
 from test_volumes import VolumeTools
 
 
@@ -77,6 +78,27 @@ class DiskBudget(VolumeTools, unittest.TestCase):
 
         leave(storage, 40)
         wait_for("an empty trash", lambda: not self.trashed(old))
+
+    def test_an_image_that_does_not_fit_is_not_pulled(self):
+        require_containerd()
+        registry = Registry()
+        self.addCleanup(registry.close)
+        registry.push("library/large:1", Image({"large": bytes(160 << 20)}))
+        scratch = tempfile.mkdtemp(prefix="martlet-budget-")
+        self.addCleanup(os.rmdir, scratch)
+        self.mount(scratch, 1000)
+        self.cluster = cluster = Cluster(directory=scratch + "/data", replicas=1, flags=[
+            "--runtime=containerd", f"--registry-mirror=docker.io={registry.url}"])
+        self.addCleanup(cluster.close)
+        cluster.up()
+        old = self.trash("old")
+        filler = leave(scratch, 400)
+        cluster.kubectl("run", "large", "--image=large:1", "--restart=Never", "--", "echo", "ran")
+        self.event("large", "Failed: .*not for images")
+        self.assertEqual(len(self.trashed(old)), 1)
+        self.assertEqual(cluster.etcdctl("alarm", "list").out, "")
+        filler.unlink()
+        self.assertEqual(self.output("large").strip(), "ran")
 
     def test_a_replica_catches_up_only_as_far_as_it_has_room(self):
         self.cluster = cluster = Cluster(nodes=0, flags=["--store-only"])

@@ -92,8 +92,7 @@ public struct DiskBudget: Sendable, Hashable {
             purpose: holdsReplica || !request.work.isOptional ? "kept for the store" : "kept free")
         guard request.work.isOptional else { return highest }
         for floor in nodeFloors {
-            // On a node that is short already, temporary work may be the way out.
-            if request.work.isTemporary, request.freeAtStart < floor.bytes { continue }
+            if request.work.outlastsShortage, request.freeAtStart < floor.bytes { continue }
             // Room for the pods' next writes. A small file is hardly the cause of a shortage.
             var margin: UInt64 = min(
                 64 << 20, floor.bytes / 4, request.takenBytes.saturatingAdd(8 << 20))
@@ -109,7 +108,7 @@ public struct DiskBudget: Sendable, Hashable {
         switch request.work {
         case .backup, .temporaryCopy: return holdsReplica ? 2 * limits.reserve : limits.lastBytes
         // With less, an alarm that came for another reason would stay.
-        case .archive, .download: return holdsReplica ? limits.enough : limits.lastBytes
+        case .archive, .download, .image: return holdsReplica ? limits.enough : limits.lastBytes
         case .defragment(let reusable):
             let alarm: UInt64 = max(limits.bareMin, limits.reserve.saturatingSubtract(reusable))
             return request.freeAtStart < alarm ? 2 * limits.lastBytes : alarm + limits.lastBytes

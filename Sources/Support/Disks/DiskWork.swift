@@ -8,6 +8,8 @@ public enum DiskWork: Sendable, Hashable {
     case download
     /// A file that is deleted once it has been sent elsewhere.
     case temporaryCopy
+    /// A container image that is being pulled.
+    case image
     /// The copy of a keyspace file that has so many free bytes within itself.
     case defragment(reusable: UInt64)
     /// A replica's own snapshot, without which it cannot truncate its log or send its state.
@@ -18,10 +20,11 @@ public enum DiskWork: Sendable, Hashable {
     /// Whether the cluster keeps working without it.
     public var isOptional: Bool { self != .logSnapshot && self != .catchingUp }
 
-    /// Whether the disk ends up no fuller than it was.
-    var isTemporary: Bool {
+    /// Whether it goes on where a node is short already. It leaves the disk no fuller, or is for a
+    /// pod that the node takes even then.
+    var outlastsShortage: Bool {
         switch self {
-        case .temporaryCopy, .defragment: true
+        case .temporaryCopy, .defragment, .image: true
         case .backup, .archive, .download, .logSnapshot, .catchingUp: false
         }
     }
@@ -29,6 +32,7 @@ public enum DiskWork: Sendable, Hashable {
     var name: String {
         switch self {
         case .backup, .archive, .download, .temporaryCopy: "backups"
+        case .image: "images"
         case .defragment: "defragmenting"
         case .logSnapshot: "snapshots"
         case .catchingUp: "catching up"

@@ -54,7 +54,9 @@ extension NodeAgent {
         var failure: String?
         for login in candidates {
             do {
-                let image: RuntimeImage = try await images.pull(name, login: login)
+                let image: RuntimeImage = try await PullGuard(runtime: runtime).run {
+                    try await images.pull(name, login: login)
+                }
                 let elapsed: UInt64 = MonotonicTime.now().milliseconds(since: began)
                 note("Pulled", "Successfully pulled image \"\(name)\" in \(elapsed)ms")
                 await noteUse(of: image, wasPulled: true)

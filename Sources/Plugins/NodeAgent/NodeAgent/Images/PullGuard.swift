@@ -1,0 +1,55 @@
+import AgentCore
+import Basics
+import Disks
+import Host
+import PodRuntime
+
+/// Keeps image pulls within the host's `DiskBudget`. The size of an image is known only once it is
+/// unpacked, so the disk is watched meanwhile.
+struct PullGuard: Sendable {
+    /// Less is no sign that the pull writes: an image that is present is only looked up.
+    private static let noticedBytes: UInt64 = 1 << 20
+    /// Gives the pull the budget's widest margin, because it ends a moment after it is told to.
+    private static let assumedBytes: UInt64 = 1 << 30
+
+    let runtime: any ContainerRuntime
+
+    /// Runs `pull`, and cancels it before it causes an eviction, an alarm or an emptied trash.
+    func run(_ pull: @escaping @Sendable () async throws -> RuntimeImage) async throws
+        -> RuntimeImage
+    {
+        let folder: String = runtime.imageDirectory
+        let disks = HostDisks(directory: Files.folder(of: runtime.host.directory))
+        // A runtime may name a folder that only it can see. No budget applies to that.
+        let budget: DiskBudget? = try? await runtime.host.blocking { try disks.budget(at: folder) }
+        guard let budget else { return try await pull() }
+        return try await withThrowingTaskGroup(of: RuntimeImage.self) { group in
+            group.addTask { try await pull() }
+            group.addTask { try await watch(folder, from: budget) }
+            defer { group.cancelAll() }
+            guard let image: RuntimeImage = try await group.next() else {
+                throw CancellationError()
+            }
+            return image
+        }
+    }
+
+    private func watch(_ folder: String, from start: DiskBudget) async throws -> RuntimeImage {
+        let free: UInt64 = start.space.freeBytes
+        let request = DiskBudget.Request(
+            .image, bytes: 0, takenBytes: Self.assumedBytes, freeAtStart: free)
+        let floor: UInt64 = start.floor(for: request).bytes
+        var budget: DiskBudget = start
+        while true {
+            // No disk writes more than 4 MiB in a millisecond.
+            let safe: UInt64 = budget.space.freeBytes.saturatingSubtract(floor) >> 22
+            try await Task.sleep(for: .milliseconds(min(max(safe, 10), 1_000)))
+            budget.space = try await runtime.host.blocking { try DiskSpace(at: folder) }
+            if free.saturatingSubtract(budget.space.freeBytes) > Self.noticedBytes,
+                let reason: String = budget.refusal(of: request)
+            {
+                throw RuntimeError("ErrImagePull", "no room in \(folder): \(reason)")
+            }
+        }
+    }
+}
