@@ -207,6 +207,8 @@ class WithoutRoot(PodTools, unittest.TestCase):
         prefix = []
         if os.getuid() == 0:
             os.chown(self.cluster.scratch, 65534, 65534)
+            # As a cluster of root's on the same machine leaves it.
+            os.makedirs("/run/martlet/subpaths", 0o700, exist_ok=True)
             prefix = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"]
         for program in ("martlet", "martlet-shim"):
             shutil.copy(BINARIES / program, self.cluster.scratch)

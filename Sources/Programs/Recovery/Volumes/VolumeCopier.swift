@@ -170,6 +170,8 @@ package final class VolumeCopier: Sendable {
         let limit: Duration = users.map(\.pauseMax).min() ?? VolumeUser.defaultPause
         let writers: [WriterPause.Target] = try pods.writers(among: users)
         do {
+            PodPauses.process.begin(users.map(\.uid))
+            defer { PodPauses.process.end() }
             let pause = try WriterPause(journal: pauseJournal, limit: limit)
             defer { pause.end() }
             let start: MonotonicTime = .now()

@@ -3,6 +3,7 @@ import Basics
 import Devices
 import Documents
 import DriverClient
+import Glibc
 import Host
 import Kinds
 import Objects
@@ -53,10 +54,14 @@ extension NodeAgent {
             let container = lifecycle.records[index].description
             let podIP = lifecycle.podIP
             group.addTask {
-                let outcome = await self.probes.run(
-                    ProbeRunner.expanded(probe.check, container),
-                    timeoutSeconds: probe.timeoutSeconds, container: container,
-                    id: id, podIP: podIP)
+                let outcome: ProbeRunner.Outcome = await PodPauses.process.outlasting(
+                    uid, failed: { !$0.succeeded },
+                    {
+                        await self.probes.run(
+                            ProbeRunner.expanded(probe.check, container),
+                            timeoutSeconds: probe.timeoutSeconds, container: container,
+                            id: id, podIP: podIP)
+                    })
                 let result: String = outcome.succeeded ? "successful" : "failed"
                 self.metrics.probed(
                     name, of: object, kind, result: outcome.isError ? "unknown" : result)
@@ -320,7 +325,8 @@ extension NodeAgent {
         let pins: String = "/run/martlet/subpaths/\(object.uid)_\(container.name)"
         defer { try? VolumeTree.unpinAll(in: pins) }
         let configuration: ContainerConfiguration = try await guarded(object) {
-            try VolumeTree.unpinAll(in: pins)
+            // An agent without root pins nothing, and may not read what root's agents pinned.
+            if geteuid() == 0 { try VolumeTree.unpinAll(in: pins) }
             try self.writeNameFiles(object, podIP: lifecycle.podIP, ipv6: lifecycle.podIPv6)
             self.makeLogFolder(of: object)
             var assembly = ContainerAssembly(
