@@ -180,8 +180,9 @@ class ProcessTests(InUse, unittest.TestCase):
         self.assertRegex(run([MARTLET, "status", *place], check=False).out,
                          "(?m)^backup +FAILED .*" + line)
         page = json.loads(self.cluster.kubectl("get", "--raw", "/dashboard/api/store").out)
-        self.assertEqual([(one["claims"], one["complete"]) for one in page["backups"]],
-                         [("2 changed", False)])
+        listed = [(one["claims"], one["complete"]) for one in page["backups"]]
+        self.assertEqual(listed[0], ("2 changed", False))
+        self.assertIn(("2 saved", True), listed, "the last complete file is kept")
         with restored(self.file) as (_, output):
             self.assertIn("note: volume of " + line, output)
         self.cluster.kubectl("delete", "pod", "counter")

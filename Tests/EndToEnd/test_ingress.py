@@ -264,7 +264,8 @@ class IngressTests(unittest.TestCase):
 
     def test_connections_to_backends_are_probed(self):
         _, _, handler = self.manual()
-        self.assertIn("timer:(keepalive", run(
+        # Until the request is acknowledged, the socket shows its retransmission timer instead.
+        wait_for("the keep-alive timer", lambda: "timer:(keepalive" in run(
             ["ss", "-tno", "sport", "=", str(handler.client_address[1])]).out)
 
     def test_a_load_balancer_names_the_client(self):

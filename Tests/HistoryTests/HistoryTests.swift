@@ -23,8 +23,8 @@ struct HistoryTests {
         #expect(Moment("42", now: now) == .revision(42))
         #expect(Moment("1h30m", now: now) == .time(WallTime(seconds: 4600)))
         #expect(Moment("1970-01-01T01:00:10+01:00", now: now) == .time(WallTime(seconds: 10)))
-        #expect(Moment("99999999999999999999999d", now: now) == .time(WallTime(seconds: 0)))
-        for text in ["", "-1", "m", "10x", "1h30", "-5m", "yesterday"] {
+        #expect(Moment("99999999999999d", now: now) == .time(WallTime(seconds: 0)))
+        for text in ["", "-1", "m", "10x", "1h30", "-5m", "yesterday", "99999999999999999999999d"] {
             #expect(Moment(text, now: now) == nil)
         }
     }

@@ -148,7 +148,9 @@ public struct NodeSettings: Sendable {
     }
 
     private static func milliseconds(_ text: String) throws -> UInt64 {
-        guard let duration = Duration(parsing: text, allowsDays: true), duration >= .zero else {
+        guard let duration = Duration(parsing: text, allowsDays: true), duration >= .zero,
+            duration.wholeSeconds / 3_600 <= UInt32.max
+        else {
             throw expected("a duration such as 1m30s", text)
         }
         return UInt64(min(duration.wholeMilliseconds, 1 << 40))
