@@ -58,7 +58,6 @@ let x509: Target.Dependency = .product(name: "X509", package: "swift-certificate
 let asn1: Target.Dependency = .product(name: "SwiftASN1", package: "swift-asn1")
 let crypto: Target.Dependency = .product(name: "Crypto", package: "swift-crypto")
 let cryptoExtras: Target.Dependency = .product(name: "CryptoExtras", package: "swift-crypto")
-let protobuf: Target.Dependency = .product(name: "SwiftProtobuf", package: "swift-protobuf")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 let heap: Target.Dependency = .product(name: "HeapModule", package: "swift-collections")
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
@@ -245,7 +244,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "Basics", "ClusterMutants", "Documents", "Host", "HostState", "Kinds", "Objects",
             "PodRules", "Resources", "Store", "Views",
         ],
-        "CRIClient": ["Basics", "HTTP", nioCore, protobuf],
+        "WireMessages": ["Basics", "Documents"],
+        "CRIClient": ["Basics", "Documents", "HTTP", "WireMessages", nioCore],
         "PodRuntime": [
             "AgentCore", "Basics", "CMartlet", "CNode", "CRIClient", "Documents", "GateCalls",
             "Host", "Kinds", "Objects", "PluginSettings", "Resources", "Store", "Streams", "Views",
@@ -257,7 +257,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         ],
         "DriverClient": [
             "AgentCore", "Basics", "CNode", "Documents", "HTTP", "Host", "HostState", "PodRuntime",
-            protobuf,
+            "WireMessages",
         ],
         "CSI": [
             "AgentCore", "Basics", "CMartlet", "Documents", "DriverClient", "HTTP", "Host", "Kinds",
@@ -265,7 +265,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         ],
         "Devices": [
             "AgentCore", "Basics", "ConfigFiles", "Documents", "DriverClient", "HTTP", "Host",
-            "Kinds", "Objects", "PodRuntime", "Store", "Views", protobuf,
+            "Kinds", "Objects", "PodRuntime", "Store", "Views", "WireMessages",
         ],
         "CRI": [
             "AgentCore", "Basics", "CMartlet", "CNode", "CRIClient", "Documents", "Host", "Objects",
@@ -434,7 +434,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "NodeAgent": [
         "AgentCore", "Basics", "CRI", "CRIClient", "Devices", "Disks", "Documents", "DriverClient",
         "Host", "Kinds", "NodeAgent", "Objects", "PluginSettings", "PodRules", "PodRuntime",
-        "ProcessRuntime", "Resources", "Store", "Views", "Volumes", nioPosix,
+        "ProcessRuntime", "Resources", "Store", "Views", "Volumes", "WireMessages", nioPosix,
     ],
     "ObjectCache": [
         "Basics", "Documents", "Kinds", "ObjectCache", "Objects", "Reconciling", "Store",
@@ -593,6 +593,7 @@ func settings(_ name: String) -> [SwiftSetting] {
     let cold: Set<String> = [
         "CLI", "Settings", "Joining", "Recovery", "ManifestFolder", "Maintenance", "Supervisor",
         "Dashboard", "CRIClient", "DriverClient", "CSI", "Devices", "SignIn", "ConfigFiles",
+        "WireMessages",
     ]
     let loadTests: Set<String> = [
         "RaftTests", "LMDBTests", "WriteAheadLogTests", "KeyspaceTests", "ReplicaCoreTests",
@@ -668,7 +669,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-certificates.git", from: "1.21.0"),
         .package(url: "https://github.com/apple/swift-asn1.git", from: "1.7.0"),
         .package(url: "https://github.com/apple/swift-crypto.git", from: "4.5.0"),
-        .package(url: "https://github.com/apple/swift-protobuf.git", from: "1.39.0"),
         .package(url: "https://github.com/apple/swift-argument-parser.git", from: "1.8.0"),
         .package(url: "https://github.com/apple/swift-log.git", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-collections.git", from: "1.6.0"),

@@ -18,8 +18,8 @@ FOLDERS = {
                          "NodeGate",
     "Kubernetes/PluginKit": "ObjectCache HostState PluginSettings ClusterView Reconciling",
     "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Dashboard",
-    "Plugins/NodeAgent": "Resources AgentCore CRIClient PodRuntime Volumes CRI ProcessRuntime "
-                         "DriverClient CSI Devices NodeAgent",
+    "Plugins/NodeAgent": "WireMessages Resources AgentCore CRIClient PodRuntime Volumes CRI "
+                         "ProcessRuntime DriverClient CSI Devices NodeAgent",
     "Sandbox": "Sandbox Planning",
     "Libraries": "MartletStore MartletPlugin MartletTesting",
     "Programs": "Supervisor Settings Joining Recovery ManifestFolder Housekeeping Server "
@@ -29,7 +29,7 @@ FOLDERS = {
 LAYERS = [
     "Basics RE2 ClusterMutants",
     "Host Documents Store Raft LMDB Bolt HTTP PKI",
-    "ConfigFiles Disks",
+    "ConfigFiles Disks WireMessages",
     "WriteAheadLog Keyspace EtcdMessages Streams Views",
     "ReplicaCore Backup RemoteStore",
     "Replica",

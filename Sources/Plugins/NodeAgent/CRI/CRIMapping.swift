@@ -192,7 +192,7 @@ public struct CRIMapping: Sendable {
         case .containerRunning: state = .running
         case .containerExited:
             state = .exited(code: status.exitCode, finishedAt: time(status.finishedAt))
-        case .containerUnknown, .UNRECOGNIZED: state = .lost
+        default: state = .lost
         }
         var container = RuntimeContainer(
             id: status.id, sandbox: status.labels[uidLabel] ?? "", name: status.metadata.name,

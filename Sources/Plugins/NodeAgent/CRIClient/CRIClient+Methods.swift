@@ -125,7 +125,7 @@ extension CRIClient {
         request.timeout = seconds
         let response: CRIExecSyncResponse = try await call(
             "ExecSync", request, seconds: seconds.saturatingAdd(120))
-        let output = Bytes(response.stdout) + Bytes(response.stderr)
+        let output: Bytes = response.stdout + response.stderr
         let text = String(decoding: output, as: UTF8.self)
         // CRI-O reports a time-out as a result.
         if response.exitCode == -1, text == "command timed out" {

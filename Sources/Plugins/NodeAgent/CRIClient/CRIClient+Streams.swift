@@ -1,4 +1,4 @@
-import SwiftProtobuf
+import WireMessages
 
 /// Each of these returns a URL on the runtime's streaming server.
 extension CRIClient {
@@ -14,7 +14,8 @@ extension CRIClient {
         try await url("PortForward", CRIIdentifier(sandbox))
     }
 
-    private func url(_ method: String, _ request: any Message) async throws(CRIError) -> String {
+    private func url(_ method: String, _ request: any WireMessage) async throws(CRIError) -> String
+    {
         let response: CRIIdentifier = try await call(method, request)
         return response.id
     }

@@ -1,7 +1,8 @@
 import Basics
+import Documents
 import HTTP
 public import NIOCore
-import SwiftProtobuf
+import WireMessages
 
 public struct CRIError: Error, Sendable, CustomStringConvertible {
     public enum Cause: Sendable {
@@ -46,8 +47,9 @@ public struct CRIClient: Sendable {
             onMessage: handler)
     }
 
-    func call<Response: Message>(
-        _ method: String, _ request: any Message, service: String = "Runtime", seconds: Int64 = 120
+    func call<Response: WireMessage>(
+        _ method: String, _ request: any WireMessage, service: String = "Runtime",
+        seconds: Int64 = 120
     ) async throws(CRIError) -> Response {
         while true {
             let start = MonotonicTime.now()
@@ -66,12 +68,12 @@ public struct CRIClient: Sendable {
         }
     }
 
-    private func exchange<Response: Message>(
-        _ path: String, _ request: any Message, seconds: Int64,
+    private func exchange<Response: WireMessage>(
+        _ path: String, _ request: any WireMessage, seconds: Int64,
         onMessage: @escaping @Sendable () -> Void
     ) async throws(CRIError) -> Response {
         do {
-            let bytes: Bytes = try request.serializedBytes()
+            let bytes: Bytes = request.protobufBytes
             let promise: EventLoopPromise<Bytes> = channel.eventLoop.makePromise()
             let receiver = CallReceiver(promise, onMessage: onMessage)
             let stream: GRPCClientStream = channel.stream(path, receiver: receiver)
@@ -89,7 +91,7 @@ public struct CRIClient: Sendable {
             } onCancel: {
                 stream.cancel()
             }
-            return try Response(serializedBytes: response)
+            return try Response(protobuf: response)
         } catch let status as GRPCStatus {
             throw failure(status)
         } catch {

@@ -6,8 +6,8 @@ import HTTP
 import Kinds
 package import Objects
 import PodRuntime
-import SwiftProtobuf
 import Views
+import WireMessages
 
 /// The devices of one resource that one container has.
 struct DeviceGrant: LedgerEntry {
@@ -27,12 +27,12 @@ struct DeviceGrant: LedgerEntry {
             container: json.string("container"), resource: json.string("resource"),
             ids: json.stringList("ids"))
         let bytes: Bytes = (try? Base64.decode(json.string("answer")).get()) ?? []
-        answer = (try? DriverAllocation.Container(serializedBytes: bytes)) ?? answer
+        answer = (try? DriverAllocation.Container(protobuf: bytes)) ?? answer
         (needsPreStart, bootID) = (json["preStart"] == true, json.string("boot"))
     }
 
     var json: JSON {
-        let bytes: Bytes = (try? answer.serializedBytes()) ?? []
+        let bytes: Bytes = answer.protobufBytes
         var json: JSON = ["container": .string(container), "resource": .string(resource)]
         json["ids"] = JSON(strings: ids)
         json["answer"] = .string(Base64.encode(bytes))

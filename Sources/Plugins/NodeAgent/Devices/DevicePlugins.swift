@@ -7,7 +7,7 @@ import HTTP
 import Host
 import Objects
 package import PodRuntime
-import SwiftProtobuf
+import WireMessages
 
 /// The device plugins of this node, and the devices that they list.
 package final class DevicePlugins: DriverHandler {
@@ -82,7 +82,7 @@ package final class DevicePlugins: DriverHandler {
     }
 
     private func accept(_ bytes: Bytes, in folder: String) throws(DriverError) {
-        guard let request = try? DriverRegisterRequest(serializedBytes: bytes) else {
+        guard let request = try? DriverRegisterRequest(protobuf: bytes) else {
             throw DriverError("a device plugin's registration is malformed")
         }
         var driver = Driver(

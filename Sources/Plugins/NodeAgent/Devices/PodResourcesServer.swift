@@ -1,9 +1,10 @@
 import Basics
+import Documents
 import DriverClient
 import HTTP
 package import Objects
-import SwiftProtobuf
 import Views
+import WireMessages
 
 /// The pod-resources API, from which monitors learn which container has which device.
 package struct PodResourcesServer: Sendable {
@@ -22,11 +23,11 @@ package struct PodResourcesServer: Sendable {
     /// Runs until the task is cancelled.
     package func run() async {
         var router = GRPCRouter()
-        func add(_ method: String, _ answer: @escaping @Sendable (Bytes) -> (any Message)?) {
+        func add(_ method: String, _ answer: @escaping @Sendable (Bytes) -> (any WireMessage)?) {
             router.unary("/v1.PodResourcesLister/" + method) { bytes, _, reply in
                 // Off the event loop, which the agent's store connection shares.
                 Task {
-                    guard let found: Bytes = try? answer(bytes)?.serializedBytes() else {
+                    guard let found: Bytes = answer(bytes)?.protobufBytes else {
                         return reply(GRPCStatus(.notFound, "the pod is not on this node"))
                     }
                     reply(found)
@@ -35,7 +36,7 @@ package struct PodResourcesServer: Sendable {
         }
         add("List") { _ in list(pods()) }
         add("Get") { bytes in
-            let wanted = try? DriverPodResources(serializedBytes: bytes)
+            let wanted = try? DriverPodResources(protobuf: bytes)
             let found: [Object] = pods().filter {
                 $0.name == wanted?.name && $0.namespace == wanted?.namespace
             }

@@ -3,7 +3,7 @@ import Documents
 import DriverClient
 import Kinds
 import Objects
-import SwiftProtobuf
+import WireMessages
 
 /// One driver's part of a ResourceClaim that is prepared for a pod, or may be.
 struct PreparedClaim: LedgerEntry {
@@ -28,12 +28,12 @@ struct PreparedClaim: LedgerEntry {
         (driver, namespace) = (json.string("driver"), json.string("namespace"))
         (name, uid, devices) = (json.string("name"), json.string("uid"), json.stringList("devices"))
         let bytes: Bytes = (try? Base64.decode(json.string("answer")).get()) ?? []
-        answer = (try? DriverPreparedClaims.Claim(serializedBytes: bytes)) ?? answer
+        answer = (try? DriverPreparedClaims.Claim(protobuf: bytes)) ?? answer
         bootID = json.string("boot")
     }
 
     var json: JSON {
-        let bytes: Bytes = (try? answer.serializedBytes()) ?? []
+        let bytes: Bytes = answer.protobufBytes
         var json: JSON = ["driver": .string(driver), "namespace": .string(namespace)]
         (json["name"], json["uid"]) = (.string(name), .string(uid))
         json["devices"] = JSON(strings: devices)

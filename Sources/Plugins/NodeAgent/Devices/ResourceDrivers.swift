@@ -7,8 +7,8 @@ import Kinds
 package import Objects
 package import PodRuntime
 import Store
-import SwiftProtobuf
 package import Views
+import WireMessages
 
 /// The drivers of dynamic resource allocation on this node, and the claims that they have prepared.
 package final class ResourceDrivers: DriverHandler {

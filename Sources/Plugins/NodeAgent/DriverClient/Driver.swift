@@ -1,10 +1,11 @@
 import Basics
 import CNode
+import Documents
 import Glibc
 package import HTTP
 import Host
 import PodRuntime
-package import SwiftProtobuf
+package import WireMessages
 
 /// Why a driver could not do something. The text names the driver.
 package struct DriverError: Error, Sendable, CustomStringConvertible {
@@ -59,8 +60,8 @@ package struct Driver: Sendable {
     }
 
     /// Calls a method with one message each way. Cancelling the task cancels the call.
-    package func call<Response: Message>(
-        _ method: String, _ request: any Message = DriverEmpty(), seconds: Int64 = 120
+    package func call<Response: WireMessage>(
+        _ method: String, _ request: any WireMessage = DriverEmpty(), seconds: Int64 = 120
     ) async throws(DriverError) -> Response {
         let (channel, descriptor): (GRPCChannel, Int32) = try await connect(method)
         defer {
@@ -68,7 +69,7 @@ package struct Driver: Sendable {
             close(descriptor)
         }
         let answer = Watched<Result<Bytes, GRPCStatus>?>(nil)
-        let bytes: Bytes = (try? request.serializedBytes()) ?? []
+        let bytes: Bytes = request.protobufBytes
         channel.unary(method, bytes, timeoutMilliseconds: seconds * 1_000) { result in
             answer.update { $0 = result }
         }
@@ -85,7 +86,7 @@ package struct Driver: Sendable {
 
     /// Calls a method whose answer is replaced as it changes, and gives each to `body`. Answers
     /// that are replaced while `body` runs are skipped. Returns only by throwing.
-    package func watch<Response: Message>(
+    package func watch<Response: WireMessage>(
         _ method: String, _ body: (Response) async throws(DriverError) -> Void
     ) async throws(DriverError) -> Never {
         let (channel, descriptor): (GRPCChannel, Int32) = try await connect(method)
@@ -117,10 +118,11 @@ package struct Driver: Sendable {
         return DriverError("\(title): \(call): \(text.prefix(600))", code: code)
     }
 
-    private func decode<Response: Message>(_ bytes: Bytes, from method: String) throws(DriverError)
+    private func decode<Response: WireMessage>(_ bytes: Bytes, from method: String)
+        throws(DriverError)
         -> Response
     {
-        guard let response = try? Response(serializedBytes: bytes) else {
+        guard let response = try? Response(protobuf: bytes) else {
             throw failure(method, .aborted, "the answer is malformed")
         }
         return response
