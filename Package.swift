@@ -288,8 +288,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "APIServer", "Admission", "AgentCore", "Basics", "ClusterView", "Controllers",
             "CustomResources", "Documents", "DynamicAdmission", "Host", "HostState", "Identity",
             "Journal", "Keyspace", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline",
-            "Reconciling", "Resources", "Scheduler", "ServiceProxy", "Store", "Views", heap,
-            logging,
+            "PluginSettings", "Reconciling", "Resources", "Scheduler", "ServiceProxy", "Store",
+            "Views", heap, logging,
         ],
         "Planning": [
             "AgentCore", "Basics", "Controllers", "Documents", "History", "Identity", "Kinds",
@@ -349,7 +349,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "ObjectCache", "Objects", "PKI", "Pipeline", "Planning", "PluginSettings", "PodRuntime",
             "ProcessRuntime", "RBAC", "Reconciling", "Recovery", "RemoteStore", "Replica",
             "ReplicaCore", "Resources", "Sandbox", "Scheduler", "ServiceProxy", "Settings",
-            "SignIn", "Store", "Supervisor", "Views", logging, nioCore, nioPosix,
+            "SignIn", "Store", "Supervisor", "Tokens", "Views", logging, nioCore, nioPosix,
         ],
         "Maintenance": [
             "Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds",
@@ -357,12 +357,13 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "Server", "ServiceProxy", "Settings", "Store", "Supervisor", "Views", nioCore, nioPosix,
         ],
         "CLI": [
-            "AgentCore", "Backup", "Basics", "CMartlet", "ClusterDNS", "ConfigFiles", "Disks",
-            "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "History", "Host", "Housekeeping",
-            "Joining", "Keyspace", "Maintenance", "ManifestFolder", "Objects", "PKI",
-            "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Replica", "ReplicaCore",
-            "Resources", "Sandbox", "Scheduler", "Server", "ServiceProxy", "Settings", "SignIn",
-            "Store", "Streams", "Supervisor", arguments, logging, nioCore, nioPosix,
+            "APIServer", "AgentCore", "Backup", "Basics", "CMartlet", "ClusterDNS", "ConfigFiles",
+            "Disks", "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "History", "Host",
+            "Housekeeping", "Joining", "Keyspace", "Maintenance", "ManifestFolder", "Objects",
+            "PKI", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Replica",
+            "ReplicaCore", "Resources", "Sandbox", "Scheduler", "Server", "ServiceProxy",
+            "Settings", "SignIn", "Store", "Streams", "Supervisor", arguments, logging, nioCore,
+            nioPosix,
         ],
     ],
 ]
@@ -383,8 +384,9 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Bolt": ["Basics", "Bolt"],
     "CEL": ["Basics", "CEL", "Documents", "RE2"],
     "CLI": [
-        "Basics", "CLI", "Disks", "Documents", "Host", "Housekeeping", "Maintenance", "ReplicaCore",
-        "Server", "Settings", "Store", "Supervisor", "TestSupport",
+        "APIServer", "Admission", "Basics", "CLI", "Disks", "Documents", "Host", "Housekeeping",
+        "Maintenance", "Pipeline", "ReplicaCore", "Server", "Settings", "SignIn", "Store",
+        "Supervisor", "TestSupport",
     ],
     "ClusterDNS": ["Basics", "ClusterDNS", "Documents", "PluginSettings", "Views"],
     "ConfigFiles": ["Basics", "ConfigFiles", "Documents"],
@@ -460,7 +462,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Rewinding": ["Basics", "Documents", "Kinds", "Objects", "Rewinding"],
     "Sandbox": [
         "Basics", "Documents", "History", "Kinds", "MartletPlugin", "MartletTesting", "Objects",
-        "Planning",
+        "Planning", "Sandbox",
     ],
     "Scheduler": ["Basics", "Documents", "Kinds", "Objects", "Reconciling", "Scheduler", "Store"],
     "ServiceProxy": [

@@ -1,6 +1,7 @@
 import APIServer
 import Basics
 import CMartlet
+import Controllers
 import EtcdAPI
 import Glibc
 import HTTP
@@ -47,10 +48,11 @@ struct PluginSupervisor: Sendable {
 
     private func keepChildRunning() async {
         let components: [KubernetesOptions.Component] = [.controllers, .scheduler]
-        let plugins: [String] = components.filter(kubernetes.isEnabled).map(\.rawValue)
+        var plugins: [String] = components.filter(kubernetes.isEnabled).map(\.rawValue)
+        if !kubernetes.isEnabled(.controllers) { plugins.append(DefinitionService.plugin) }
         var restarts = RestartPolicy()
         var hasFailed: Bool = false
-        while !plugins.isEmpty || userPlugin != nil, !Task.isCancelled {
+        while !Task.isCancelled {
             // After a crash the child starts at once, to publish which object caused it.
             if !hasFailed, userPlugin == nil, !(await waitForTurn(plugins)) { continue }
             do {

@@ -102,11 +102,14 @@ package struct PluginsProcess: Sendable {
         scheduler.metrics = metrics
         scheduler.log = log
         let controllerService = ControllerService(store: store, controllers)
+        let definitionService = DefinitionService(store: store, controllers)
         let schedulerService = SchedulerService(store: store, scheduler)
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await MetricsPort.serve([metrics], on: metricsPort) }
             if kubernetes.isEnabled(.controllers) {
                 tasks.addTask { await controllerService.run() }
+            } else {
+                tasks.addTask { await definitionService.run() }
             }
             if kubernetes.isEnabled(.scheduler) { tasks.addTask { await schedulerService.run() } }
         }
