@@ -3,6 +3,7 @@ import Glibc
 import Host
 import Joining
 package import ManifestFolder
+import PluginSettings
 import Recovery
 package import Settings
 import Supervisor
@@ -72,12 +73,14 @@ package struct LocalCluster {
         // Fails here once, rather than in every restart of every server.
         _ = try kubernetes.access.openAuditLog(.process)
         _ = try kubernetes.access.openSignIn(.process)
-        var network: NetworkSettings?
-        if !shape.isStoreOnly {
-            network = try RangeSelection(ignoring: try rangesOfRuntime()).settings(
-                for: directory, kubernetes.network, nodeCount: shape.nodeCount)
-        }
         let settings: RuntimeSettings = try RuntimeSettings.resolve(runtime, in: directory)
+        guard settings.kind == .simulated || shape.nodeCount <= ClusterShape.agentsMax else {
+            throw CommandError(
+                "--nodes is 0 to \(ClusterShape.agentsMax), not \(shape.nodeCount); more need"
+                    + " --runtime simulated")
+        }
+        let network: NetworkSettings? =
+            shape.isStoreOnly ? nil : try selectNetwork(isSimulated: settings.kind == .simulated)
         guard settings.cniFolder == nil || shape.nodeCount <= 1 else {
             throw CommandError("--write-cni-config needs --nodes 1: a runtime has one pod network")
         }
@@ -123,6 +126,18 @@ package struct LocalCluster {
         var installer = AuthorityInstaller(directory)
         supervisor.needsRestart = { installer.update(isSettled: $0) }
         try supervisor.run()
+    }
+
+    /// Simulated nodes that do not fit get a larger pod range, unless the user has named one.
+    private func selectNetwork(isSimulated: Bool) throws(CommandError) -> NetworkSettings {
+        let isFixed: Bool = try NetworkSettings.read(directory).isClusterRangeFixed
+        let mayWiden: Bool = isSimulated && !isFixed && kubernetes.network.clusterRange == nil
+        var network: NetworkSettings = try RangeSelection(ignoring: try rangesOfRuntime()).settings(
+            for: directory, kubernetes.network, nodeCount: mayWiden ? 0 : shape.nodeCount)
+        if shape.nodeCount > network.podRanges.capacity {
+            network.clusterRange = NetworkSettings.simulatedRange
+        }
+        return network
     }
 
     /// The pod ranges that somebody else's runtime was given in the last run.

@@ -39,12 +39,8 @@ package struct SimulatedNodesProcess {
         let store: any Store = try await AccessKeys(directory: directory).objectStore(
             remote, AccessOptions(), .process)
         await stop.run {
-            let profiles: [NodeProfile] = layout.nodes.enumerated().map { index, name in
-                var profile = NodeProfile(name: name, number: index + 1)
-                profile.podRange = network.podRange(ofNode: name) ?? profile.podRange
-                return profile
-            }
-            await LiveNodes(profiles, store: store, log: .process).run { link.send(.ready) }
+            await LiveNodes(layout.nodes, ranges: network.podRanges, store: store, log: .process)
+                .run { link.send(.ready) }
         }
     }
 }

@@ -30,7 +30,10 @@ struct UpFlags: ParsableArguments {
         var dataDir: Defaulted = Defaulted(".martlet")
 
         @Option(
-            help: "Number of node agents. Defaults to the current number, or 1 for a new cluster.")
+            help: """
+                Number of nodes: up to 64, or 5000 simulated ones. Defaults to the current number, \
+                or 1 for a new cluster.
+                """)
         var nodes: Int?
 
         @Option(
@@ -95,8 +98,10 @@ struct UpFlags: ParsableArguments {
             throw ValidationError("--restore does not go with --store-endpoints")
         }
         try backups.validate(with: external)
-        if let nodes, !(0...64).contains(nodes) {
-            throw ValidationError("--nodes is 0 to 64, not \(nodes)")
+        if let nodes, !(0...ClusterShape.simulatedNodesMax).contains(nodes) {
+            throw ValidationError(
+                "--nodes is 0 to \(ClusterShape.agentsMax), or to"
+                    + " \(ClusterShape.simulatedNodesMax) with --runtime simulated, not \(nodes)")
         }
         guard manifests == nil || !storeOnly else {
             throw ValidationError("--manifests does not go with --store-only")

@@ -78,7 +78,8 @@ package struct ClusterPKI {
         }
         let client = CertificateRequest(commonName: "root", isClient: true)
         try Self.write(store.issue(client, now: now), directory.pkiPath + "/client")
-        for node in layout.nodes where joined == nil {
+        // Further nodes are simulated, and need none.
+        for node in layout.nodes.prefix(ClusterShape.agentsMax) where joined == nil {
             let request = CertificateRequest(
                 commonName: "system:node:" + node, organizations: ["system:nodes"],
                 isClient: true)

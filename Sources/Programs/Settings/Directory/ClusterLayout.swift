@@ -75,11 +75,14 @@ package struct ClusterLayout: Sendable, Hashable {
             replicas[index].peerPort = replicas[index].storePort + 1
             replicas[index].apiPort = shape.apiPort + index
         }
-        nodes = (0..<shape.nodeCount).map { "node-\($0 + 1)" }
+        nodes = Self.nodeNames(count: shape.nodeCount)
         isStoreOnly = shape.isStoreOnly
         isPlaintext = shape.isPlaintext
         externalStore = shape.externalStore
     }
+
+    /// The names of the nodes on one machine.
+    package static func nodeNames(count: Int) -> [String] { (0..<count).map { "node-\($0 + 1)" } }
 
     /// Whether `martlet up` laid it out, with every replica's folder beside it. Members that etcd's
     /// flags describe have a data directory each.
@@ -116,6 +119,10 @@ package struct ClusterLayout: Sendable, Hashable {
 
 /// What the flags of `martlet up` ask for.
 package struct ClusterShape: Sendable, Hashable {
+    /// How many nodes one machine takes: with an agent each, and simulated.
+    package static let agentsMax: Int = 64
+    package static let simulatedNodesMax: Int = 5_000
+
     package var replicaCount = 3
     /// One address a replica; none: loopback.
     package var hosts: [String] = []

@@ -41,10 +41,19 @@ package struct NetworkSettings: Sendable, Hashable {
         return ["0.0.0.0/0", "::/0"].compactMap { IPNetwork($0) }
     }
 
+    /// Has room for the most simulated nodes. No packet goes there, so it need not be unused.
+    package static let simulatedRange: IPNetwork = privateRange(160, prefixLength: 11)
+
     /// `10.N.0.0/16`
     package static func privateRange(_ number: UInt8) -> IPNetwork {
+        privateRange(number, prefixLength: 16)
+    }
+
+    private static func privateRange(_ number: UInt8, prefixLength: Int) -> IPNetwork {
         let base = IPAddress(v4: 10 << 24 | UInt32(number) << 16)
-        guard let range = IPNetwork(base, prefixLength: 16) else { preconditionFailure("no /16") }
+        guard let range = IPNetwork(base, prefixLength: prefixLength) else {
+            preconditionFailure("no /\(prefixLength)")
+        }
         return range
     }
 

@@ -11,8 +11,14 @@ package struct NodeProfile {
     package var podRange: IPNetwork
     package var labels: [String: String] = [:]
     /// Nil keeps that of the stored Node.
-    package var capacity: JSONObject? = NodeProfile.capacity(cpu: "32", memory: "128Gi")
+    package var capacity: JSONObject? = NodeProfile.usualCapacity
+    /// Whether a stored Node that no agent has reported gets the description that it lacks.
+    var completesNode: Bool = false
+    /// What the Node's condition Ready says.
+    var isReady: Bool = true
     package var renewMilliseconds: UInt64 = 10_000
+    /// Whether the second renewal comes early, so that nodes that start together drift apart.
+    var spreadsRenewals: Bool = false
     /// Whether a network process runs, for whose rules containers wait.
     package var awaitsPolicies: Bool = false
     /// Asked whenever a container is started or probed.
@@ -41,6 +47,8 @@ package struct NodeProfile {
         podRange = IPNetwork(node.spec["podCIDR"]?.stringValue ?? "") ?? podRange
         capacity = nil
     }
+
+    static var usualCapacity: JSONObject { capacity(cpu: "32", memory: "128Gi") }
 
     package static func capacity(cpu: String, memory: String) -> JSONObject {
         let json: JSON = [

@@ -9,10 +9,25 @@ import Views
 
 /// The Node, its Lease and its local volumes.
 extension SimulatedAgent {
-    func heartbeat() async {
+    func heartbeat(isFirst: Bool = false) async {
         let isReported: Bool = (try? await reportNode()) ?? false
-        let period: UInt64 = node.profile.renewMilliseconds
+        var period: UInt64 = node.profile.renewMilliseconds
+        if isFirst, node.profile.spreadsRenewals { period = timeline.jitter(Int(period)) }
         later(isReported ? period : 1_000) { await self.heartbeat() }
+    }
+
+    /// Does not wait for the next heartbeat, which makes up for a failure.
+    func reportAtOnce() {
+        later(0) { _ = try? await self.reportNode() }
+    }
+
+    /// Takes the size and the pod range that others have given the Node.
+    func see(node stored: Object) {
+        let view = CoreV1.Node(completed(stored))
+        if view.json.path("status", "allocatable") != nil {
+            allocatable = amounts(view.status.allocatable)
+        }
+        node.runtime.range = IPNetwork(view.spec.podCIDR) ?? node.runtime.range
     }
 
     private func fresh(_ kind: ResourceKind, namespace: String, metadata: JSON) -> Object {
@@ -51,13 +66,41 @@ extension SimulatedAgent {
         ]
     }
 
+    /// Adds what a Node that somebody wrote by hand lacks. Its pod range is left to the controller.
+    private func completed(_ stored: Object) -> Object {
+        let runtime: JSON? = stored.status.path("nodeInfo", "containerRuntimeVersion")
+        guard node.profile.completesNode, runtime == nil || runtime == "" else { return stored }
+        func filled(_ given: JSON?, from usual: JSON?) -> JSON {
+            var all: JSON = given ?? [:]
+            for member in usual?.objectValue ?? JSONObject()
+            where all[member.key] == nil || all[member.key] == "" { all[member.key] = member.value }
+            return all
+        }
+        var (object, usual) = (stored, stored)
+        describe(&usual)
+        for path in ["labels", "annotations"] {
+            let given: JSON? = stored.json.path("metadata", path)
+            object.json.set(
+                filled(given, from: usual.json.path("metadata", path)), at: "metadata", path)
+        }
+        var status: JSON = stored.status.objectValue == nil ? [:] : stored.status
+        status["nodeInfo"] = filled(status["nodeInfo"], from: usual.status["nodeInfo"])
+        status["capacity"] = filled(status["capacity"], from: .object(NodeProfile.usualCapacity))
+        status["allocatable"] = filled(status["allocatable"], from: status["capacity"])
+        if status["addresses"]?.elements.isEmpty != false {
+            status["addresses"] = usual.status["addresses"]
+        }
+        object.status = status
+        return object
+    }
+
     /// Returns whether the Node is current and its Lease renewed.
     private func reportNode() async throws(StoreError) -> Bool {
         let name: String = node.profile.name
         let stored = try await node.link.get(ResourceKind.node.key(namespace: "", name: name))
         // A stand-in for a stored Node ends with that Node.
         guard stored != nil || node.profile.capacity != nil else { return true }
-        var object: Object = stored ?? fresh(.node, namespace: "", metadata: [:])
+        var object: Object = stored.map(completed) ?? fresh(.node, namespace: "", metadata: [:])
         if let capacity: JSONObject = node.profile.capacity {
             if object.status.path("nodeInfo", "containerRuntimeVersion") != "simulated://1" {
                 describe(&object)
@@ -72,14 +115,15 @@ extension SimulatedAgent {
         var conditions: [JSON] = object.status["conditions"]?.elements ?? []
         for type in ["MemoryPressure", "DiskPressure", "PIDPressure", "Ready"] {
             let old: JSON? = conditions.first { $0["type"]?.stringValue == type }?["status"]
+            let new: JSON = type == "Ready" && node.profile.isReady ? "True" : "False"
             // A pressure from before the simulation stays.
-            guard old == nil || old == "Unknown" || type == "Ready" && old != "True" else {
+            guard old == nil || old == "Unknown" || type == "Ready" && old != new else {
                 continue
             }
             let time: JSON = .string(node.clock.wall.rfc3339)
             conditions.removeAll { $0["type"]?.stringValue == type }
             conditions.append([
-                "type": .string(type), "status": type == "Ready" ? "True" : "False",
+                "type": .string(type), "status": new,
                 "lastHeartbeatTime": time, "lastTransitionTime": time, "reason": "Simulated",
             ])
         }

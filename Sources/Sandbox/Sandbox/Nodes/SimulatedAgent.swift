@@ -44,7 +44,7 @@ final class SimulatedAgent {
         ledger = AddressLedger(node.disk.records, using: &timeline.random)
         allocatable = node.profile.capacity.map(amounts) ?? [:]
         node.runtime.onEvent = { [unowned self] event in later(1) { self.handle(event) } }
-        later(timeline.jitter(20)) { await self.heartbeat() }
+        later(timeline.jitter(20)) { await self.heartbeat(isFirst: true) }
         later(1) { self.publishAddresses() }
         later(PodRoster.firstListMilliseconds) { self.resume() }
     }
@@ -74,7 +74,10 @@ final class SimulatedAgent {
 
     func see(_ pod: Object) {
         if let before: Object = node.inherited[pod.uid] {
-            guard pod.isBeingDeleted || pod.spec != before.spec || pod.status != before.status
+            guard
+                pod.isBeingDeleted || pod.spec != before.spec || pod.status != before.status
+                    || pod.annotation(SimulatedFault.annotation)
+                        != before.annotation(SimulatedFault.annotation)
             else { return }
             node.inherited[pod.uid] = nil
             node.runtime.inherit(before)

@@ -31,8 +31,9 @@ package final class SimulatedRuntime {
     package private(set) var isUp: Bool = true
 
     var onEvent: ((Event) -> Void)?
+    /// Where new sandboxes get their addresses.
+    var range: IPNetwork
     private let clock: HostClock
-    private let range: IPNetwork
     private var held: [Event] = []
 
     init(_ clock: HostClock, range: IPNetwork) {
