@@ -19,7 +19,7 @@ public struct Martlet: AsyncParsableCommand {
             ImageCommand.self, CheckCommand.self, ResetCommand.self,
             HistoryCommand.self, DiffCommand.self, UndoCommand.self, ApplyCommand.self,
             ChangesCommand.self, PlanCommand.self, PlanWorkerCommand.self, ForkCommand.self,
-            SimulatedNodesCommand.self, DashboardCommand.self,
+            SimulatedNodesCommand.self, DashboardCommand.self, EnvtestAssetsCommand.self,
         ])
 
     public init() {}
@@ -27,6 +27,12 @@ public struct Martlet: AsyncParsableCommand {
     /// Runs the command of this process and ends it.
     public static func start() async {
         martlet_survive_file_limit()
+        if let standIn = StandIn(startedAs: CommandLine.arguments.first ?? "") {
+            do { try await standIn.run(Array(CommandLine.arguments.dropFirst())) } catch {
+                exit(withError: error)
+            }
+            exit()
+        }
         do {
             let arguments: [String] = LeadingFlags.reorder(Array(CommandLine.arguments.dropFirst()))
             let whole: [String] = try BareCommand().complete(arguments)

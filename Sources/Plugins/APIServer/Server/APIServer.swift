@@ -45,6 +45,7 @@ public final class APIServer: Sendable {
         /// One line for the server's log.
         public var log: Logger = .silent
 
+        package var disabledAdmission: Set<AdmissionSwitch> = []
         /// Whether repeated requests take the short way. Tests compare the two.
         package var clearsRequests: Bool = true
 
@@ -98,9 +99,11 @@ public final class APIServer: Sendable {
             cache: cache, tokenKey: options.tokenKey, authenticators: options.authenticators,
             external: options.externalAccess)
         let extensions = DynamicAdmission(cache: cache, backends: backends, log: options.log)
-        pipeline = .standard(
+        var pipeline: WritePipeline = .standard(
             cache: cache, services: allocator, authorizer: access.authorizer, extensions: extensions
         )
+        for plugin in options.disabledAdmission { plugin.turnOff(in: &pipeline.plugins) }
+        self.pipeline = pipeline
         service = ResourceService(
             store: store, cache: cache, allocator: allocator,
             pipeline: pipeline,

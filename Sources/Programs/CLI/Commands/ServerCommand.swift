@@ -218,7 +218,7 @@ struct ServerCommand: AsyncParsableCommand {
             snapshots: snapshots.schedule(for: member.directory), options: options)
     }
 
-    private static func environment() -> [String: String] {
+    static func environment() -> [String: String] {
         var all: [String: String] = [:]
         var next = unsafe environ
         while let entry = unsafe next.pointee {
