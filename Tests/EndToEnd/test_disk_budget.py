@@ -1,4 +1,4 @@
-"""Backups, images, the trash and a replica that catches up share a disk without harming each other."""
+"""Backups, images, the trash and a replica that catches up share a disk without harm."""
 
 import os
 import pathlib
