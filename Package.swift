@@ -73,6 +73,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Documents": ["Basics", "CYAML"],
         "ConfigFiles": ["Basics", "Documents", "Host"],
         "Disks": ["Basics", "Host"],
+        "BuiltInFiles": ["Basics", "CBuiltIn", "Host"],
+        "TimeZones": ["Basics", "BuiltInFiles", "Host"],
         "RE2": ["CRE2"],
         "HTTP": [
             "Basics", "CNGHTTP2", "CTrust", "CZlib", logging, nioCore, nioHTTP1, nioPosix, nioSSL,
@@ -115,13 +117,13 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "ClusterMutants": [],
         "Views": ["Basics", "Documents"],
         "Objects": ["Basics", "Documents", "Store", "Views"],
-        "CEL": ["Basics", "Documents", "Objects", "RE2"],
+        "CEL": ["Basics", "Documents", "Objects", "RE2", "TimeZones"],
         "CustomSchemas": ["Basics", "CEL", "Documents", "Objects", "RE2"],
         "PodRules": ["Documents", "Objects", "Views"],
         "GatewayKinds": ["Documents", "Objects"],
         "Kinds": [
-            "Basics", "CEL", "CustomSchemas", "Documents", "Objects", "PodRules", "Store", "Views",
-            asn1, crypto, x509,
+            "Basics", "CEL", "CustomSchemas", "Documents", "Objects", "PodRules", "Store",
+            "TimeZones", "Views", asn1, crypto, x509,
         ],
         "Migration": [
             "Basics", "CSodium", "ConfigFiles", "Documents", "Kinds", "Objects", "Store", "Views",
@@ -231,8 +233,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             crypto, deque, logging, nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS,
         ],
         "Dashboard": [
-            "Backup", "Basics", "Documents", "HTTP", "Host", "Identity", "Keyspace", "Kinds",
-            "Objects", "Pipeline", "SignIn", "Store", crypto,
+            "Backup", "Basics", "BuiltInFiles", "Documents", "HTTP", "Host", "Identity", "Keyspace",
+            "Kinds", "Objects", "Pipeline", "SignIn", "Store", crypto,
         ],
     ],
     "Plugins/NodeAgent": [
@@ -247,9 +249,9 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "WireMessages": ["Basics", "Documents"],
         "CRIClient": ["Basics", "Documents", "HTTP", "WireMessages", nioCore],
         "PodRuntime": [
-            "AgentCore", "Basics", "CMartlet", "CNode", "CRIClient", "Documents", "GateCalls",
-            "Host", "Kinds", "Objects", "PluginSettings", "Resources", "Store", "Streams", "Views",
-            crypto, logging, nioCore, nioPosix,
+            "AgentCore", "Basics", "BuiltInFiles", "CMartlet", "CNode", "COverlay", "CRIClient",
+            "Documents", "GateCalls", "Host", "Kinds", "Objects", "PluginSettings", "Resources",
+            "Store", "Streams", "Views", crypto, logging, nioCore, nioPosix,
         ],
         "Volumes": [
             "AgentCore", "Basics", "CMartlet", "CNode", "Documents", "Host", "Kinds", "ObjectCache",
@@ -342,19 +344,21 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "RemoteStore", "Replica", "ReplicaCore", "Settings", "Store", "Supervisor", logging,
         ],
         "Server": [
-            "APIServer", "AgentCore", "Basics", "CMartlet", "CRI", "ClusterDNS", "Controllers",
-            "Dashboard", "Documents", "EtcdAPI", "EtcdMessages", "GateCalls", "HTTP", "History",
-            "Host", "HostState", "Housekeeping", "Identity", "Ingress", "Joining", "Keyspace",
-            "Kinds", "LocalStore", "ManifestFolder", "MartletPlugin", "NodeAgent", "NodeGate",
-            "ObjectCache", "Objects", "PKI", "Pipeline", "Planning", "PluginSettings", "PodRuntime",
-            "ProcessRuntime", "RBAC", "Reconciling", "Recovery", "RemoteStore", "Replica",
-            "ReplicaCore", "Resources", "Sandbox", "Scheduler", "ServiceProxy", "Settings",
-            "SignIn", "Store", "Supervisor", "Tokens", "Views", logging, nioCore, nioPosix,
+            "APIServer", "AgentCore", "Basics", "BuiltInFiles", "CMartlet", "CRI", "ClusterDNS",
+            "Controllers", "Dashboard", "Documents", "EtcdAPI", "EtcdMessages", "GateCalls", "HTTP",
+            "History", "Host", "HostState", "Housekeeping", "Identity", "Ingress", "Joining",
+            "Keyspace", "Kinds", "LocalStore", "ManifestFolder", "MartletPlugin", "NodeAgent",
+            "NodeGate", "ObjectCache", "Objects", "PKI", "Pipeline", "Planning", "PluginSettings",
+            "PodRuntime", "ProcessRuntime", "RBAC", "Reconciling", "Recovery", "RemoteStore",
+            "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "ServiceProxy",
+            "Settings", "SignIn", "Store", "Supervisor", "Tokens", "Views", logging, nioCore,
+            nioPosix,
         ],
         "Maintenance": [
             "Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds",
             "NodeAgent", "Objects", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore",
-            "Server", "ServiceProxy", "Settings", "Store", "Supervisor", "Views", nioCore, nioPosix,
+            "Resources", "Server", "ServiceProxy", "Settings", "Store", "Supervisor", "Views",
+            nioCore, nioPosix,
         ],
         "CLI": [
             "APIServer", "AgentCore", "Backup", "Basics", "CMartlet", "ClusterDNS", "ConfigFiles",
@@ -473,6 +477,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Simulator": ["Basics", "Keyspace", "Raft", "ReplicaCore", "Simulator", "WriteAheadLog"],
     "StoreJudgement": ["Basics", "Keyspace", "Simulator", "Store", "StoreJudgement"],
     "Streams": ["Basics", "HTTP", "PKI", "Streams", nioCore, nioPosix],
+    "TimeZones": ["Basics", "Host", "TimeZones"],
     "WriteAheadLog": ["Basics", "Raft", "WriteAheadLog"],
 ]
 
@@ -575,6 +580,8 @@ let cTargets: [Target] = [
     .systemLibrary(name: "CCrypt", path: "Sources/Support/CCrypt"),
     .target(name: "CMartlet", path: "Sources/Support/CMartlet"),
     .target(name: "CCrashGuard", path: "Sources/Support/CCrashGuard"),
+    .target(name: "CBuiltIn", path: "Sources/Support/CBuiltIn"),
+    .target(name: "COverlay", path: "Sources/Support/COverlay"),
     .target(name: "CHost", path: "Sources/Support/CHost"),
     .target(name: "CBackup", path: "Sources/Support/CBackup"),
     .target(name: "CTrust", dependencies: [nioSSL], path: "Sources/Support/CTrust"),
@@ -622,6 +629,13 @@ func program(
 
 let libraryTargets: [Target] = layers.flatMap { folder, modules in
     modules.map { library($0.key, "Sources/\(folder)/\($0.key)", $0.value) }
+}
+// The upper modules repeat many specializations, of which the linker can then keep one each.
+for target in libraryTargets
+where !["Support", "Storage", "Kubernetes/Model"].contains(where: {
+    target.path?.hasPrefix("Sources/\($0)/") == true
+}) {
+    target.swiftSettings?.append(.unsafeFlags(["-Xfrontend", "-function-sections"]))
 }
 let testTargets: [Target] = tests.map { name, dependencies in
     .testTarget(

@@ -6,7 +6,8 @@ from pathlib import Path
 
 # C modules contain no Swift, so they are not listed.
 FOLDERS = {
-    "Support": "Basics Host Documents ConfigFiles Disks RE2 HTTP Streams PKI",
+    "Support": "Basics Host Documents ConfigFiles Disks BuiltInFiles TimeZones RE2 HTTP Streams "
+               "PKI",
     "Storage": "Store RemoteStore LocalStore Raft LMDB WriteAheadLog Keyspace ReplicaCore Replica "
                "Backup",
     "Etcd": "Bolt EtcdMessages EtcdAPI",
@@ -29,7 +30,8 @@ FOLDERS = {
 LAYERS = [
     "Basics RE2 ClusterMutants",
     "Host Documents Store Raft LMDB Bolt HTTP PKI",
-    "ConfigFiles Disks WireMessages",
+    "ConfigFiles Disks WireMessages BuiltInFiles",
+    "TimeZones",
     "WriteAheadLog Keyspace EtcdMessages Streams Views",
     "ReplicaCore Backup RemoteStore",
     "Replica",

@@ -1,4 +1,5 @@
 import Basics
+import BuiltInFiles
 import Documents
 import Host
 
@@ -9,15 +10,19 @@ enum Assets {
     ]
     /// Where Debian has what an installation keeps in `vendor`.
     private static let libraries: [Substring: String] = [
-        "codemirror": "/usr/share/javascript/codemirror", "xterm": "/usr/share/javascript/xterm",
+        "codemirror": "/usr/share/javascript/codemirror",
         "xterm-lib": "/usr/share/nodejs/xterm/lib",
     ]
 
     /// Built once, because it reads a whole folder and anyone may ask for it.
     private static let xtermModules: Locked<Bytes?> = Locked(nil)
 
-    /// An installation at any prefix, the checkout that holds the binary, or the one that built it.
+    private static let isBuiltIn: Bool = BuiltInFiles.contains("dashboard/index.html")
+
+    /// Inside the program, or else an installation at any prefix, the checkout that holds the
+    /// binary, or the one that built it.
     static let folder: String? = {
+        if isBuiltIn { return "dashboard" }
         func ancestor(_ path: String, _ levels: Int) -> String {
             path.pathParts.dropLast(levels).map { "/" + $0 }.joined()
         }
@@ -40,11 +45,11 @@ enum Assets {
         else { return nil }
         func library(_ name: Substring) -> String {
             let own: String = "\(folder)/vendor/\(name)"
-            return Files.exists(own) ? own : libraries[name] ?? own
+            return isBuiltIn || Files.exists(own) ? own : libraries[name] ?? own
         }
         if path == "vendor/xterm-modules.js" {
             if let known: Bytes = xtermModules.withLock({ $0 }) { return (type, known) }
-            guard let table = try? modules(in: library("xterm-lib"), ""), !table.isEmpty else {
+            guard let table = try? modules(in: library("xterm-lib")), !table.isEmpty else {
                 return nil
             }
             let script = Bytes("window.xtermModules = {\n\(table)};".utf8)
@@ -55,21 +60,28 @@ enum Assets {
         if parts.count > 2, parts[0] == "vendor" {
             file = library(parts[1]) + "/" + parts.dropFirst(2).joined(separator: "/")
         }
-        return (try? Files.read(file)).map { (type, $0) }
+        return (try? read(file)).map { (type, $0) }
+    }
+
+    private static func read(_ path: String) throws -> Bytes? {
+        try isBuiltIn ? BuiltInFiles.read(path) : Files.read(path)
+    }
+
+    private static func paths(below folder: String) throws -> [String] {
+        if isBuiltIn { return BuiltInFiles.paths(below: folder) }
+        return try Files.entries(folder).flatMap { name -> [String] in
+            guard Files.isDirectory("\(folder)/\(name)") else { return [name] }
+            return try paths(below: "\(folder)/\(name)").map { "\(name)/\($0)" }
+        }
     }
 
     /// Debian has xterm only as CommonJS files. This makes each a function for the browser.
-    private static func modules(in root: String, _ path: String) throws -> String {
+    private static func modules(in root: String) throws -> String {
         var out: String = ""
-        for name in try Files.entries(root + path) {
-            let inner: String = path + "/" + name
-            if Files.isDirectory(root + inner) {
-                out += try modules(in: root, inner)
-            } else if name.split(separator: ".").dropFirst() == ["js"],
-                let source: String = try Files.readTextIfPresent(root + inner)
-            {
-                out += "\(JSON.string(inner))(require, exports, module) {\n\(source)\n},\n"
-            }
+        for path in try paths(below: root) where path.split(separator: ".").dropFirst() == ["js"] {
+            guard let bytes: Bytes = try read("\(root)/\(path)") else { continue }
+            let source = String(decoding: bytes, as: UTF8.self)
+            out += "\(JSON.string("/" + path))(require, exports, module) {\n\(source)\n},\n"
         }
         return out
     }

@@ -1,4 +1,5 @@
 import CRI
+import Glibc
 import Host
 import PluginSettings
 import ServiceProxy
@@ -11,7 +12,7 @@ package struct HostCheck {
     package let problem: String?
     package var isRequired: Bool = true
 
-    package static func all(needsContainerd: Bool = true) -> [HostCheck] {
+    package static func all(needsContainerd: Bool, dataDirectory: String) -> [HostCheck] {
         let isRoot: Bool = NetworkSettings.isPrivileged
         var checks: [HostCheck] = [
             HostCheck(name: "root", problem: isRoot ? nil : "run as root, which checks more")
@@ -26,7 +27,9 @@ package struct HostCheck {
         checks += ["cpu", "memory", "pids"].map(cgroup)
         guard isRoot else { return checks }
         if needsContainerd {
-            checks.append(HostCheck(name: "containerd", problem: Containerd.obstacle()))
+            let obstacle: String? = Containerd.obstacle()
+            checks.append(HostCheck(name: "containerd", problem: obstacle))
+            if obstacle == nil { checks.append(sandbox(dataDirectory: dataDirectory)) }
             checks += installedRuntimes()
         }
         checks += [
@@ -68,10 +71,12 @@ package struct HostCheck {
     }
 
     /// Nil if the script succeeds.
-    private static func shell(_ script: String, prefix: [String] = []) -> String? {
-        let path: String = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+    static func shell(_ script: String, prefix: [String] = [], arguments: [String] = []) -> String?
+    {
+        let own: String = unsafe getenv("PATH").map { unsafe String(cString: $0) + ":" } ?? ""
+        let path: String = "PATH=\(own)/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
         let result: Subprocess.Result? = try? Subprocess.runBlocking(
-            "/usr/bin/env", [path] + prefix + ["sh", "-c", script])
+            "/usr/bin/env", [path] + prefix + ["sh", "-c", script] + arguments)
         guard result?.status != 0 else { return nil }
         return String(result?.errorText.split(separator: "\n").first ?? "not available")
     }

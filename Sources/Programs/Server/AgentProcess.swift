@@ -1,4 +1,5 @@
 package import Basics
+import BuiltInFiles
 import CRI
 import Documents
 import GateCalls
@@ -57,6 +58,7 @@ package struct AgentProcess {
         let runtime: any ContainerRuntime = try await makeRuntime(
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
             network.nodeNetwork(ofNode: node, joined), group, clusterRange: network.clusterRange)
+        await (runtime as? CRIRuntime)?.trySandbox()
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
         if joined != nil {
@@ -116,11 +118,11 @@ package struct AgentProcess {
                 podRange: podRange, node: network, clusterRange: clusterRange, group: group,
                 log: log)
         }
-        let program = try executablePath()
-        let folder = program.prefix(upTo: program.lastIndex(of: "/") ?? program.startIndex)
+        let beside: String = Files.folder(of: try executablePath()) + "/martlet-shim"
         var configuration = ProcessRuntime.Configuration(
             directory: directory.nodePath(node), nodeName: node,
-            clusterID: try runtimeID, shimPath: folder + "/martlet-shim",
+            clusterID: try runtimeID,
+            shimPath: try BuiltInFiles.executable("martlet-shim") ?? beside,
             hiddenPaths: [directory.path])
         configuration.podRange = podRange
         configuration.node = network

@@ -25,6 +25,13 @@ extension CRIRuntime {
             group.addTask { await self.countExits(exits) }
             group.addTask { await self.checkHealth() }
             group.addTask {
+                while self.state.value.trialProblem != nil,
+                    (try? await Task.sleep(for: .seconds(5))) != nil, !self.state.value.isStopping
+                {
+                    await self.trySandbox()
+                }
+            }
+            group.addTask {
                 // Docker rotates its own files, and cannot reopen them.
                 while !Task.isCancelled, !self.isDocker {
                     await self.state.wait { $0.containers.values.contains { $0.state == .running } }

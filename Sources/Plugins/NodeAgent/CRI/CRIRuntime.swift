@@ -38,6 +38,7 @@ public final class CRIRuntime: ContainerRuntime {
         var isStopping: Bool = false
         var hasStoppedEverything: Bool = false
         var problem: String?
+        var trialProblem: String?
         var features: RuntimeFeatures = RuntimeFeatures()
         var handler: @Sendable (RuntimeEvent) -> Void = { _ in }
     }
@@ -75,6 +76,7 @@ public final class CRIRuntime: ContainerRuntime {
         case .containerd(let mirrors):
             let files = ContainerdFiles(nodeDirectory: directory, clusterID: clusterID)
             let daemon = Containerd(files)
+            EnclosingCgroup().delegate()
             try await daemon.start(network: network, mirrors: mirrors) { text in
                 log.warning(text)
                 state.value.handler(.warning(reason: "ContainerRuntimeRestarted", message: text))
@@ -147,6 +149,7 @@ public final class CRIRuntime: ContainerRuntime {
             let ranges: [String] = [network.range, network.ipv6Range].compactMap { $0?.description }
             return try await client.setPodRange(ranges.joined(separator: ","))
         }
+        await removeTrials()
         if network.hasMoved { await stopPods(graceMilliseconds: 1_000) }
         try network.makeBridge()
         let tags: [String] = try await images.list().flatMap(\.tags)
@@ -175,7 +178,7 @@ public final class CRIRuntime: ContainerRuntime {
 
     var isDocker: Bool { version.hasPrefix("docker:") }
 
-    public var problem: String? { state.value.problem }
+    public var problem: String? { state.value.problem ?? state.value.trialProblem }
 
     public func setEventHandler(_ handler: @escaping @Sendable (RuntimeEvent) -> Void) {
         state.update { $0.handler = handler }

@@ -27,10 +27,12 @@ public final class Containerd: Sendable {
         let programs: [String] = ["containerd", "containerd-shim-runc-v2", "ctr", "runc"]
         var missing: [String] = programs.filter { Subprocess.find($0) == nil }
         if pluginDirectory == nil { missing.append("the CNI plugins") }
-        if BuiltInImages.staticBusybox() == nil { missing.append("a static busybox") }
+        if !BuiltInImages.hasBusybox { missing.append("a static busybox") }
         guard !missing.isEmpty else { return nil }
         return "cannot find \(missing.joined(separator: ", ")); install the packages containerd,"
-            + " runc, containernetworking-plugins and busybox-static"
+            + (BuiltInImages.hasBusybox
+                ? " runc and containernetworking-plugins"
+                : " runc, containernetworking-plugins and busybox-static")
     }
 
     private static var pluginDirectory: String? {

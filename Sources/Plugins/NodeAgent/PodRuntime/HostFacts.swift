@@ -28,13 +28,14 @@ package struct HostFacts: Sendable {
         unsafe uname(&name)
         var disk = statvfs()
         let hasDisk = unsafe statvfs(directory, &disk) == 0
+        let enclosing = EnclosingCgroup()
         return HostFacts(
             hostname: text(name.nodename), kernel: text(name.release), osImage: osName(),
             architecture: architecture(text(name.machine)),
             machineID: line("/etc/machine-id"), bootID: line("/proc/sys/kernel/random/boot_id"),
             systemUUID: line("/sys/class/dmi/id/product_uuid"),
-            processors: Int64(max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))),
-            memoryBytes: memory(),
+            processors: enclosing.processors(of: Int64(sysconf(Int32(_SC_NPROCESSORS_ONLN)))),
+            memoryBytes: enclosing.memoryBytes(of: memory()),
             diskBytes: hasDisk ? Int64(disk.f_blocks) * Int64(disk.f_frsize) : 0,
             hostIP: PodNetwork.text(martlet_net_host_address()))
     }

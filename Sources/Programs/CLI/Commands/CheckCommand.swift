@@ -1,19 +1,27 @@
 import ArgumentParser
 import Maintenance
 import Server
+import Settings
 import Supervisor
 
 /// `martlet check`
 struct CheckCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "check", abstract: "Report what this host lacks to be a server or an agent.",
-        discussion: "Exits with 1 if something required is missing.")
+        discussion:
+            "As root it starts a pod sandbox. Exits with 1 if something required is missing."
+    )
 
     @Option(
         help: ArgumentHelp(
             "Check this runtime, such as Docker or CRI-O, instead of containerd: unix:///PATH.",
             valueName: "url"))
     var containerRuntimeEndpoint: String?
+
+    @Option(help: "Try the sandbox on the file system of this data directory.")
+    var dataDir: String = DataDirectory.hostDefault
+
+    @Option(help: .private) var sandboxIn: String?
 
     private var socket: String? {
         containerRuntimeEndpoint.map { String($0.trimmingPrefix("unix://")) }
@@ -26,7 +34,13 @@ struct CheckCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var checks: [HostCheck] = HostCheck.all(needsContainerd: socket == nil)
+        if let sandboxIn {
+            guard let problem = try await HostCheck.trySandbox(in: sandboxIn) else { return }
+            say(problem, to: 2)
+            throw ExitCode.failure
+        }
+        var checks: [HostCheck] = HostCheck.all(
+            needsContainerd: socket == nil, dataDirectory: dataDir)
         if let socket { checks += await HostCheck.runtime(at: socket) }
         for check in checks {
             let verdict: String = check.isRequired ? "MISSING" : "note   "

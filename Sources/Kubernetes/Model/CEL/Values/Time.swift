@@ -1,6 +1,5 @@
 import Basics
-import FoundationEssentials
-import FoundationInternationalization
+import TimeZones
 
 /// Timestamps and durations in nanoseconds, on the proleptic Gregorian calendar.
 enum Time {
@@ -104,8 +103,10 @@ enum Time {
 
     /// `zone` is an offset such as `-02:30` or a name such as `Europe/Paris`.
     static func local(_ timestamp: Int128, zone: String) throws -> CivilTime {
-        let date = Date(timeIntervalSince1970: Double(timestamp / second))
-        guard let shift = offset(zone) ?? TimeZone(identifier: zone)?.secondsFromGMT(for: date)
+        let seconds = Int64(clamping: timestamp / second)
+        guard
+            let shift: Int64 = offset(zone).map({ Int64($0) })
+                ?? ZoneDatabase.zone(named: zone)?.offset(at: seconds)
         else { throw CELError("unknown time zone \(zone)") }
         return CivilTime(timestamp + Int128(shift) * second)
     }

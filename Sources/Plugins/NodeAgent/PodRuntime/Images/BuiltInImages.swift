@@ -1,17 +1,23 @@
 import AgentCore
 import Basics
+import BuiltInFiles
 import Crypto
 import Documents
 import Host
 
-/// The images that every node builds from the host's busybox, so that no registry is needed.
+/// The images that every node builds from busybox, so that no registry is needed.
 package enum BuiltInImages {
     package static let sandbox: String = "martlet.local/pause:1"
     package static let busybox: String = "martlet.local/busybox:1"
 
+    /// Whether this program or the host has a statically linked busybox.
+    package static var hasBusybox: Bool {
+        BuiltInFiles.contains("busybox/program") || staticBusybox() != nil
+    }
+
     /// From PATH, or else from beside this program, where `tools/up` puts one if the host's is not
     /// static.
-    package static func staticBusybox() -> String? {
+    private static func staticBusybox() -> String? {
         let own: String? = (try? executablePath()).map { Files.folder(of: $0) + "/busybox" }
         return [Subprocess.find("busybox"), own].compactMap { $0 }.first { path in
             // A dynamically linked program names its loader in its first page.
@@ -51,18 +57,28 @@ package enum BuiltInImages {
         return archive
     }
 
-    private static func layOut(root: String) throws {
-        guard let program = staticBusybox() else {
+    /// The program, and the names of its applets one to a line.
+    private static func readBusybox() throws -> (program: Bytes, applets: String) {
+        if let program: Bytes = BuiltInFiles.read("busybox/program"),
+            let applets: Bytes = BuiltInFiles.read("busybox/applets")
+        {
+            return (program, String(decoding: applets, as: UTF8.self))
+        }
+        guard let path: String = staticBusybox() else {
             throw RuntimeError("RuntimeNotReady", "cannot find a statically linked busybox")
         }
+        return (try Files.read(path), try run(path, ["--list"]))
+    }
+
+    private static func layOut(root: String) throws {
+        let (program, applets) = try readBusybox()
         for name in ["", "/bin", "/etc", "/home", "/root", "/tmp", "/usr", "/var"] {
             try Files.makeDirectories(root + name)
             Files.setMode(root + name, name == "/tmp" ? 0o1777 : 0o755)
         }
         try Files.symbolicLink(root + "/usr/bin", to: "../bin")
-        try Files.write(try Files.read(program), to: root + "/bin/busybox", mode: 0o755)
-        for applet in try run(program, ["--list"]).split(separator: "\n") where applet != "busybox"
-        {
+        try Files.write(program, to: root + "/bin/busybox", mode: 0o755)
+        for applet in applets.split(separator: "\n") where applet != "busybox" {
             try Files.symbolicLink("\(root)/bin/\(applet)", to: "busybox")
         }
         let texts: [String: String] = [

@@ -28,8 +28,9 @@ package struct ContainerdFiles: Sendable {
     package var config: String { root + "/config.toml" }
     package var pidFile: String { root + "/pid" }
 
-    /// Overlay layers cannot lie on an overlay, or under a path with a separator of mount options.
+    /// What `write` chose. An agent of release 0.3 left no record, and had a simpler rule.
     package var snapshotter: String {
+        if let chosen: String = try? Files.readTextIfPresent(run + "/snapshotter") { return chosen }
         let isOnOverlay: Bool = unsafe martlet_is_on_overlay(root)
         return isOnOverlay || root.contains { ":,\\".contains($0) } ? "native" : "overlayfs"
     }
@@ -41,6 +42,8 @@ package struct ContainerdFiles: Sendable {
         try Files.makeDirectories(run + "/cni")
         // Root in a user namespace has to reach its container's root file system below these.
         for folder in ["/run/martlet", run] { Files.setMode(folder, 0o711) }
+        let chosen: String = try Snapshotter.choose(for: root)
+        try Files.replace(run + "/snapshotter", with: Bytes(chosen.utf8))
         let cni: JSON = network.cniConfiguration(addressFolder: run + "/addresses")
         try Files.replace(run + "/cni/10-martlet.conflist", with: cni.bytes())
         let folders = network.node.cni ?? (configuration: run + "/cni", plugins: plugins)

@@ -9,6 +9,14 @@ public struct Cgroup: Sendable {
     /// By controller. The unified hierarchy has the empty name.
     var directories: [String: String] = [:]
 
+    /// The cgroup that each mount point shows. With v1, a container sees only its own subtree,
+    /// although /proc/PID/cgroup has whole paths.
+    private static let subtrees: [Substring: Substring] = Dictionary(
+        (Files.kernelText("/proc/self/mountinfo") ?? "").split(separator: "\n")
+            .filter { $0.contains(" - cgroup ") }.map { $0.split(separator: " ") }
+            .filter { $0.count > 4 && $0[3] != "/" }.map { ($0[4], $0[3]) }
+    ) { $1 }
+
     /// `membership` is the text of /proc/PID/cgroup.
     public init(membership: String, root: String = Cgroup.mountPoint) {
         isV2 = Files.exists(root + "/cgroup.controllers")
@@ -19,8 +27,10 @@ public struct Cgroup: Sendable {
             if parts[1].isEmpty {
                 directories[""] = isV2 ? "\(root)\(parts[2])" : "\(root)/unified\(parts[2])"
             }
-            for name in parts[1].trimmingPrefix("name=").split(separator: ",") where !isV2 {
-                directories[String(name)] = "\(root)/\(name)\(parts[2])"
+            let names: Substring = parts[1].trimmingPrefix("name=")
+            let path: Substring = parts[2].trimmingPrefix(Self.subtrees["\(root)/\(names)"] ?? "")
+            for name in names.split(separator: ",") where !isV2 {
+                directories[String(name)] = "\(root)/\(name)\(path)"
             }
         }
     }

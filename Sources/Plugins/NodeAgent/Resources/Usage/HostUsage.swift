@@ -13,6 +13,14 @@ extension NodeUsage {
         compute.workingSetBytes = memory.capacity - memory.available
         compute.rssBytes = info["AnonPages"] * 1_024
         compute.cacheBytes = info["Cached"] * 1_024
+        let enclosing = EnclosingCgroup()
+        let allowed: Int64 = enclosing.memoryBytes(of: memory.capacity)
+        if allowed < memory.capacity, let own: ComputeUsage = enclosing.usage() {
+            let free: Int64 = min(memory.available, max(0, allowed - own.workingSetBytes))
+            memory = Supply(capacity: allowed, available: free)
+            (compute.memoryBytes, compute.workingSetBytes) = (own.memoryBytes, own.workingSetBytes)
+            (compute.rssBytes, compute.cacheBytes) = (own.rssBytes, own.cacheBytes)
+        }
         let tasks: Substring? = KernelFile("/proc/loadavg").rows.first?.dropFirst(3).first
         compute.threads = Int64(tasks?.split(separator: "/").last ?? "") ?? 0
         let limits: [Int64] = ["pid_max", "threads-max"].compactMap {
@@ -32,7 +40,12 @@ extension NodeUsage {
                 ticks.saturatingMultiply(nanosecondsPerTick))
         }
         bootTime = WallTime(seconds: statistics["btime"])
-        processors = Int64(sysconf(Int32(_SC_NPROCESSORS_ONLN)))
+        let machine = Int64(sysconf(Int32(_SC_NPROCESSORS_ONLN)))
+        let enclosing = EnclosingCgroup()
+        processors = enclosing.processors(of: machine)
+        if processors < machine, let own: ComputeUsage = enclosing.usage() {
+            compute.cpuNanoseconds = own.cpuNanoseconds
+        }
         let paging = KernelFile("/proc/vmstat")
         compute.pageFaults = paging["pgfault"]
         compute.majorPageFaults = paging["pgmajfault"]

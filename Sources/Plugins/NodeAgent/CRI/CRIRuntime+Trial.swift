@@ -1,0 +1,57 @@
+import AgentCore
+import Basics
+import CRIClient
+import Documents
+import PodRuntime
+import Resources
+
+/// containerd calls itself ready on hosts where no container can start, so one sandbox is tried.
+extension CRIRuntime {
+    private static let trialID: String = "trial"
+
+    /// The agent does not see a sandbox with these.
+    private var trialLabels: [String: String] { ["martlet.io/trial": mapping.owner] }
+
+    /// Starts and removes a sandbox in the private containerd, unless one runs. After a failure,
+    /// `problem` has the cause until `monitor` succeeds with another try.
+    public func trySandbox() async {
+        var problem: String?
+        if daemon != nil, !state.value.sandboxes.values.contains(where: \.pod.isReady) {
+            do throws(CRIError) {
+                try await startTrial()
+            } catch {
+                problem = "no sandbox starts: \(error.description)"
+            }
+            await removeTrials()
+        }
+        state.update { [problem] in $0.trialProblem = problem }
+    }
+
+    private func startTrial() async throws(CRIError) {
+        // The user's own CNI plugins may be installed by a pod that has yet to start.
+        let usesHostNetwork: Bool = !expectsOwnRange
+        var sandbox = SandboxConfiguration(
+            uid: Self.trialID, namespace: "", name: Self.trialID, usesHostNetwork: usesHostNetwork)
+        sandbox.pod = [
+            "metadata": ["uid": .string(Self.trialID)],
+            "spec": ["hostNetwork": .bool(usesHostNetwork)],
+        ]
+        sandbox.hostname = Self.trialID
+        var config: CRIPodSandboxConfig = mapping.sandbox(sandbox, attempt: 0)
+        config.labels = trialLabels
+        _ = try await client.runSandbox(config, handler: "")
+    }
+
+    /// What cannot be removed now is found again at the next start.
+    func removeTrials() async {
+        do {
+            for sandbox in try await client.sandboxes(labels: trialLabels) {
+                try await client.stopSandbox(sandbox.id)
+                try await client.removeSandbox(sandbox.id)
+            }
+            try await host.blocking { [mapping] in mapping.cgroups.remove(pod: Self.trialID) }
+        } catch {
+            log.warning("removing the trial sandbox: \(error)")
+        }
+    }
+}

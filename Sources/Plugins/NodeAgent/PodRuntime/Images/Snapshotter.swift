@@ -1,0 +1,24 @@
+import COverlay
+import Host
+
+/// How containerd makes containers' file systems.
+enum Snapshotter {
+    /// `overlayfs` if it works in this folder. Otherwise `native`, which copies each image: on an
+    /// overlay, FUSE or NFS, or under a path with a separator of mount options. Blocking.
+    static func choose(for folder: String) throws(FileError) -> String {
+        if folder.contains(where: { ":,\\".contains($0) }) { return "native" }
+        // No trial where none is needed: on a full disk it would fail.
+        if unsafe martlet_is_on_common_disk(folder),
+            Files.kernelText("/proc/filesystems")?.contains("\toverlay\n") == true
+        {
+            return "overlayfs"
+        }
+        let trial: String = folder + "/overlay-trial"
+        Files.remove(trial)
+        defer { Files.remove(trial) }
+        for name in ["lower", "upper", "work", "merged"] {
+            try Files.makeDirectories("\(trial)/\(name)")
+        }
+        return unsafe martlet_try_overlay(trial) ? "overlayfs" : "native"
+    }
+}
