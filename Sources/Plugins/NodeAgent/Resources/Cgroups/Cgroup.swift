@@ -11,11 +11,15 @@ public struct Cgroup: Sendable {
 
     /// The cgroup that each mount point shows. With v1, a container sees only its own subtree,
     /// although /proc/PID/cgroup has whole paths.
-    private static let subtrees: [Substring: Substring] = Dictionary(
-        (Files.kernelText("/proc/self/mountinfo") ?? "").split(separator: "\n")
-            .filter { $0.contains(" - cgroup ") }.map { $0.split(separator: " ") }
-            .filter { $0.count > 4 && $0[3] != "/" }.map { ($0[4], $0[3]) }
-    ) { $1 }
+    private static let subtrees: [Substring: Substring] = {
+        let mounts: String = Files.kernelText("/proc/self/mountinfo") ?? ""
+        var found: [Substring: Substring] = [:]
+        for line in mounts.split(separator: "\n") where line.contains(" - cgroup ") {
+            let fields: [Substring] = line.split(separator: " ")
+            if fields.count > 4, fields[3] != "/" { found[fields[4]] = fields[3] }
+        }
+        return found
+    }()
 
     /// `membership` is the text of /proc/PID/cgroup.
     public init(membership: String, root: String = Cgroup.mountPoint) {
