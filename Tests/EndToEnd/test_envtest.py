@@ -238,7 +238,8 @@ class WithNodes(unittest.TestCase):
         wait_for("the exit", lambda: self.state("once")["terminated"]["exitCode"] == 7)
         wait_for("the pull fails", lambda: "Pull" in self.state("imageless")["waiting"]["reason"])
         self.admin.until_ready_is(PODS + "/probed", "False")
-        self.admin.set_fault(PODS + "/probed", "explode")
+        self.admin.set_fault(PODS + "/probed", None)
+        self.admin.create(PODS, pod("misspelled", "explode"))
         self.admin.until_ready_is(PODS + "/probed", "True")
         wait_for("the warning", lambda: self.admin.read(
             "/api/v1/events?fieldSelector=reason=UnknownFault")["items"])

@@ -90,10 +90,12 @@ package struct TestServerProcess: Sendable {
         options.disabledAdmission = disabledAdmission
         options.log = log
         if let tokenKeyPath {
-            guard let key = try? TokenKey(pem: try Files.loadText(tokenKeyPath)) else {
-                throw CommandError("\(tokenKeyPath) is not a readable P-256 private key in PEM")
+            let text: String = try Files.loadText(tokenKeyPath)
+            if let key = try? TokenKey(pem: text) {
+                options.tokenKey = key
+            } else {
+                log.warning("\(tokenKeyPath) is no P-256 key: a temporary key signs the tokens")
             }
-            options.tokenKey = key
         }
         options.auditLog = try access.openAuditLog(log)
         let signIn: SignInService? = try access.openSignIn(log)

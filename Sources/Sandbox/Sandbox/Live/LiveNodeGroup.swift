@@ -111,9 +111,10 @@ final class LiveNodeGroup {
         guard let entry: Entry = nodes[name] else { return }
         let new: Object? = event.new?.object
         entry.node.agent?.see(event.kind, key: event.key, new)
-        guard event.kind == .pod, let new, let text = new.annotation(SimulatedFault.annotation),
-            text != event.old?.object?.annotation(SimulatedFault.annotation)
+        guard event.kind == .pod, let new, let text = new.annotation(SimulatedFault.annotation)
         else { return }
+        let old: Object? = event.old?.nodeName == name ? event.old?.object : nil
+        guard text != old?.annotation(SimulatedFault.annotation) else { return }
         if SimulatedFault(ofPod: text) == nil {
             reportUnknown(text, of: new, choices: SimulatedFault.podChoices, entry.link)
         }
@@ -168,6 +169,9 @@ final class LiveNodeGroup {
         guard var profile: NodeProfile = own ?? profiles[name] else { return nil }
         profile.completesNode = marked != nil
         profile.spreadsRenewals = true
+        // Renewals are nearly all the work of a large idle cluster. A Lease lasts 40 seconds.
+        let clusterSize: Int = max(nodes.count, profiles.count) * LiveNodes.groupCount
+        if clusterSize > 1_000 { profile.renewMilliseconds = 20_000 }
         profile.behavior = { [unowned self] pod, container in
             Self.behavior(of: container, in: bound[name]?[pod.key]?.object ?? pod)
         }
