@@ -177,12 +177,46 @@ class BackupTests(unittest.TestCase):
             self.assertIn(cause, done.err)
         self.assertEqual(sorted(os.listdir(self.data)), before)
 
-    def test_2_a_full_disk_keeps_what_was_there(self):
+    def disk(self, name, size):
         require_isolated_root()
-        disk = self.folder / "small"
-        disk.mkdir()
-        run(["mount", "-t", "tmpfs", "-o", "size=600k", "tmpfs", str(disk)])
+        disk = self.folder / name
+        disk.mkdir(parents=True)
+        run(["mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", str(disk)])
         self.addCleanup(run, ["umount", str(disk)])
+        return disk
+
+    def test_2_verify_writes_nothing_beside_an_encrypted_file(self):
+        share = self.disk("share", "8m")
+        sealed = share / "copy.backup.age"
+        run(["age", "-r", self.recipient, "-o", str(sealed), str(self.file)])
+        run(["mount", "-o", "remount,ro", str(share)])
+        verify = [MARTLET, "backup", "verify", str(sealed), f"--backup-identity={self.key}"]
+        self.assertIn("is in order", run(verify).out)
+        small = self.disk("tmp", "100k")
+        done = run(["env", f"TMPDIR={small}", *verify], check=False)
+        self.assertEqual((done.code, os.listdir(small)), (2, []), done)
+
+    def test_2_volumes_return_to_a_disk_of_their_own(self):
+        disk, target = self.disk("split/node-2/storage", "800k"), self.folder / "split"
+        (disk / "lost+found").mkdir()
+        cluster, _ = self.started("split", "--restore", str(self.file), "--backup-every=0")
+        cluster.stop()
+        done = martlet("reset", "--delete-data", "--yes", "--data-dir", target, check=False)
+        self.assertIn(f"something is mounted at {disk}", done.err)
+        self.assertTrue((target / "pki/api-ca.key").exists())
+        self.assertEqual(sorted(os.listdir(disk)), ["lost+found", "pvc-1"])
+        self.assertEqual((disk / "pvc-1/rows").read_bytes(),
+                         (self.data / "node-2/storage/pvc-1/rows").read_bytes())
+
+    def test_2_a_restore_leaves_the_store_its_reserve(self):
+        disk = self.disk("tight", "160m")
+        run(["fallocate", "-l", "142m", str(disk / "other")])
+        done = martlet("up", "--data-dir", disk / "data", "--restore", self.file, check=False)
+        self.assertIn("the store takes no writes below 20 MiB", done.err)
+        self.assertEqual(os.listdir(disk / "data"), ["lock"])
+
+    def test_2_a_full_disk_keeps_what_was_there(self):
+        disk = self.disk("small", "600k")
         (disk / "file").write_text("earlier")
         for command in (
                 ["backup", "save", disk / "file", "--with-volumes", "--data-dir", self.data],

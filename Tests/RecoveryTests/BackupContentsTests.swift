@@ -31,6 +31,15 @@ struct BackupContentsTests {
                       "pv.kubernetes.io/provisioned-by": "martlet.io/local-path",
                       "volume.kubernetes.io/selected-node": "\($1)"}}}
                     """)
+            },
+            pods: try [("db", "Running"), ("log", "Succeeded")].map {
+                try parse(
+                    """
+                    {"metadata": {"namespace": "n", "name": "p-\($0)",
+                      "annotations": {"martlet.io/backup-before": "dump"}},
+                     "spec": {"volumes": [{"persistentVolumeClaim": {"claimName": "\($0)"}}]},
+                     "status": {"phase": "\($1)"}}
+                    """)
             })
         try shop.sh("for v in s1/own a1/db a1/log; do mkdir -p $v; seq 99999 >$v/rows; done")
     }
@@ -72,7 +81,9 @@ struct BackupContentsTests {
     }
 
     /// Returns the notes, and the volumes with whole files.
-    private func restore(_ minute: Int, older: [Int] = [], skips: Bool = false) throws
+    private func restore(
+        _ minute: Int, older: [Int] = [], skips: Bool = false, storeBytes: UInt64 = 0
+    ) throws
         -> (notes: [String], volumes: String)
     {
         try shop.sh("rm -rf new; mkdir new")
@@ -81,6 +92,9 @@ struct BackupContentsTests {
         try restore.unpack(
             BackupReader(shop.path + "/" + file(minute)), snapshot: shop.path + "/new/snapshot",
             skipsVolumes: skips)
+        if !skips {
+            try restore.unpackWaiting(from: shop.path + "/" + file(minute), storeBytes: storeBytes)
+        }
         restore.complete(inventory, from: older.compactMap { BackupCandidate(named: file($0)) }) {
             shop.path + "/" + $0.name
         }
@@ -92,6 +106,45 @@ struct BackupContentsTests {
                 do cmp $f s1/own/rows; echo -n "${f:9:-5} "; done
                 """)
         )
+    }
+
+    @Test func otherHostsVolumesGiveWayToTheStore() throws {
+        try save(1, [agent("a1"), agent("s1")])
+        try save(2, [agent("a1"), agent("s1")])
+        let (notes, volumes) = try restore(2, older: [1], storeBytes: 1 << 60)
+        #expect(volumes == "node/storage/own ")
+        try #require(notes.count == 3)
+        #expect(notes[0] == "volume of claim n/db on a1: missing: this server has no room for it")
+        #expect(notes[2].hasPrefix("volumes of a1 are left out: "))
+    }
+
+    @Test func aCopyWithoutTheAgentNamesTheCommandsThatDidNotRun() throws {
+        let direct = VolumeCollector.Supplier(node: "a1") { _ in
+            inventory.notingSkippedCommands(
+                in: VolumeEvent.live(["db", "log"], in: shop.path + "/a1"), on: "a1")
+        }
+        let contents = try save(1, [direct, agent("s1")])
+        #expect(
+            contents.lines.prefix(2) == [
+                "claim n/db on a1: saved: the commands of pod n/p-db did not run",
+                "claim n/log on a1: saved",
+            ])
+        #expect(!contents.isComplete)
+    }
+
+    @Test func backupsAreFoundAnywhereButInVolumes() throws {
+        try save(1, [agent("s1")])
+        try shop.sh(
+            """
+            mkdir -p d/backups/old d/node/storage/v d/node/mine; touch d/cluster.json d/x.age
+            for f in renamed backups/old/x.backup node/mine/y node/storage/v/z.backup
+            do cp \(file(1)) d/$f; done; ln -s .. d/link
+            """)
+        let found = try StrayBackups.find(in: DataDirectory(shop.path + "/d"))
+        #expect(
+            found.map { $0.path.dropFirst(shop.path.count + 3) } == [
+                "backups/old/x.backup", "node/mine/y", "renamed", "x.age",
+            ])
     }
 
     @Test func everyClaimIsListedAndRestored() throws {

@@ -3,6 +3,24 @@ import Recovery
 import Settings
 
 extension ClusterHealth {
+    /// The volumes that a restore left here for other hosts. It fails if one cannot take its own,
+    /// and is absent without any.
+    static func restoredVolumesCheck(_ directory: DataDirectory) async -> [Check] {
+        let name: String = "restored volumes"
+        do {
+            let found = try await onThread { try RestoredVolumes.report(on: directory) }
+            let detail: String = found.map(\.line).joined(separator: "; ")
+            return found.isEmpty
+                ? []
+                : [
+                    Check(
+                        name: name, isHealthy: !found.contains(where: \.hasFailed), detail: detail)
+                ]
+        } catch {
+            return [Check(name: name, isHealthy: false, detail: "\(error)")]
+        }
+    }
+
     /// What this host's newest backup holds. It fails if that is less than was asked for, and is
     /// absent without a backup.
     static func backupCheck(_ directory: DataDirectory) async -> [Check] {

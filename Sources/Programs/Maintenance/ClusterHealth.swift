@@ -54,6 +54,7 @@ package struct ClusterHealth {
                     checks.append(await check("sandboxes") { try await pods() })
                 }
                 checks += await Self.backupCheck(directory)
+                checks += await Self.restoredVolumesCheck(directory)
             }
             if (try? directory.hasBackupSchedule()) != false {
                 checks.append(await check("backup schedule") { try backupSchedule() })

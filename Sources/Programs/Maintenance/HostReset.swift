@@ -60,6 +60,12 @@ package struct HostReset {
                 try PodDirectory(path: pods + "/" + uid).remove()
             }
         }
+        try Self.requireNoMounts(below: directory)
+        let links: [String] = try Files.directories(in: directory.path).compactMap { name in
+            let storage: String = "\(directory.path)/\(name)/storage"
+            let inside: String = (Files.resolved(directory.path) ?? directory.path) + "/"
+            return Files.resolved(storage).flatMap { $0.hasPrefix(inside) ? nil : $0 }
+        }
         // This does not follow links or descend into mounts.
         Files.removeContents(of: directory.path)
         if let name = try Files.names(directory.path).first {
@@ -68,6 +74,24 @@ package struct HostReset {
         }
         Files.remove(directory.path)
         say("deleted \(directory.path)")
+        for target in links { say("kept the volumes in \(target), to which it had a link") }
+    }
+
+    /// Throws if a mount would stop the directory's deletion halfway. Blocking.
+    package static func requireNoMounts(below directory: DataDirectory) throws {
+        let inside: String = (Files.resolved(directory.path) ?? directory.path) + "/"
+        let table: Bytes = try Files.read("/proc/self/mountinfo", bytesMax: .max)
+        for line in table.split(separator: 0x0a) {
+            let field: ArraySlice<UInt8> = line.split(separator: 0x20).dropFirst(4).first ?? []
+            var path = String(decoding: field, as: UTF8.self)
+            for (code, plain) in [("040", " "), ("011", "\t"), ("012", "\n"), ("134", "\\")] {
+                path = path.replacing("\\" + code, with: plain)
+            }
+            guard path.utf8.starts(with: inside.utf8) else { continue }
+            throw CommandError(
+                "the store, keys and volumes are kept, because something is mounted at \(path);"
+                    + " unmount it, which keeps its files, and run this again")
+        }
     }
 
     /// Links and tables are named after the pod range, which another cluster may have by now.

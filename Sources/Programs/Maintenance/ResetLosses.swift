@@ -18,16 +18,21 @@ package enum ResetLosses {
         var holders: [String] = folders.map { "\(directory.path)/\($0)/storage" }
         let restored: String = directory.path + "/restored-volumes"
         holders += try Files.directories(in: restored).map { "\(restored)/\($0)" }
+        let inside: String = (Files.resolved(directory.path) ?? directory.path) + "/"
         var lines: [String] = []
-        for holder in holders {
+        // What a link leads to stays.
+        for holder in holders where Files.resolved(holder)?.hasPrefix(inside) != false {
             for name in try Files.directories(in: holder) where !name.hasPrefix(".") {
                 lines.append("volume \(holder)/\(name)" + (claims[name].map { ", of \($0)" } ?? ""))
             }
         }
-        let inside: String = (Files.resolved(directory.path) ?? directory.path) + "/"
-        for entry in try BackupCatalog.local(directory)
-        where Files.resolved(entry.location)?.hasPrefix(inside) == true {
-            lines.append("\(entry.kind) \(entry.location), of \(entry.created)")
+        var known: [String: BackupCatalog.Entry] = [:]
+        for entry in try BackupCatalog.local(directory) {
+            known[Files.resolved(entry.location) ?? entry.location] = entry
+        }
+        for (kind, path) in try StrayBackups.find(in: directory) {
+            let entry: BackupCatalog.Entry? = known[Files.resolved(path) ?? path]
+            lines.append(entry.map { "\($0.kind) \(path), of \($0.created)" } ?? "\(kind) \(path)")
         }
         return lines
     }

@@ -130,7 +130,8 @@ package struct LocalStorage: Sendable {
                 throw failure(
                     volume,
                     "has lost its directory \(path); put the data back, or create the directory "
-                        + "to start with an empty volume")
+                        + "to start with an empty volume. After a restore, first see whether "
+                        + "`martlet status` on the restored server names a copy that waits")
             }
             try Files.makeDirectories(directory)
             // It appears with its mode, also if the agent is killed here.

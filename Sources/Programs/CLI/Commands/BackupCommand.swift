@@ -139,7 +139,11 @@ struct BackupCommand: ParsableCommand {
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Check every byte of a backup, and list its claims.",
-            discussion: "Exits with 0 if it is valid, and with 1 if not.")
+            discussion: """
+                Exits with 0 if it is valid, and with 1 if not. An encrypted backup is decrypted \
+                into a file without a name in TMPDIR or /var/tmp; without room there, it exits \
+                with 2.
+                """)
 
         @Argument(help: "Backup file.") var file: String
         @Option(help: ArgumentHelp("The key that decrypts the backup.", valueName: "file"))
@@ -149,7 +153,12 @@ struct BackupCommand: ParsableCommand {
 
         func run() async throws {
             try await reportingErrors {
-                let report: BackupReport = try BackupMaker.verify(file, identity: backupIdentity)
+                let host: String? = [dataDir, ".martlet", DataDirectory.hostDefault].compactMap {
+                    $0
+                }
+                .first { DataDirectory($0).hasLayout }
+                let report: BackupReport = try BackupMaker.verify(
+                    file, identity: backupIdentity, host: host)
                 let header: BackupFile.Header = report.header
                 let verdict: String = report.isComplete ? "in order" : "intact but incomplete"
                 print("\(file) is \(verdict): \(report.summary)")

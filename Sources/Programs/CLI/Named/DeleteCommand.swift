@@ -55,6 +55,7 @@ struct DeleteCommand: AsyncParsableCommand {
         }
         let lock = try DirectoryLock(path: directory.lockPath)
         defer { lock.release() }
+        try HostReset.requireNoMounts(below: directory)
         Files.remove(directory.path)
         guard try !Files.isPresent(directory.path) else {
             throw CommandError("cannot delete \(directory.path); is something mounted there?")

@@ -53,12 +53,16 @@ package struct BackupMaker: Sendable {
             (try? Files.volumeNames(in: directory.storagePath(node)))?.isEmpty != true
         }
         return inventory.nodes.union(used + restored).sorted().flatMap { node in
-            func folder(_ path: String, remark: String?) -> VolumeCollector.Supplier {
+            func folder(_ path: String, remark: String?, skipsCommands: Bool = false)
+                -> VolumeCollector.Supplier
+            {
                 VolumeCollector.Supplier(node: node) { held in
                     let names: [String] = try Files.volumeNames(in: path).filter {
                         !held.contains($0)
                     }
-                    return VolumeEvent.live(names, in: path, remark: remark)
+                    let events = VolumeEvent.live(names, in: path, remark: remark)
+                    return skipsCommands
+                        ? inventory.notingSkippedCommands(in: events, on: node) : events
                 }
             }
             let isOwn: Bool = ownNodes.contains(node)
@@ -71,8 +75,9 @@ package struct BackupMaker: Sendable {
                     })
             }
             if isOwn {
-                let remark: String? = isRunning ? "read without its agent, so no commands ran" : nil
-                found.append(folder(directory.storagePath(node), remark: remark))
+                let remark: String? = isRunning || server != nil ? "read without its agent" : nil
+                found.append(
+                    folder(directory.storagePath(node), remark: remark, skipsCommands: true))
             }
             if restored.contains(node) {
                 let path: String = RestoredVolumes.folder(of: node, in: directory)
@@ -183,27 +188,20 @@ package struct BackupMaker: Sendable {
         return try save(snapshot: best.path, mode, isRunning: false, to: path)
     }
 
-    /// Checks every byte of a backup, which may be encrypted.
-    package static func verify(_ path: String, identity: String? = nil) throws -> BackupReport {
-        if BackupEncryption.isEncrypted(beginning: try Files.read(path, bytesMax: 64)) {
-            guard let identity else {
-                throw CommandError("\(path) is encrypted; pass --backup-identity FILE")
-            }
-            return try withScratch(beside: path) { scratch in
-                try BackupEncryption.decrypt(path, identity: identity, to: scratch + "/decrypted")
-                return try verify(scratch + "/decrypted")
-            }
+    /// Checks every byte of a backup, which may be encrypted. Writes nothing beside it.
+    ///
+    /// - Parameter host: the data directory on this machine, whose disk budget counts.
+    package static func verify(_ path: String, identity: String? = nil, host: String? = nil) throws
+        -> BackupReport
+    {
+        guard BackupEncryption.isEncrypted(beginning: try Files.read(path, bytesMax: 64)) else {
+            return try BackupReport.verifying(path)
         }
-        return try BackupReport.verifying(path)
-    }
-
-    private static func withScratch<Value>(
-        beside path: String, _ body: (String) throws -> Value
-    ) throws -> Value {
-        let scratch: String = "\(path).\(getpid()).scratch"
-        try Files.ensureDirectory(scratch, mode: 0o700)
-        defer { Files.remove(scratch) }
-        return try body(scratch)
+        guard let identity else {
+            throw CommandError("\(path) is encrypted; pass --backup-identity FILE")
+        }
+        return try BackupEncryption.withPlaintext(
+            of: path, identity: identity, host: host, BackupReport.verifying)
     }
 
     private func files(in folder: String) throws -> [String] {

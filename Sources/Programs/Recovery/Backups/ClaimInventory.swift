@@ -28,7 +28,10 @@ package struct ClaimInventory {
     /// Those with any local volume.
     let nodes: Set<String>
 
-    package init(claims: [JSON], volumes: [JSON]) {
+    /// By the subject of a claim: its running pods that have commands for backups.
+    private var commandPods: [String: [String]] = [:]
+
+    package init(claims: [JSON], volumes: [JSON], pods: [JSON] = []) {
         func name(_ json: JSON, _ field: String = "name") -> String {
             json.path("metadata", field)?.stringValue ?? ""
         }
@@ -52,6 +55,42 @@ package struct ClaimInventory {
             .map { Item(subject: "volume \($0.name)", place: .local($0)) }
         self.items = items.sorted { $0.subject < $1.subject }
         nodes = Set(local.map(\.node))
+        for pod in pods where pod.path("status", "phase") == "Running" {
+            guard VolumeUser.hasCommands(pod) else { continue }
+            let namespace: String = name(pod, "namespace")
+            for volume in pod.path("spec", "volumes")?.elements ?? [] {
+                let own: String? = volume["ephemeral"].map { _ in
+                    "\(name(pod))-\(volume["name"]?.stringValue ?? "")"
+                }
+                guard
+                    let claim = volume.path("persistentVolumeClaim", "claimName")?.stringValue
+                        ?? own
+                else { continue }
+                commandPods["claim \(namespace)/\(claim)", default: []].append(
+                    "\(namespace)/\(name(pod))")
+            }
+        }
+    }
+
+    /// For volumes that are read without their agent: adds a problem for each pod whose commands
+    /// therefore do not run.
+    package func notingSkippedCommands(in events: @escaping VolumeEvent.Source, on node: String)
+        -> VolumeEvent.Source
+    {
+        var pods: [String] = []
+        return {
+            let event: VolumeEvent? = try events()
+            if case .begin(let name)? = event {
+                pods = items.flatMap { item -> [String] in
+                    guard case .local(let volume) = item.place,
+                        volume.places.contains(VolumePlace(node: node, name: name))
+                    else { return [] }
+                    return commandPods[item.subject] ?? []
+                }
+            }
+            guard case .end(let outcome)? = event else { return event }
+            return .end(outcome.adding(pods.map { "the commands of pod \($0) did not run" }))
+        }
     }
 
     /// - Parameter values: gives what is stored under a prefix.
@@ -66,14 +105,30 @@ package struct ClaimInventory {
                 return ["metadata": metadata, Self.unreadableMark: true]
             }
         }
-        self.init(
-            claims: try objects(.persistentVolumeClaim), volumes: try objects(.persistentVolume))
+        let (claims, volumes) = (
+            try objects(.persistentVolumeClaim), try objects(.persistentVolume)
+        )
+        let namespaces = Set(
+            volumes.filter { LocalVolume($0) != nil }.compactMap {
+                $0.path("spec", "claimRef", "namespace")?.stringValue
+            })
+        let pods: [JSON] = try namespaces.sorted().flatMap { namespace in
+            try values(ResourceKind.pod.prefix(namespace: namespace)).compactMap {
+                (try? StoredValue($0.value).decode()).flatMap {
+                    VolumeUser.hasCommands($0) ? $0 : nil
+                }
+            }
+        }
+        self.init(claims: claims, volumes: volumes, pods: pods)
     }
 
     /// As of a snapshot file's revision. Checks every byte of the file.
     init(snapshot: String) throws {
         let ranges: [KeyRange] =
-            [ResourceKind.persistentVolumeClaim.prefix(), ResourceKind.persistentVolume.prefix()]
+            [
+                ResourceKind.persistentVolumeClaim.prefix(), ResourceKind.persistentVolume.prefix(),
+                ResourceKind.pod.prefix(),
+            ]
         var latest: [Bytes: KeyValue] = [:]
         let history = try SnapshotHistory(snapshot)
         while let item = try history.next() {

@@ -12,18 +12,27 @@ struct BackupUnpacker {
         var contents: BackupContents?
         /// The volumes that were put in place, with what this host refused of each.
         var volumes: [VolumePlace: [String]] = [:]
+        /// Other hosts' volumes for which there was no room, with the cause. An empty name stands
+        /// for all of a node's.
+        var leftOut: [VolumePlace: String] = [:]
     }
 
     let staging: DataDirectory
     /// The name of the restored server; empty for `martlet up`.
     let server: String
+    /// On the data directory's file system.
     let scratch: String
+    /// What the replica is yet to write there.
+    var storeBytes: UInt64 = 0
 
-    /// Where a node's volumes go: in its own folder, or where they wait for their host.
-    func folder(of node: String) -> String {
-        if node == server { return staging.path + "/node/storage" }
-        return server.isEmpty && StoredCluster.localNumber(ofNode: node) != nil
-            ? "\(staging.path)/\(node)/storage" : RestoredVolumes.folder(of: node, in: staging)
+    /// Whether the node is one of this host. The volumes of others wait here for theirs.
+    func isOwn(_ node: String) -> Bool {
+        node == server || server.isEmpty && StoredCluster.localNumber(ofNode: node) != nil
+    }
+
+    private func folder(of node: String) -> String {
+        guard isOwn(node) else { return RestoredVolumes.folder(of: node, in: staging) }
+        return "\(staging.path)/\(node == server ? "node" : node)/storage"
     }
 
     /// A volume appears whole or not at all, and is entered in `result` at once.
@@ -47,34 +56,56 @@ struct BackupUnpacker {
             case (.key(let name), _?): try write("\(staging.pkiPath)/\(name)", next)
             case (.setting(let name), _?): try write("\(staging.path)/\(name)", next)
             case (.claims, _): result.contents = try BackupContents(reading: reader)
-            case (.volumes(let node), _): try unpack(TarReader(next), of: node, &result, wants)
+            case (.volumes(let node), _):
+                try unpack(next, VolumePlace(node: node, name: ""), &result, wants)
             case (.volume(let node, let name), _):
                 let place = VolumePlace(node: node, name: name)
                 guard wants(place) else { continue }
-                try unpack(TarReader(next), of: node, &result) { $0 == place }
+                try unpack(next, place, &result) { $0 == place }
             default: continue
             }
         }
     }
 
     private func unpack(
-        _ archive: TarReader, of node: String, _ result: inout Unpacked,
+        _ source: @escaping BackupFile.Source, _ member: VolumePlace, _ result: inout Unpacked,
         _ wants: (VolumePlace) -> Bool
     ) throws {
+        let node: String = member.node
+        let disk: String = isOwn(node) ? folder(of: node) : Files.folder(of: folder(of: node))
+        let work: String = disk + "/.unpacking"
+        try Files.makeDirectories(work)
+        defer { Files.remove(work) }
+        let room: RestoreRoom =
+            isOwn(node)
+            ? try RestoreRoom(needed: disk, host: scratch)
+            : try RestoreRoom(waiting: disk, host: scratch, storeBytes: storeBytes)
+        var isWriting: Bool = false
+        let archive = TarReader {
+            let piece: Bytes? = try source()
+            if isWriting { try room.take(piece?.count ?? 0) }
+            return piece
+        }
         func nextWanted() throws -> ArchiveEntry? {
             while let entry: ArchiveEntry = try archive.next() {
                 let name: String? = String(validating: entry.topName, as: UTF8.self)
-                if let name, wants(VolumePlace(node: node, name: name)) { return entry }
+                isWriting = name.map { wants(VolumePlace(node: node, name: $0)) } ?? false
+                guard isWriting else { continue }
+                try room.take(0)
+                return entry
             }
             return nil
         }
-        let work: String = scratch + "/unpacking"
-        try Files.makeDirectories(work)
-        defer { Files.remove(work) }
         let refused: [String: TreeUnpacker.Omissions]
-        do { refused = try TreeUnpacker.unpack(nextWanted, into: work) } catch is BackupFile
-            .Withdrawal
-        {
+        do {
+            refused = try TreeUnpacker.unpack(nextWanted, into: work)
+        } catch is BackupFile.Withdrawal {
+            return
+        } catch let error where RestoreRoom.isShortage(error) {
+            guard !isOwn(node) else {
+                throw CommandError("the volumes of \(node) do not fit: \(error)")
+            }
+            result.leftOut[member] = "\(error)"
             return
         }
         for name in try Files.volumeNames(in: work) {
@@ -89,7 +120,9 @@ struct BackupUnpacker {
         let file: Int32 = unsafe open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw Files.failure("cannot write", path) }
         defer { close(file) }
+        let room = try RestoreRoom(needed: scratch, host: scratch)
         while var piece = try next() {
+            try room.take(piece.count)
             while !piece.isEmpty {
                 let count: Int = unsafe Glibc.write(file, piece, piece.count)
                 guard count > 0 || errno == EINTR else { throw Files.failure("cannot write", path) }

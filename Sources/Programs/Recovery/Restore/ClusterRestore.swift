@@ -7,8 +7,9 @@ import Supervisor
 
 /// Fills a data directory from a backup or a snapshot: all of it, or none.
 ///
-/// The caller holds the directory's lock. Between `begin` and `commit` a list in the directory
-/// names what the restore adds, so that a failed or killed one is undone and never started from.
+/// The caller holds the directory's lock. From `begin` on, a scratch folder marks the restore as
+/// unfinished, and until `commit` a list in it names what was added. So a failed or killed restore
+/// is undone and never started from.
 package struct ClusterRestore {
     /// Clients that saw revisions after the snapshot must list again instead of missing changes.
     private static let revisionGap: Int64 = 1_000_000_000
@@ -31,6 +32,7 @@ package struct ClusterRestore {
 
     private var scratch: String { directory.path + "/restoring" }
     private var listPath: String { scratch + "/added" }
+    private var folders: PreparedFolders { PreparedFolders(directory) }
 
     /// Puts keys, settings and volumes in place and prepares the snapshot. Without a request it
     /// returns nil, and only checks that no restore was left unfinished.
@@ -41,7 +43,10 @@ package struct ClusterRestore {
     ) throws -> ClusterRestore? {
         var restore = ClusterRestore(directory: directory)
         guard let request else {
-            guard !Files.exists(restore.listPath) else {
+            // With a layout and no list, only the scratch folder's removal was cut short.
+            guard !Files.exists(restore.listPath),
+                directory.hasLayout || !Files.exists(restore.scratch)
+            else {
                 throw CommandError(
                     "a restore into \(directory.path) was interrupted; run it again with --restore")
             }
@@ -50,6 +55,7 @@ package struct ClusterRestore {
         restore.rollBack()
         for name in try Files.names(directory.path)
         where name == "cluster.json" || name.hasPrefix("replica-") {
+            if try restore.folders.obstacle(at: name) == nil { continue }
             throw CommandError(
                 "--restore does not overwrite \(directory.path)/\(name); start without it, or use"
                     + " an empty directory")
@@ -73,7 +79,13 @@ package struct ClusterRestore {
     }
 
     package func commit() throws {
-        try HostProgram.run("sync", ["--file-system", directory.path])
+        for name in try Files.entries(scratch) where name != "added" {
+            Files.remove("\(scratch)/\(name)")
+        }
+        let replicas: [String] = try Files.directories(in: directory.path)
+            .filter { $0.hasPrefix("replica-") }.map { "\(directory.path)/\($0)" }
+        for replica in replicas { try RestoreRoom.requireStoreRoom(in: replica) }
+        try HostProgram.run("sync", ["--file-system", directory.path] + replicas)
         Files.remove(listPath)
         try Files.syncFolder(of: listPath)
         Files.remove(scratch)
@@ -84,7 +96,14 @@ package struct ClusterRestore {
     package func rollBack() {
         // Without the list, nothing tells what is ours: the mark stays, and keeps starts away.
         guard let added = try? Files.readTextIfPresent(listPath) ?? "" else { return }
-        for name in added.split(separator: "\n") { Files.remove("\(directory.path)/\(name)") }
+        for name in added.split(separator: "\n") {
+            let paths: [String] =
+                name.hasSuffix("/")
+                ? (try? folders.contents(String(name.dropLast()))) ?? [] : [String(name)]
+            for path in paths { Files.remove("\(directory.path)/\(path)") }
+        }
+        // The next restore or download replaces what stays.
+        if Files.exists(scratch) { try? folders.discardStaged() }
         Files.remove(scratch)
     }
 
@@ -92,7 +111,9 @@ package struct ClusterRestore {
         let present: [String] = try Files.names(directory.path)
         let staging = DataDirectory(scratch + "/new")
         try Files.makeDirectories(staging.path)
+        try Files.syncFolder(of: scratch)
         var restore: Restore
+        var backup: String?
         var origin: String = request.source
         let source = RestoreSource(request, scratch: scratch)
         var volumes = VolumeRestore(staging: staging, scratch: scratch)
@@ -100,8 +121,9 @@ package struct ClusterRestore {
         switch try source.resolve(for: host) {
         case .snapshots(let found): restore = found
         case .backup(let chosen):
-            (origin, others) = (chosen.shown, chosen.others)
+            (backup, origin, others) = (chosen.path, chosen.shown, chosen.others)
             try requireEmpty(present, request)
+            try folders.link(from: staging)
             lines += chosen.notes.map { "note: \($0)" }
             restore = try unpack(chosen.path, request, &volumes, isJoined: host.isJoined)
         }
@@ -111,17 +133,16 @@ package struct ClusterRestore {
         snapshot = prepared.path
         let stored = try StoredCluster(keyspace: scratch + "/keyspace")
         try host.checkMayBecome(volumes.server, nodes: stored.nodeNames)
-        if !request.skipsVolumes {
+        if let backup, !request.skipsVolumes {
+            let files: [String] =
+                try [snapshot]
+                + Files.entries(scratch + "/keyspace").map { "\(scratch)/keyspace/\($0)" }
+            try volumes.unpackWaiting(
+                from: backup, storeBytes: files.reduce(0) { $0 + Files.usedBytes($1) })
             volumes.complete(stored.claims, from: others) { try source.open($0).path }
         }
 
-        let staged: [String] = try Files.names(staging.path)
-        let added: [String] = staged + Self.laidOut.filter { !present.contains($0) }
-        try Files.save(listPath, text: added.joined(separator: "\n"), mode: 0o600)
-        try Files.syncFolder(of: scratch)
-        for name in staged {
-            try Files.rename("\(staging.path)/\(name)", to: "\(directory.path)/\(name)")
-        }
+        try install(staging, beside: present)
         let own: String? = try HostSettings.read(directory)?.identity.name
         let notes: [String] = volumes.notes(on: stored.claims) { [directory] place in
             (own ?? place.node) == place.node
@@ -133,14 +154,27 @@ package struct ClusterRestore {
         lines.append("restored \(origin) as revision \(prepared.header.revision)")
     }
 
+    private func install(_ staging: DataDirectory, beside present: [String]) throws {
+        let later: [String] =
+            Self.laidOut.filter { !present.contains($0) }
+            + present.filter { $0.hasPrefix("replica-") }.map { $0 + "/" }
+        try folders.install(staging) { added in
+            guard !added.contains(where: { $0.utf8.contains(0x0a) }) else {
+                throw CommandError("the name of a volume holds a line break")
+            }
+            try Files.save(listPath, text: (added + later).joined(separator: "\n"), mode: 0o600)
+        }
+    }
+
     private func requireEmpty(_ present: [String], _ request: RestoreRequest) throws {
         let given: [[UInt64]] = [request.source, request.identityPath].compactMap {
             $0.flatMap(Files.identity)
         }
         for name in present where !Self.tolerated.contains(name) {
-            guard given.contains(Files.identity("\(directory.path)/\(name)") ?? []) else {
-                throw CommandError("\(directory.path) is not empty: it holds \(name)")
-            }
+            guard !given.contains(Files.identity("\(directory.path)/\(name)") ?? []),
+                let obstacle: String = try folders.obstacle(at: name)
+            else { continue }
+            throw CommandError("\(directory.path) is not empty: it holds \(obstacle)")
         }
     }
 

@@ -1,5 +1,6 @@
 import Backup
 import Basics
+import Disks
 import Host
 import Joining
 import Settings
@@ -124,7 +125,9 @@ struct RestoreSource {
         say("downloading \(file)")
         Files.remove(scratch + "/decrypted")
         defer { Files.remove(path) }
-        try file.download(to: path)
+        try DiskClaim(.download, in: scratch, host: nil).givingUp(path) {
+            try file.download(to: path)
+        }
         guard BackupEncryption.isEncrypted(beginning: try Files.read(path, bytesMax: 64)) else {
             throw CommandError("\(file) is not encrypted, so Martlet did not put it there")
         }
@@ -137,6 +140,7 @@ struct RestoreSource {
         }
         let plain: String = scratch + "/decrypted"
         Files.remove(plain)
+        try DiskClaim(.download, in: scratch, host: nil).take(Files.usedBytes(path))
         try BackupEncryption.decrypt(path, identity: try identity(shown), to: plain)
         return Chosen(path: plain, shown: shown)
     }

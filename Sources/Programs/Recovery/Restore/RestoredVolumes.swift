@@ -18,14 +18,37 @@ import Supervisor
 package enum RestoredVolumes {
     /// Alone it names all of the caller's volumes; followed by a name, one.
     private static let prefix: String = "/martlet/backup/restored-volumes/"
+    static let folderName: String = "restored-volumes"
+    private static let unusedSuffix: String = "_unused"
+    /// In a node's folder: why it could not take its volumes.
+    private static let problemName: String = "/.problem"
 
     static func folder(of node: String, in directory: DataDirectory) -> String {
-        "\(directory.path)/restored-volumes/\(node)"
+        "\(directory.path)/\(folderName)/\(node)"
     }
 
     /// The nodes whose volumes still wait here.
     static func nodes(in directory: DataDirectory) throws -> [String] {
         try Files.entriesIfPresent(folder(of: "", in: directory)).filter(isName)
+    }
+
+    /// One line for each folder of volumes that this server keeps. Blocking.
+    package static func report(on directory: DataDirectory) throws -> [(
+        line: String, hasFailed: Bool
+    )] {
+        try Files.directories(in: folder(of: "", in: directory)).compactMap { name in
+            let path: String = folder(of: name, in: directory)
+            if name.hasSuffix(unusedSuffix) {
+                return (
+                    "\(path) holds copies that their host did not need; you may delete it", false
+                )
+            }
+            guard isName(name) else { return nil }
+            guard let problem: String = try Files.readTextIfPresent(path + problemName) else {
+                return ("\(path) waits for \(name)", false)
+            }
+            return ("\(name) cannot take its volumes from \(path): \(problem)", true)
+        }
     }
 
     private static func isName(_ text: String) -> Bool { NameRules.dnsSubdomain(text).isEmpty }
@@ -49,7 +72,7 @@ package enum RestoredVolumes {
             else { return next.handle(head, stream) }
             let node = String(peer.commonName.dropFirst("system:node:".count))
             let volume = String(head.path.dropFirst(prefix.count))
-            return AsyncHTTPHandler(bodyBytesMax: 0) { _, writer in
+            return AsyncHTTPHandler(bodyBytesMax: 4096) { request, writer in
                 guard isName(node), volume.isEmpty || isName(volume) else {
                     return VolumeStream.fail(writer, 400, "invalid name")
                 }
@@ -73,6 +96,14 @@ package enum RestoredVolumes {
                     } catch {
                         VolumeStream.fail(writer, 500, "\(error)")
                     }
+                case ("PUT", true):
+                    let text = Bytes(Bytes(request.body).readable.utf8)
+                    do {
+                        try await onThread { try Files.replace(folder + problemName, with: text) }
+                        writer.respond(status: 200)
+                    } catch {
+                        VolumeStream.fail(writer, 500, "\(error)")
+                    }
                 default: writer.respond(status: 405)
                 }
             }.handle(head, stream)
@@ -84,8 +115,9 @@ package enum RestoredVolumes {
                 try Files.rename("\(folder)/\(volume)", to: "\(folder)/.\(volume)")
                 return Files.remove("\(folder)/.\(volume)")
             }
+            Files.remove(folder + problemName)
             guard unsafe rmdir(folder) != 0, errno != ENOENT else { return }
-            try Files.rename(folder, to: folder + "_unused")
+            try Files.rename(folder, to: folder + unusedSuffix)
         }
     }
 
@@ -97,6 +129,7 @@ package enum RestoredVolumes {
     ) async {
         let storage: String = directory.storagePath(node)
         var wait: Duration = .seconds(10)
+        let tooSmall: Locked<[String: Refusal]> = Locked([:])
         while !Task.isCancelled {
             do {
                 guard let listed = try await call("GET", "", server, tls), !listed.isEmpty else {
@@ -106,7 +139,9 @@ package enum RestoredVolumes {
                 try await takeEach(names) { name in
                     guard try isLost(name, in: storage) else { return }
                     try await onThread {
-                        try download(name, into: storage, host: directory.path, server, tls)
+                        try unlessTooSmall(storage, for: name, tooSmall) {
+                            try download(name, into: storage, host: directory.path, server, tls)
+                        }
                     }
                     Logger.process.info("took the volume \(name) from the restored backup")
                     _ = try await call("DELETE", name, server, tls)
@@ -114,7 +149,11 @@ package enum RestoredVolumes {
                 _ = try await call("DELETE", "", server, tls)
                 return
             } catch {
-                if !Task.isCancelled { Logger.process.warning("restored volumes: \(error)") }
+                guard !Task.isCancelled else { return }
+                Logger.process.warning("restored volumes: \(error)")
+                // For `martlet status` on the server, which may be the one that failed.
+                _ = try? await call(
+                    "PUT", "", server, tls, body: Bytes("\(error)".prefix(900).utf8))
                 try? await Task.sleep(for: wait)
                 wait = min(wait * 2, .seconds(300))
             }
@@ -141,6 +180,29 @@ package enum RestoredVolumes {
         }
     }
 
+    private typealias Refusal = (freeBytes: UInt64, cause: String)
+
+    /// Repeats a download that did not fit only when the disk has more room.
+    private static func unlessTooSmall(
+        _ storage: String, for name: String, _ refusals: Locked<[String: Refusal]>,
+        download: () throws -> Void
+    ) throws {
+        try Files.makeDirectories(storage)
+        let free: UInt64 = try DiskSpace(at: storage).freeBytes
+        if let last: Refusal = refusals.withLock({ $0[name] }),
+            free < last.freeBytes.saturatingAdd(1 << 20)
+        {
+            throw CommandError(last.cause)
+        }
+        do { try download() } catch let error where RestoreRoom.isShortage(error) {
+            let cause: String = "it does not fit, and is fetched when there is room (\(error))"
+            // Other writers may have taken the room, and give it back.
+            let after: UInt64 = try DiskSpace(at: storage).freeBytes
+            refusals.withLock { $0[name] = (min(free, after), cause) }
+            throw CommandError(cause)
+        }
+    }
+
     private static let downloading: Locked<Void> = Locked(())
 
     /// The volume appears whole or not at all.
@@ -154,16 +216,19 @@ package enum RestoredVolumes {
             let staging: String = storage + "/.restoring"
             Files.remove(staging)
             try Files.makeDirectories(staging)
-            let room = try DiskClaim(.backup, in: staging, host: host)
+            let room = try RestoreRoom(needed: storage, host: host)
+            // Only for the host's other work to see. Pods need these bytes, so `room` decides.
+            let claim = try DiskClaim(.logSnapshot, in: staging, host: host)
             defer {
                 Files.remove(staging)
-                room.release()
+                claim.release()
             }
             let body: BackupFile.Source = try VolumeStream.open(
                 prefix + name, on: VolumeStream.connect(to: server, tls: tls))
             let archive = TarReader {
                 let piece: Bytes? = try body()
-                try room.take(UInt64(piece?.count ?? 0), files: 1)
+                try room.take(piece?.count ?? 0)
+                try? claim.take(UInt64(piece?.count ?? 0))
                 return piece
             }
             for omitted in try TreeUnpacker.unpack(archive.next, into: staging).values {
@@ -177,7 +242,8 @@ package enum RestoredVolumes {
 
     /// Nil from a server of 0.2, which does not know the path.
     private static func call(
-        _ method: String, _ volume: String, _ server: GRPCChannel.Endpoint, _ tls: TLSClientOptions
+        _ method: String, _ volume: String, _ server: GRPCChannel.Endpoint, _ tls: TLSClientOptions,
+        body: Bytes = []
     ) async throws -> String? {
         let connection: HTTPClientConnection = try await HTTPClientConnection.connect(
             host: server.host, port: server.port, tls: tls,
@@ -188,7 +254,7 @@ package enum RestoredVolumes {
             connection.close()
         }
         let response: HTTPClientResponse = try await connection.request(
-            HTTPClientRequest(method: method, target: prefix + volume), body: [],
+            HTTPClientRequest(method: method, target: prefix + volume), body: body,
             bodyBytesMax: 16 << 20)
         let text = String(decoding: response.body, as: UTF8.self)
         guard response.status < 500 else { throw CommandError(text) }

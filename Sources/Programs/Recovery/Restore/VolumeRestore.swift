@@ -16,25 +16,42 @@ package struct VolumeRestore {
     private var listed: [VolumePlace: VolumeOutcome] = [:]
     private var unlisted: String = "a snapshot holds no volumes"
     private var unreadable: [String] = []
+    private var leftOut: [VolumePlace: String] = [:]
+    private var storeBytes: UInt64 = 0
 
     package init(staging: DataDirectory, scratch: String) {
         (self.staging, self.scratch) = (staging, scratch)
     }
 
     private var unpacker: BackupUnpacker {
-        BackupUnpacker(staging: staging, server: server, scratch: scratch)
+        BackupUnpacker(staging: staging, server: server, scratch: scratch, storeBytes: storeBytes)
     }
 
-    /// Unpacks all members of the backup that the store is restored from.
+    /// Unpacks the backup that the store is restored from, but for other hosts' volumes.
     package mutating func unpack(_ reader: BackupReader, snapshot: String, skipsVolumes: Bool)
         throws
     {
         server = reader.header.server
         var unpacked = BackupUnpacker.Unpacked()
-        try unpacker.run(reader, snapshot: snapshot, into: &unpacked) { _ in !skipsVolumes }
+        try unpacker.run(reader, snapshot: snapshot, into: &unpacked) { [unpacker] in
+            !skipsVolumes && unpacker.isOwn($0.node)
+        }
         guard !skipsVolumes else { return unlisted = "--without-volumes leaves it out" }
         unlisted = "the backup does not hold it"
         listed = Self.outcomes(in: unpacked)
+        adopt(unpacked, remark: nil)
+    }
+
+    /// Unpacks the other hosts' volumes from the same backup, as far as there is room. They come
+    /// last, so that they never take that of the store or of this host's volumes.
+    ///
+    /// - Parameter storeBytes: what the replica is yet to write.
+    package mutating func unpackWaiting(from path: String, storeBytes: UInt64) throws {
+        self.storeBytes = storeBytes
+        let (reader, unpacker) = (try BackupReader(path), unpacker)
+        guard !reader.header.volumeNodes.allSatisfy(unpacker.isOwn) else { return }
+        var unpacked = BackupUnpacker.Unpacked()
+        try unpacker.run(reader, snapshot: nil, into: &unpacked) { !unpacker.isOwn($0.node) }
         adopt(unpacked, remark: nil)
     }
 
@@ -50,7 +67,7 @@ package struct VolumeRestore {
             let wanted = Set(
                 inventory.items.flatMap { item -> [VolumePlace] in
                     guard case .local(let volume) = item.place,
-                        outcome(of: volume).state == .missing
+                        outcome(of: volume).state == .missing, !isLeftOut(volume)
                     else { return [] }
                     return volume.places
                 })
@@ -89,13 +106,24 @@ package struct VolumeRestore {
         let waiting: [String] = Set(restored.keys.map(\.node)).sorted().filter {
             !server.isEmpty && $0 != server
         }
+        let causes = Dictionary(leftOut.map { ($0.key.node, $0.value) }) { min($0, $1) }
+        let advice: [String] = causes.sorted { $0.key < $1.key }.map { node, cause in
+            "volumes of \(node) are left out: \(cause); if \(node) has lost them, restore again"
+                + " with a larger disk mounted at DATA-DIR/\(RestoredVolumes.folderName)"
+        }
         return unreadable
             + records.map { ($0.subject.hasPrefix("claim") ? "volume of " : "") + $0.line }
+            + advice
             + waiting.map { "when \($0) connects, it fetches the volumes that it has lost" }
+    }
+
+    private func isLeftOut(_ volume: LocalVolume) -> Bool {
+        (volume.places + [VolumePlace(node: volume.node, name: "")]).contains { leftOut[$0] != nil }
     }
 
     private func outcome(of volume: LocalVolume) -> VolumeOutcome {
         if let found = volume.places.compactMap({ restored[$0] }).first { return found }
+        if isLeftOut(volume) { return .missing("this server has no room for it") }
         let said: VolumeOutcome? = volume.places.compactMap { listed[$0] }.first
         // It had no directory yet, and its node will make one.
         if said?.state == .saved, volume.isUnused { return VolumeOutcome(state: .saved) }
@@ -104,6 +132,7 @@ package struct VolumeRestore {
 
     private mutating func adopt(_ unpacked: BackupUnpacker.Unpacked, remark: String?) {
         let said: [VolumePlace: VolumeOutcome] = Self.outcomes(in: unpacked)
+        leftOut.merge(unpacked.leftOut) { first, _ in first }
         for (place, refusals) in unpacked.volumes {
             var outcome: VolumeOutcome = said[place] ?? VolumeOutcome(state: .saved)
             let remarks: [String] = [remark, outcome.remark].compactMap { $0 }

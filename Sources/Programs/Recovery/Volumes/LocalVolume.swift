@@ -54,9 +54,14 @@ extension DataDirectory {
 }
 
 extension Files {
-    /// The entries of a `storage` folder, but for the hidden ones, which are no volumes.
+    /// What a new file system may hold.
+    static let lostAndFound: String = "lost+found"
+
+    /// The entries of a `storage` folder, but for `lost+found` and the hidden ones.
     static func volumeNames(in folder: String) throws -> [String] {
-        try entriesIfPresent(folder).filter { $0.utf8.first != UInt8(ascii: ".") }
+        try entriesIfPresent(folder).filter {
+            $0.utf8.first != UInt8(ascii: ".") && $0 != lostAndFound
+        }
     }
 
     /// Also if its directory is read-only, which only root may move to another folder.

@@ -59,6 +59,11 @@ package struct VolumeUser: Sendable {
         }
     }
 
+    /// Whether the pod asks for a command before or after a copy.
+    static func hasCommands(_ pod: JSON) -> Bool {
+        ["before", "after"].contains { pod.path("metadata", "annotations", prefix + $0) != nil }
+    }
+
     private mutating func read(_ annotations: JSON?) throws(CommandError) {
         func value(_ key: String) -> String? { annotations?[Self.prefix + key]?.stringValue }
         func duration(_ key: String, _ usual: Duration) throws(CommandError) -> Duration {
