@@ -55,8 +55,9 @@ extension HistoryRequest {
             throw .badRequest("give at most one of delete, fieldManager and helmRelease")
         }
         guard !manifests.isEmpty else {
-            if options == 0 { return nil }
-            throw .badRequest("delete, fieldManager and helmRelease need manifests")
+            // Generic clients add a field manager to every POST.
+            if !deletes, release == nil { return nil }
+            throw .badRequest("delete and helmRelease need manifests")
         }
         if deletes { return try await deletion(of: manifests, past) }
         if let release { return try await upgrade(of: release, to: manifests, past) }
