@@ -154,7 +154,7 @@ extension HistoryRequest {
                 .string(text), at: "metadata", "annotations", FieldChange.lastAppliedKey)
         }
         let manager = FieldManager(
-            kind: kind.storageKind, name: name, subresource: .none, now: .now())
+            kind: kind.storageKind, name: name, subresource: .none, now: now)
         let merged: JSON = try manager.apply(
             configuration, to: old.map { Self.adoptingFields($0, for: name) }, force: true)
         let json: JSON = try RequestBody.conform(merged, expected: kind.storageKind).json

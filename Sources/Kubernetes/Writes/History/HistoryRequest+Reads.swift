@@ -47,7 +47,7 @@ extension HistoryRequest {
         let revision: Int64 = try await resolve("at", past, &notes)
         var result: JSON = try await point(revision, past)
         result["oldest"] = try await oldest(past)
-        result["now"] = .string(WallTime.now().rfc3339Micro)
+        result["now"] = .string(now.rfc3339Micro)
         result["notes"] = .array(notes)
         return result
     }
@@ -208,7 +208,7 @@ extension HistoryRequest {
         _ name: String, default fallback: String? = nil, _ past: Past, _ notes: inout [JSON]
     ) async throws(APIError) -> Int64 {
         guard let text: String = query(name) ?? fallback else { return past.newest }
-        switch Moment(text, now: .now()) {
+        switch Moment(text, now: now) {
         case .revision(let revision)?:
             guard revision <= past.newest else {
                 throw .badRequest("revision \(revision) is after the newest, \(past.newest)")

@@ -24,9 +24,12 @@ public struct HistoryRequest: Sendable {
     let query: @Sendable (String) -> String?
 
     /// Tells this call's commits from those of others.
-    private let id: String = StagedCommit.newUID()
+    private let id: UInt64
 
     var store: any Store { pipeline.cache.store }
+    /// In a simulation, these are the simulated server's.
+    var now: WallTime { pipeline.cache.wallTime }
+    var random: BufferedRandom { BufferedRandom(pipeline.cache) }
 
     /// `touched` receives what the call reads and writes, also if it fails.
     public init(
@@ -38,6 +41,7 @@ public struct HistoryRequest: Sendable {
         self.user = user
         self.touched = touched
         self.query = query
+        id = BufferedRandom(pipeline.cache).next()
     }
 
     /// Refuses anonymous users and unknown calls without reading anything.
@@ -84,7 +88,7 @@ public struct HistoryRequest: Sendable {
     }
 
     func session(_ command: String) -> JournalEntry.Session {
-        JournalEntry.Session(name: id, command: "martlet " + command)
+        JournalEntry.Session(name: String(id), command: "martlet " + command)
     }
 
     /// Authorizes a `get` or `list`, and notes it for the audit log.

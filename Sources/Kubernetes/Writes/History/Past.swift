@@ -93,12 +93,20 @@ struct Past: Sendable {
     }
 
     /// The present objects of a kind in a namespace or, for an empty name, in the cluster.
-    func objects(_ kind: ResourceKind, in namespace: String) async throws(APIError) -> [Object] {
+    func objects(
+        _ kind: ResourceKind, in namespace: String, where isWanted: (Object) -> Bool = { _ in true }
+    ) async throws(APIError) -> [Object] {
+        var request = RangeRequest(kind.prefix(namespace: namespace), limit: 500, revision: newest)
         var found: [Object] = []
-        for value in try await values(kind.prefix(namespace: namespace), at: newest) {
-            if let object: Object = try Self.decode(value, kind) { found.append(object) }
+        while true {
+            let page: RangeResponse = try await range(request)
+            for value in page.keyValues {
+                guard let object: Object = try Self.decode(value, kind) else { continue }
+                if isWanted(object) { found.append(object) }
+            }
+            guard page.more, let last: KeyValue = page.keyValues.last else { return found }
+            request.range.start = last.key + [0]
         }
-        return found
     }
 
     func count(_ keys: KeyRange, at revision: Int64) async throws(APIError) -> Int64 {

@@ -45,18 +45,15 @@ final class StagedCommit {
         return first.firstIndex(of: kind) ?? first.count
     }
 
-    static func newUID() -> String {
-        var random = SystemRandomNumberGenerator()
-        return Names.uid(using: &random)
-    }
-
     /// With `isApply`, the object carries its own managed fields. `manifest` is what the user sent.
     func add(
-        _ new: Object, over old: Object?, uid: String = newUID(), isApply: Bool,
+        _ new: Object, over old: Object?, uid given: String? = nil, isApply: Bool,
         requestKind: ResourceKind? = nil, manifest: JSON? = nil
     ) async throws(APIError) {
         var options: WriteOptions = options
         (options.isApply, options.requestKind) = (isApply, requestKind)
+        var random: BufferedRandom = request.random
+        let uid: String = given ?? Names.uid(using: &random)
         let verb: String = old == nil ? "create" : manifest == nil ? "update" : "patch"
         try await admit(verb, new, over: old, shown: manifest, options) {
             options throws(APIError) in
@@ -92,9 +89,9 @@ final class StagedCommit {
         options.deletion = deletion
         try await admit("delete", old, over: old, options) { options throws(APIError) in
             let decision = try Strategy.prepareDelete(
-                old.kind, old: old, options: deletion, now: .now())
+                old.kind, old: old, options: deletion, now: request.now)
             return try await request.pipeline.admit(
-                .delete(old, decision), options, session, now: .now())
+                .delete(old, decision), options, session, now: request.now)
         }
     }
 

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Kinds
 import Objects
 
 /// How the members of a StatefulSet change, and which claims are theirs.
@@ -33,6 +34,12 @@ struct Growth {
 
     func removes(_ claim: ObjectName) -> Bool {
         ordinal(of: claim).map { before.contains($0) && !after.contains($0) } ?? false
+    }
+
+    /// The pod that the claim is for, if that is no member afterwards.
+    func surplusPod(of claim: ObjectName) -> ObjectName? {
+        guard let ordinal: Int64 = ordinal(of: claim), !after.contains(ordinal) else { return nil }
+        return ObjectName(.pod, namespace: set.namespace, name: "\(set.name)-\(ordinal)")
     }
 
     private func ordinal(of claim: ObjectName) -> Int64? {

@@ -35,6 +35,7 @@ struct InverseMerge {
             return members.isEmpty && mayVanish ? nil : .object(members)
         }
         if values.allSatisfy({ $0.arrayValue != nil }) {
+            if RewindMutant.isOn(.listsRevertedWhole) { return before }
             let items: [JSON] = revertItems(
                 current?.elements ?? [], before?.elements ?? [], after?.elements ?? [], shape)
             return items.isEmpty && mayVanish ? nil : .array(items)

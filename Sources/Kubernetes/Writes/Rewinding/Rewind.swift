@@ -34,6 +34,11 @@ package struct Rewind: Sendable {
     /// Whether objects of the kind belong among the subjects of a rewind.
     package static func covers(_ kind: ResourceKind) -> Bool { !transientKinds.contains(kind) }
 
+    /// Whether an undo looks after the dependents of this kind. Controllers make the others again.
+    package static func keepsOwned(_ kind: ResourceKind) -> Bool {
+        covers(kind) && kind != .pod && kind != .endpointSlice
+    }
+
     /// Of an excluded subject only the metadata is looked at.
     package func excludes(_ name: ObjectName) -> Bool {
         excluded.contains { $0.kind == name.kind && ($0.name.isEmpty || $0.name == name.name) }

@@ -31,7 +31,13 @@ extension Rewinder {
                 "keeps its reclaim policy and claim, or it would be deleted; --prune allows it"
             )
         }
-        guard now.kind == .statefulSet else { return }
+        guard now.kind == .statefulSet, !RewindMutant.isOn(.scaleDownDeletesClaims) else { return }
+        keepReplicas(&target, now)
+        if !Growth(now, from: nil).deletesScaled { keepClaimsOfSurplusPods(&target) }
+    }
+
+    private func keepReplicas(_ target: inout Object, _ now: Object) {
+        let name = ObjectName(now)
         let growth = Growth(target, from: now)
         guard growth.deletesScaled, growth.changesMembers else { return }
         let claims: [Object] = list(.persistentVolumeClaim, in: now.namespace).filter {
@@ -47,6 +53,21 @@ extension Rewinder {
         outcome.addRemainder(
             name, "keeps its replicas: scaling down would delete \(shown(first)); --prune allows it"
         )
+    }
+
+    /// A StatefulSet that gets the policy back applies it to the pods that it still has to remove.
+    func keepClaimsOfSurplusPods(_ set: inout Object) {
+        let growth = Growth(set, from: nil)
+        guard growth.deletesScaled, !rewind.prunes else { return }
+        let lost: Object? = list(.persistentVolumeClaim, in: set.namespace).first { claim in
+            !claim.isBeingDeleted
+                && growth.surplusPod(of: ObjectName(claim)).flatMap { object($0) } != nil
+        }
+        guard let lost else { return }
+        set.spec.set("Retain", at: "persistentVolumeClaimRetentionPolicy", "whenScaled")
+        outcome.addRemainder(
+            ObjectName(set),
+            "has whenScaled: Retain, or \(shown(lost)) would be deleted; --prune allows it")
     }
 
     /// False if the volume would count as released after the update.
@@ -149,7 +170,7 @@ extension Rewinder {
     }
 
     /// The object's name, for a user who may know it.
-    private func shown(_ holder: Object) -> String {
+    func shown(_ holder: Object) -> String {
         let name = ObjectName(holder)
         return may("list", name) ? name.description : "a \(holder.kind.kind)"
     }

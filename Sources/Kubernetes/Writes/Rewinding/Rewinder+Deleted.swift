@@ -6,7 +6,7 @@ import Objects
 /// Which deleted objects come back.
 extension Rewinder {
     /// Their controllers make them again, so their absence needs no note.
-    private static let routineKinds: [ResourceKind] = [
+    static let routineKinds: [ResourceKind] = [
         .replicaSet, .controllerRevision, .resourceClaim,
     ]
 
@@ -43,6 +43,7 @@ extension Rewinder {
             object.status = last.status
             revision = last.revision
         }
+        if object.kind == .statefulSet { keepClaimsOfSurplusPods(&object) }
         let identity = Bytes("\(object.uid) \(object.revision)".utf8)
         returns.append(Return(object: object, revision: revision, way: .create, identity: identity))
         if object.holdsData, !object.isStorage { restoredContainers.insert(subject.name) }

@@ -42,6 +42,7 @@ extension Rewinder {
         } else if let then: Object = subject.then {
             nameDifference(of: target, from: then)
         }
+        if !revertsLinks, now.uid == subject.then?.uid { nameLinks(of: subject, now) }
         keepLivingOwners(&target, now)
         keepAddress(&target, now)
         keepData(&target, now)
@@ -125,7 +126,7 @@ extension Rewinder {
 
     private func nameConflicts(_ conflicts: [InverseMerge.Conflict], of name: ObjectName) {
         let overwritten: [String] = conflicts.filter(\.isOverwritten).map(\.path)
-        if !overwritten.isEmpty {
+        if !overwritten.isEmpty, !RewindMutant.isOn(.conflictsUnnamed) {
             outcome.notes.append(
                 "\(name): a later change of \(Self.listed(overwritten)) is overwritten")
         }
@@ -134,11 +135,27 @@ extension Rewinder {
         outcome.addRemainder(name, "stays without \(Self.listed(removed)), removed later")
     }
 
+    /// Names the owners and finalizers that a client has edited, since those stay.
+    private func nameLinks(of subject: Subject, _ now: Object) {
+        let paths: [String] = ["ownerReferences", "finalizers"].filter { key in
+            subject.then?.metadata[key] != now.metadata[key]
+                && subject.edits.contains {
+                    $0.before.metadata[key] != $0.after.metadata[key] && !$0.after.isBeingDeleted
+                }
+        }
+        guard !paths.isEmpty else { return }
+        outcome.addRemainder(
+            subject.name,
+            "keeps its present \(paths.joined(separator: " and ")); an undo of the object "
+                + "itself takes back such an edit")
+    }
+
     /// Names what an autoscaler or an operator has changed, such as a generated password.
     private func nameDifference(of target: Object, from then: Object) {
         guard !Self.controlledKinds.contains(then.kind) else { return }
         let paths: [String] = FieldChange.between(then.json, target.json)
-            .filter { !$0.isStatus && !$0.path.hasPrefix("metadata") }.map(\.path)
+            .filter { !$0.isStatus }.map(\.path)
+            .filter { !$0.hasPrefix("metadata") || $0.hasPrefix("metadata.labels") }
         guard !paths.isEmpty else { return }
         outcome.addRemainder(
             ObjectName(then),

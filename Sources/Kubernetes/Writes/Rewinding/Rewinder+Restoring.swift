@@ -52,7 +52,7 @@ extension Rewinder {
                 "\(name) comes back unbound: the data of a deleted volume cannot be restored")
         }
         clearRuntimeState(&object)
-        object.metadata = renamed(object.metadata)
+        if !RewindMutant.isOn(.ownersKeepOldUID) { object.metadata = renamed(object.metadata) }
         object.metadata["uid"] = .string(uids[item.object.uid] ?? Names.uid(using: &random))
         if object.json["spec"] != nil { object.spec = renamed(object.spec) }
         guard case .replace(let stored, let users) = item.way else {

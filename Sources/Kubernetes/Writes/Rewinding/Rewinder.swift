@@ -51,8 +51,8 @@ final class Rewinder {
         }
         for subject in rewind.subjects where isContainer(subject) { consider(subject) }
         for subject in rewind.subjects where !isContainer(subject) { consider(subject) }
-        protectData()
-        returnDependents()
+        if !RewindMutant.isOn(.claimsGoWithOwner) { protectData() }
+        if !RewindMutant.isOn(.dependentsStayDeleted) { returnDependents() }
         for object in removals.compactMap(\.now) {
             var shown: Object = object
             shown.json["status"] = nil
@@ -60,6 +60,7 @@ final class Rewinder {
             outcome.add(.delete(object), identity: shown.json.bytes())
         }
         writeReturns()
+        keepSurvivors()
     }
 
     // MARK: - Questions
@@ -76,6 +77,10 @@ final class Rewinder {
 
     func list(_ kind: ResourceKind, in namespace: String) -> [Object] {
         objects(.list(kind, namespace: namespace))
+    }
+
+    func dependents(of owners: Set<String>, in namespace: String) -> [Object] {
+        objects(.dependents(owners: owners, namespace: namespace))
     }
 
     func may(_ verb: String, _ name: ObjectName) -> Bool {
@@ -115,6 +120,7 @@ final class Rewinder {
             guard wasAskedFor(subject, now) else { return }
             // Helm would take the newest record for the present state of the release.
             if rewind.prunes || subject.supersedesRelease { return removals.append(subject) }
+            if RewindMutant.isOn(.newerObjectsUnnamed) { return }
             return outcome.leaveOut(subject.name, "it is newer; --prune removes it")
         }
         if now.uid == then.uid { revert(subject, now) } else { putBack(subject, then, over: now) }

@@ -9,6 +9,9 @@ package struct Surroundings: Sendable {
         case object(ObjectName, at: Int64?)
         /// The present objects of a kind in a namespace or, for an empty one, in the cluster.
         case list(ResourceKind, namespace: String)
+        /// The present objects there that name one of these UIDs as an owner, of the kinds for
+        /// which `Rewind.keepsOwned` holds.
+        case dependents(owners: Set<String>, namespace: String)
         /// Whether the user may do this.
         case permission(verb: String, ObjectName)
     }
@@ -44,6 +47,12 @@ package struct Surroundings: Sendable {
                 $0.kind == kind && (namespace.isEmpty || $0.namespace == namespace)
             }
             return .objects(found.sorted { ($0.namespace, $0.name) < ($1.namespace, $1.name) })
+        case .dependents(let owners, let namespace):
+            let found: [Object] = whole.now.values.filter {
+                Rewind.keepsOwned($0.kind) && (namespace.isEmpty || $0.namespace == namespace)
+                    && $0.ownerReferences.contains { owners.contains($0.uid) }
+            }
+            return .objects(found.sorted { $0.key.lexicographicallyPrecedes($1.key) })
         case .permission: return .isAllowed(true)
         }
     }

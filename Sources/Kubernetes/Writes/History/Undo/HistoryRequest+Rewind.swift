@@ -89,7 +89,7 @@ extension HistoryRequest {
     /// Unlike a diff, a rewind does not settle for the oldest retained revision.
     private func target(_ past: Past, _ reach: Int64) async throws(APIError) -> Int64 {
         let text: String = query("to") ?? ""
-        if case .time(let time)? = Moment(text, now: .now()), time > .now() {
+        if case .time(let time)? = Moment(text, now: now), time > now {
             throw .badRequest("\(text) is in the future")
         }
         var notes: [JSON] = []

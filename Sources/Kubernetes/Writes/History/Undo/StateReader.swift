@@ -186,7 +186,7 @@ final class StateReader {
 
     private func answer(_ rewind: Rewind) async throws(APIError) -> Outcome {
         while true {
-            switch rewind.decide(in: surroundings, seed: .random(in: 0 ... .max)) {
+            switch rewind.decide(in: surroundings, seed: request.random.next()) {
             case .done(let outcome): return outcome
             case .needs(let questions):
                 for question in questions {
@@ -206,6 +206,15 @@ final class StateReader {
             return .objects(found.map { [$0] } ?? [])
         case .list(let kind, let namespace):
             return .objects(try await past.objects(kind, in: namespace))
+        case .dependents(let owners, let namespace):
+            var found: [Object] = []
+            for kind in Kinds.all
+            where Rewind.keepsOwned(kind) && (namespace.isEmpty || kind.isNamespaced) {
+                found += try await past.objects(kind, in: namespace) { object in
+                    object.ownerReferences.contains { owners.contains($0.uid) }
+                }
+            }
+            return .objects(found)
         case .permission(let verb, let name):
             return .isAllowed(try await request.authorizer.allows(request.user, name.access(verb)))
         }
