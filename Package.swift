@@ -497,13 +497,16 @@ let tools: [Target] = [
     library(
         "ClusterSimulator", "fuzz/ClusterSimulator",
         [
-            "AgentCore", "Basics", "Controllers", "Documents", "HostState", "Identity", "Journal",
-            "Kinds", "ObjectCache", "Objects", "Pipeline", "Reconciling", "Sandbox", "ServiceProxy",
-            "Store",
+            "AgentCore", "Basics", "Controllers", "Documents", "History", "HostState", "Identity",
+            "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "Planning", "Reconciling",
+            "Sandbox", "ServiceProxy", "Store",
         ]),
     program(
         "cluster-fuzz", "fuzz/cluster-fuzz",
-        ["Basics", "CJemalloc", "ClusterMutants", "ClusterSimulator", "Host", arguments],
+        [
+            "Basics", "CJemalloc", "ClusterMutants", "ClusterSimulator", "Host", "Rewinding",
+            arguments,
+        ],
         isStandalone: true),
     library(
         "FuzzTargets", "fuzz/Targets",

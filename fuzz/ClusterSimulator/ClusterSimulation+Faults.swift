@@ -112,7 +112,10 @@ extension ClusterSimulation {
         case .staleWatch: target(component, &random).link.stall(milliseconds: length % 18_000)
         case .compaction:
             target(component, &random).link.stall(milliseconds: 15_000)
-            undo(after: 14_000, "compact") { [sandbox] in sandbox.store.compact(keeping: 0) }
+            undo(after: 14_000, "compact") { [unowned self] in
+                sandbox.store.compact(keeping: 0)
+                deeds = []
+            }
         case .reboot where [.server, .controllers, .scheduler].contains(component):
             stopServers(for: length)
             reached(.reboot, .server, .controllers, .scheduler)
@@ -237,6 +240,7 @@ extension ClusterSimulation {
         view = ClusterView(kinds: view.kinds)
         _ = view.apply(.snapshot(listed, revision: sandbox.store.revision))
         memory.restored()
+        deeds = []
         reached(.restore, .server, .controllers, .scheduler)
     }
 

@@ -1,5 +1,6 @@
 import Basics
 import Documents
+import Journal
 import Kinds
 import Objects
 import Pipeline
@@ -51,6 +52,9 @@ extension ClusterSimulation {
 
     func act(_ action: Action, _ random: inout SeededRandom) async {
         note("user: \(action)")
+        user.session = JournalEntry.Session(name: "\(view.revision)", command: action.rawValue)
+        let before: ClusterView = view
+        defer { if ![.rewind, .undo, .plan].contains(action) { recordAction(since: before) } }
         do {
             if try await attempt(action, &random) { count(action.rawValue) }
         } catch {
@@ -69,8 +73,13 @@ extension ClusterSimulation {
             try await create(action, in: namespace, &random)
             return true
         }
+        if action == .rewind || action == .undo { return await takeBack(action, &random) }
+        if action == .plan { return try await planAndApply(&random) }
         guard let object: Object = random.any(of: subjects(of: action)) else { return false }
         switch action {
+        case .configure:
+            let changed: Object = Manifests.configured(object, &random)
+            try await sandbox.edit(object, as: user) { $0.json = changed.json }
         case .scale:
             let replicas = Int64(random.below(6))
             try await sandbox.edit(object, as: user) { $0.spec["replicas"] = .integer(replicas) }
@@ -115,7 +124,14 @@ extension ClusterSimulation {
         case .drain, .deleteNode: return view.all(.node)
         case .deleteNamespace: return view.all(.namespace).filter { $0.name == "shop" }
         case .deleteClaim: return view.all(.persistentVolumeClaim)
-        case .apply, .policy, .budget, .quota: return []
+        case .configure:
+            // Few objects get many edits, and those with data get the most.
+            let sets: [Object] = own([.statefulSet]).filter {
+                $0.spec["volumeClaimTemplates"] != nil
+            }
+            return own([.deployment, .statefulSet]).prefix(2) + sets
+                + view.all(.configMap).filter { $0.name == "settings" }.prefix(1)
+        case .apply, .policy, .budget, .quota, .rewind, .undo, .plan: return []
         }
     }
 
@@ -143,11 +159,15 @@ extension ClusterSimulation {
     /// One pass of `kubectl drain`. The node is uncordoned later.
     private func drain(_ node: Object, _ random: inout SeededRandom) async throws(APIError) {
         try await sandbox.edit(node, as: user) { $0.spec["unschedulable"] = true }
-        timeline.after(random.milliseconds(upToSeconds: 30)) { [unowned self] in
+        timeline.after(random.milliseconds(upToSeconds: 30)) { [unowned self, user] in
             try? await sandbox.edit(node, as: user) { $0.spec["unschedulable"] = nil }
         }
+        await evict(view.pods(onNode: node.name))
+    }
+
+    func evict(_ pods: [Object]) async {
         forgiveBudgets()
-        for pod in view.pods(onNode: node.name) where pod.controllerOwner?.kind != "DaemonSet" {
+        for pod in pods where pod.controllerOwner?.kind != "DaemonSet" {
             memory.evicted = pod.uid
             defer { memory.evicted = nil }
             do { try await sandbox.evict(pod, as: user) } catch { note("user: \(error.message)") }

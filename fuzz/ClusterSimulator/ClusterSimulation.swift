@@ -37,17 +37,21 @@ public final class ClusterSimulation {
 
     let options: Options
     let sandbox: Sandbox
-    let user = WriteOptions(
+    /// Each action has a session of its own, as a run of kubectl has.
+    var user: WriteOptions = WriteOptions(
         user: UserInfo(name: "admin", groups: [UserInfo.mastersGroup]), fieldManager: "kubectl")
     var controllers: [PluginProcess] = []
     var schedulers: [PluginProcess] = []
     /// The store's objects after the last commit.
     var view: ClusterView = ClusterView(kinds: Kinds.all.filter { $0 != .event && $0 != .lease })
     var memory: CheckMemory = CheckMemory()
+    /// What users have done, as far as the store's history still has it.
+    var deeds: [RecordedAction] = []
+    private(set) var usesHistory: Bool = false
     var backup: SandboxStore.Backup?
     var isHealed: Bool = false
     public private(set) var outcome: Outcome = Outcome()
-    private var violation: Violation?
+    private(set) var violation: Violation?
 
     var timeline: Timeline { sandbox.timeline }
 
@@ -60,8 +64,9 @@ public final class ClusterSimulation {
     /// Returns the first promise that was broken, or nil. Call it once.
     public func run() async -> Violation? {
         await boot()
-        for step in Scenario(seed: options.seed, count: options.steps).steps where violation == nil
-        {
+        let scenario = Scenario(seed: options.seed, count: options.steps)
+        usesHistory = scenario.usesHistory
+        for step in scenario.steps where violation == nil {
             await sandbox.run(milliseconds: step.pauseMilliseconds)
             guard !options.without.contains(step.deed.name), violation == nil else { continue }
             var random = SeededRandom(seed: step.seed)
@@ -75,6 +80,10 @@ public final class ClusterSimulation {
         if violation == nil { await heal() }
         if violation == nil { await converge() }
         if violation == nil { await checkNewLeaders() }
+        if usesHistory, !options.without.contains(Action.plan.rawValue) {
+            var random = SeededRandom(seed: options.seed)
+            for _ in 0..<2 where violation == nil { await act(.plan, &random) }
+        }
         outcome.counts["seconds"] = timeline.milliseconds / 1_000
         timeline.clear()
         return violation

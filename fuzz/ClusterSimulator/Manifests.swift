@@ -121,6 +121,37 @@ enum Manifests {
         return spec
     }
 
+    /// With a small edit, of which several may meet in one field or list.
+    static func configured(_ object: Object, _ random: inout SeededRandom) -> Object {
+        var changed: Object = object
+        let key: String = random.pick(["A", "B", "C"])
+        let value: JSON? = random.chance(1, in: 5) ? nil : .string("\(random.below(1_000))")
+        guard object.kind != .configMap else {
+            changed.json.set(value, at: "data", key)
+            return changed
+        }
+        var pod: JSON = object.spec.path("template", "spec") ?? [:]
+        func replacing(_ list: JSON?) -> JSON {
+            var items: [JSON] = list?.elements ?? []
+            let index: Int? = items.firstIndex { $0["name"]?.stringValue == key }
+            if let index { items.remove(at: index) }
+            guard let value else { return .array(items) }
+            items.insert(["name": .string(key), "value": value], at: index ?? items.count)
+            return .array(items)
+        }
+        switch random.below(object.spec["volumeClaimTemplates"] == nil ? 4 : 7) {
+        case 0: changed.setLabel(key, value?.stringValue)
+        case 1, 2, 3: pod.updateEach("containers") { $0["env"] = replacing($0["env"]) }
+        case 4:
+            let policy: JSON = random.chance(2, in: 3) ? "Delete" : "Retain"
+            let moment: String = random.pick(["whenDeleted", "whenScaled"])
+            changed.spec.set(policy, at: "persistentVolumeClaimRetentionPolicy", moment)
+        default: changed.spec["replicas"] = .integer(Int64(1 + random.below(4)))
+        }
+        changed.spec.set(pod, at: "template", "spec")
+        return changed
+    }
+
     static func service(in namespace: String) -> Object {
         object(
             .service, namespace, "front",

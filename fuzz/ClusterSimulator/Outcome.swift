@@ -47,12 +47,17 @@ public struct Outcome: Sendable, Equatable {
         hash = (mixed ^ (mixed >> 29)) &* 0xbf58_476d_1ce4_e5b9 &+ 1
     }
 
+    /// The results of history commands that were checked.
+    static let judgements: [String] = ["rewound", "undone", "redone", "compared"]
+
     /// The faults that have not reached one of their components, and the actions never taken.
     public var missing: [String] {
         let pairs: [String] = Fault.allCases.flatMap { fault in
             fault.targets.map { "\(fault.rawValue)/\($0.rawValue)" }
         }
-        return (pairs + Action.allCases.map(\.rawValue)).filter { counts[$0] == nil }
+        return (pairs + Action.allCases.map(\.rawValue) + Self.judgements).filter {
+            counts[$0] == nil
+        }
     }
 
     /// How often each fault reached each component, and what users did.
@@ -72,6 +77,8 @@ public struct Outcome: Sendable, Equatable {
             lines.append(row(fault.rawValue, cells))
         }
         let actions: [String] = Action.allCases.map { "\(counts[$0.rawValue] ?? 0) \($0.rawValue)" }
-        return lines + ["users: " + actions.joined(separator: ", ")]
+        let judged: [String] = Self.judgements.map { "\(counts[$0] ?? 0) \($0)" }
+        lines.append("users: " + actions.joined(separator: ", "))
+        return lines + ["checked: " + judged.joined(separator: ", ")]
     }
 }

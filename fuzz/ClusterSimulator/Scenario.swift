@@ -30,6 +30,10 @@ public enum Component: String, CaseIterable, Sendable {
 public enum Action: String, CaseIterable, Sendable {
     case apply, scale, edit, delete, deletePod, relabel, drain, deleteNode, deleteNamespace
     case deleteClaim, policy, budget, quota, share
+    case configure, rewind, undo, plan
+
+    /// Those of the users of the history commands. A seed has all of these or none.
+    static let history: [Action] = [.configure, .rewind, .undo, .plan]
 }
 
 /// Everything that a seed does to its cluster, drawn before the run. Leaving steps out therefore
@@ -55,16 +59,19 @@ struct Scenario {
     }
 
     let steps: [Step]
+    let usesHistory: Bool
 
     /// Each seed has its own selection of faults and actions, because one that is always present
     /// hides others.
     init(seed: UInt64, count: Int) {
         var random = SeededRandom(seed: seed ^ 0x5ce9_a210)
         let faults: [Fault] = Fault.allCases.filter { _ in random.chance(2, in: 5) }
-        let actions: [Action] = Action.allCases.filter { $0 == .apply || random.chance(1, in: 2) }
+        let actions: [Action] = Action.allCases.filter {
+            $0 == .apply || (!Action.history.contains($0) && random.chance(1, in: 2))
+        }
         let opening: [Action] =
             [.quota, .policy, .budget].filter(actions.contains) + Array(repeating: .apply, count: 6)
-        steps = (0..<count).map { number in
+        let usual: [Step] = (0..<count).map { number in
             var deed: Deed = .action(random.pick(actions + [.apply]))
             if number < opening.count {
                 deed = .action(opening[number])
@@ -76,6 +83,33 @@ struct Scenario {
             return Step(
                 deed: deed, pauseMilliseconds: UInt64(random.below(longest)), seed: random.next())
         }
+        var own = SeededRandom(seed: seed ^ 0x0d1c_e5a7)
+        usesHistory = own.chance(1, in: 2)
+        steps = usesHistory ? Self.addingHistory(to: usual, after: opening.count, &own) : usual
+    }
+
+    /// The added steps take no time of their own, so that some follow a change at once.
+    private static func addingHistory(
+        to usual: [Step], after opening: Int, _ random: inout SeededRandom
+    )
+        -> [Step]
+    {
+        var steps: [Step] = Array(usual.prefix(opening))
+        for step in usual.dropFirst(opening) {
+            var added: [Action] = []
+            if random.chance(1, in: 2) { added.append(.configure) }
+            if random.chance(1, in: 5) {
+                added.append(random.pick([.rewind, .rewind, .undo, .undo, .undo, .plan]))
+            }
+            let deeds: [(Deed, UInt64)] =
+                added.map { (.action($0), random.next()) } + [(step.deed, step.seed)]
+            let paused: Int = random.below(deeds.count)
+            for (index, (deed, seed)) in deeds.enumerated() {
+                let pause: UInt64 = index == paused ? step.pauseMilliseconds : 0
+                steps.append(Step(deed: deed, pauseMilliseconds: pause, seed: seed))
+            }
+        }
+        return steps
     }
 }
 

@@ -3,6 +3,7 @@ import Basics
 import ClusterMutants
 import ClusterSimulator
 import Glibc
+import Rewinding
 
 /// Runs seeds of the cluster simulator in worker processes.
 struct ClusterFuzz: ParsableCommand {
@@ -65,13 +66,18 @@ struct ClusterFuzz: ParsableCommand {
         #if MUTANTS
             if listMutants {
                 for mutant in ClusterMutant.allCases { Worker.say("\(mutant.rawValue) \(mutant)") }
+                for mutant in RewindMutant.allCases { Worker.say("\(mutant.rawValue) \(mutant)") }
                 return 0
             }
             if let mutant {
-                guard let chosen = ClusterMutant(rawValue: mutant) else {
+                let (above, engine) = (
+                    ClusterMutant(rawValue: mutant), RewindMutant(rawValue: mutant)
+                )
+                guard let chosen: String = above.map({ "\($0)" }) ?? engine.map({ "\($0)" }) else {
                     Self.exit(withError: ValidationError("no mutant \(mutant)"))
                 }
-                unsafe ClusterMutant.active = chosen
+                unsafe ClusterMutant.active = above
+                unsafe RewindMutant.active = engine
                 Worker.say("\(ClusterMutant.marker), mutant \(mutant): \(chosen)")
                 settings += ["--mutant", "\(mutant)"]
             }

@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 package import Documents
 package import History
 import Kinds
@@ -10,6 +10,8 @@ package import Scheduler
 /// See docs/reference/history.md.
 package struct Rehearsal {
     package struct Settings {
+        /// What the clocks of the copy show at first.
+        package var start: WallTime = .now()
         package var serviceRange: String?
         package var scheduler: SchedulerConfiguration = SchedulerConfiguration()
         package var providesLocalStorage: Bool = true

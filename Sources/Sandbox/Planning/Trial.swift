@@ -59,7 +59,7 @@ final class Trial {
         self.reach = reach
         self.settings = settings
         self.deadline = deadline
-        sandbox = try Sandbox(seed: 1, start: .now(), serviceRange: settings.serviceRange)
+        sandbox = try Sandbox(seed: 1, start: settings.start, serviceRange: settings.serviceRange)
         effects = Effects(sandbox, lostNodes: Set(question.lost))
     }
 

@@ -18,6 +18,8 @@ struct CheckMemory {
     var evicted: String?
     /// The pods that used a claim when its deletion was requested, by the claim's uid.
     var claimUsers: [String: [String]] = [:]
+    /// The UIDs of the objects that users have created.
+    var requested: Set<String> = []
     /// Every pod that there has been.
     var pods: Set<String> = []
     /// Pods that may run although the store has given their names to others: those from before a

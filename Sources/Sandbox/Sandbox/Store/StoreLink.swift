@@ -23,10 +23,11 @@ package final class StoreLink: Store, @unchecked Sendable {
     private var isCut: Bool = false
 
     private static let unsupported: StoreError = StoreError(
-        .invalid, "a sandbox serves only ranges, commits and leases")
+        .invalid, "a sandbox serves only ranges, watches, commits and leases")
 
     init(_ store: SandboxStore) { self.store = store }
 
+    package var newestRevision: Int64? { store.revision }
     package var isReachable: Bool { store.isUp && !isCut }
     /// Whether the process follows the store and has seen every commit.
     package var isCurrent: Bool { follower?.isCurrent ?? false }
@@ -89,7 +90,10 @@ package final class StoreLink: Store, @unchecked Sendable {
         done(answer { store.keepAlive(id) })
     }
 
-    package func watch(_ request: WatchRequest) -> any WatchStream { RefusedWatch() }
+    /// For reading the history. Processes get their changes from a `Follower`.
+    package func watch(_ request: WatchRequest) -> any WatchStream {
+        PastWatch(store.keyspace.watch(request))
+    }
 
     package func transaction(
         _ request: TransactionRequest, _ done: @escaping Completion<TransactionResponse>
@@ -109,12 +113,20 @@ package final class StoreLink: Store, @unchecked Sendable {
         done(.failure(Self.unsupported))
     }
 
-    /// Processes get their changes from a `Follower`.
-    private final class RefusedWatch: WatchStream {
+    /// It never waits, because nothing else would run meanwhile.
+    private final class PastWatch: WatchStream {
+        private let watch: KeyspaceWatch
+
+        init(_ watch: KeyspaceWatch) { self.watch = watch }
+
         func next(
             bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void
-        ) { done(.failure(StoreLink.unsupported)) }
+        ) {
+            watch.requestProgress()
+            watch.next(bytesMax: bytesMax, done)
+        }
+
         func requestProgress() {}
-        func cancel() {}
+        func cancel() { watch.cancel() }
     }
 }
