@@ -2,6 +2,7 @@ import Basics
 import Documents
 import History
 import Identity
+import Journal
 import Kinds
 import Objects
 import Pipeline
@@ -20,6 +21,10 @@ struct RecordedAction {
 extension ClusterSimulation {
     private struct Permissive: Authorizer {
         func allows(_ user: UserInfo, _ request: AccessRequest) -> Bool { true }
+    }
+
+    func beginSession(_ command: String) {
+        user.session = JournalEntry.Session(name: "\(view.revision)", command: command)
     }
 
     func recordAction(since before: ClusterView) {
@@ -70,9 +75,11 @@ extension ClusterSimulation {
     /// turn. Returns whether it was carried out.
     func takeBack(_ action: Action, _ random: inout SeededRandom) async -> Bool {
         let reach: Int = random.pick([1, 4, 12, 100])
-        guard let chosen: RecordedAction = random.any(of: deeds.suffix(reach)) else {
-            return false
-        }
+        var found: RecordedAction? = random.any(of: deeds.suffix(reach))
+        if random.chance(1, in: 2) { found = try? await makeDelicateChange(&random) }
+        guard let chosen: RecordedAction = found,
+            deeds.contains(where: { $0.before.revision == chosen.before.revision })
+        else { return false }
         var query: [String: String] = ["prune": String(random.chance(1, in: 3))]
         var namespace: String?
         if action == .undo {
@@ -100,6 +107,55 @@ extension ClusterSimulation {
         check(second, returnsFrom: first)
         count("redone")
         return true
+    }
+
+    /// Makes a change that is hard to take back, which chance alone seldom does: one that another
+    /// edit follows in the same list, or one on which claims depend.
+    private func makeDelicateChange(_ random: inout SeededRandom) async throws -> RecordedAction? {
+        func perform(_ work: () async throws -> Void) async throws -> RecordedAction? {
+            let before: ClusterView = view
+            beginSession("kubectl")
+            do {
+                defer { recordAction(since: before) }
+                try await work()
+            }
+            return deeds.last.flatMap { $0.before.revision == before.revision ? $0 : nil }
+        }
+        let wanted: Object = Manifests.database(&random)
+        if view[ObjectReference(wanted)] == nil {
+            let creation = try await perform {
+                try await sandbox.put(wanted.json, wanted.kind, as: user)
+            }
+            await sandbox.run(milliseconds: 3_000)
+            if random.chance(1, in: 3) { return creation }
+        }
+        guard let set: Object = view[ObjectReference(wanted)], !set.isBeingDeleted else {
+            return nil
+        }
+        var changes: [RecordedAction?] = []
+        switch random.below(3) {
+        case 0:
+            for key in ["A", "B"] {
+                let value: JSON = .string("\(random.below(1_000))")
+                changes.append(
+                    try await perform {
+                        try await sandbox.edit(set, as: user) {
+                            Manifests.setVariable(key, value, in: &$0)
+                        }
+                    })
+            }
+        case 1:
+            let replicas: Int64 = (set.spec["replicas"]?.intValue ?? 0) % 3 + 1
+            changes.append(
+                try await perform {
+                    try await sandbox.edit(set, as: user) {
+                        $0.spec["replicas"] = .integer(replicas)
+                    }
+                })
+        default: changes.append(try await perform { try await delete(set) })
+        }
+        await sandbox.run(milliseconds: random.pick([0, 500, 5_000, 5_000]))
+        return changes[0]
     }
 
     /// Nil if it was refused, or if its answer was lost.

@@ -1,6 +1,5 @@
 import Basics
 import Documents
-import Journal
 import Kinds
 import Objects
 import Pipeline
@@ -41,7 +40,7 @@ extension ClusterSimulation {
         try await sandbox.put(object.json, object.kind, as: user)
     }
 
-    private func delete(_ object: Object, _ propagation: DeleteOptions.Propagation = .background)
+    func delete(_ object: Object, _ propagation: DeleteOptions.Propagation = .background)
         async throws(APIError)
     {
         var deletion = DeleteOptions()
@@ -52,7 +51,7 @@ extension ClusterSimulation {
 
     func act(_ action: Action, _ random: inout SeededRandom) async {
         note("user: \(action)")
-        user.session = JournalEntry.Session(name: "\(view.revision)", command: action.rawValue)
+        beginSession(action.rawValue)
         let before: ClusterView = view
         defer { if ![.rewind, .undo, .plan].contains(action) { recordAction(since: before) } }
         do {

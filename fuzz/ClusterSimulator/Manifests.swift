@@ -89,14 +89,18 @@ enum Manifests {
         return object(kind, namespace, name, spec: spec)
     }
 
+    private static var claimTemplates: JSON {
+        let claim: JSON = [
+            "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
+        ]
+        return [["metadata": ["name": "data"], "spec": claim]]
+    }
+
     private static func addStatefulParts(_ spec: inout JSON, _ random: inout SeededRandom) {
         spec["serviceName"] = "front"
         spec["podManagementPolicy"] = random.chance(1, in: 2) ? "Parallel" : "OrderedReady"
         guard random.chance(2, in: 3) else { return }
-        let claim: JSON = [
-            "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
-        ]
-        spec["volumeClaimTemplates"] = [["metadata": ["name": "data"], "spec": claim]]
+        spec["volumeClaimTemplates"] = claimTemplates
         spec["persistentVolumeClaimRetentionPolicy"] = [
             "whenDeleted": random.chance(1, in: 2) ? "Delete" : "Retain",
             "whenScaled": random.chance(1, in: 2) ? "Delete" : "Retain",
@@ -130,26 +134,42 @@ enum Manifests {
             changed.json.set(value, at: "data", key)
             return changed
         }
-        var pod: JSON = object.spec.path("template", "spec") ?? [:]
-        func replacing(_ list: JSON?) -> JSON {
-            var items: [JSON] = list?.elements ?? []
-            let index: Int? = items.firstIndex { $0["name"]?.stringValue == key }
-            if let index { items.remove(at: index) }
-            guard let value else { return .array(items) }
-            items.insert(["name": .string(key), "value": value], at: index ?? items.count)
-            return .array(items)
-        }
         switch random.below(object.spec["volumeClaimTemplates"] == nil ? 4 : 7) {
         case 0: changed.setLabel(key, value?.stringValue)
-        case 1, 2, 3: pod.updateEach("containers") { $0["env"] = replacing($0["env"]) }
+        case 1, 2, 3: setVariable(key, value, in: &changed)
         case 4:
             let policy: JSON = random.chance(2, in: 3) ? "Delete" : "Retain"
             let moment: String = random.pick(["whenDeleted", "whenScaled"])
             changed.spec.set(policy, at: "persistentVolumeClaimRetentionPolicy", moment)
         default: changed.spec["replicas"] = .integer(Int64(1 + random.below(4)))
         }
-        changed.spec.set(pod, at: "template", "spec")
         return changed
+    }
+
+    /// Nil removes it.
+    static func setVariable(_ key: String, _ value: JSON?, in workload: inout Object) {
+        var pod: JSON = workload.spec.path("template", "spec") ?? [:]
+        pod.updateEach("containers") { container in
+            var items: [JSON] = container["env"]?.elements ?? []
+            let index: Int? = items.firstIndex { $0["name"]?.stringValue == key }
+            if let index { items.remove(at: index) }
+            if let value {
+                items.insert(["name": .string(key), "value": value], at: index ?? items.count)
+            }
+            container["env"] = .array(items)
+        }
+        workload.spec.set(pod, at: "template", "spec")
+    }
+
+    /// A StatefulSet whose claims go with it, and with its members.
+    static func database(_ random: inout SeededRandom) -> Object {
+        var spec: JSON = ["selector": ["matchLabels": ["app": "db"]], "serviceName": "front"]
+        spec["template"] = template(app: "db", image: "server:1", cpu: "10m", &random)
+        spec["volumeClaimTemplates"] = claimTemplates
+        spec["persistentVolumeClaimRetentionPolicy"] = [
+            "whenDeleted": "Delete", "whenScaled": "Delete",
+        ]
+        return object(.statefulSet, "default", "db", spec: spec)
     }
 
     static func service(in namespace: String) -> Object {
