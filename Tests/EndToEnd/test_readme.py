@@ -132,6 +132,7 @@ IN_SENTENCES = {
     "martlet start": "Tests/EndToEnd/test_first_minute.py",
     "martlet status": "Tests/EndToEnd/test_first_minute.py",
     "martlet backup": "docs/runbooks/restore-cluster.md",
+    "tools/package": "Tests/EndToEnd/test_tarball.py",
     "tools/up": "test_0_up",
     "tools/up --help": "test_1_flags",
     "martlet up": "test_0_up",

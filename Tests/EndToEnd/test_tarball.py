@@ -1,0 +1,179 @@
+"""The tarball's program, in the image's root, which holds nothing of the build."""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+from cluster import BINARIES, KUBECTL, ROOT, run, wait_for
+from images import require_containerd
+
+# What a privileged container gets.
+ENTER = """
+    mount --bind "$0" "$0" && cd "$0"
+    mount -t proc proc proc && mount --rbind /sys sys && mount --rbind /dev dev
+    mkdir -p old && pivot_root . old && umount -l /old && cd / && exec "$@"
+"""
+# Stands for name services that only the host's C library has.
+GETENT = """#!/bin/sh
+case "$2 $3" in
+    "ahosts api.test") printf '127.0.0.1 STREAM api.test\\n127.0.0.1 DGRAM\\n' ;;
+    "passwd 4242") echo 'ada:x:4242:4343::/home/ada:/bin/sh' ;;
+    "initgroups ada") echo 'ada   4444' ;;
+    *) exit 2 ;;
+esac
+"""
+ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/bin:/usr/sbin",
+               "KUBECONFIG": "/var/lib/martlet/kubeconfig"}
+
+
+class TarballTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        require_containerd()
+        if not os.environ.get("MARTLET_ISOLATED"):
+            raise unittest.SkipTest("it changes the network; use Tests/EndToEnd/run.py")
+        cls.folder = pathlib.Path(
+            cls.enterClassContext(tempfile.TemporaryDirectory(prefix="martlet-e2e-")))
+        _, tarball, image = run(
+            [f"{ROOT}/tools/package", "--fast", "--only", "tarball", "--only", "image",
+             "--binaries", str(BINARIES), "--output", str(cls.folder)],
+            timeout=300).out.splitlines()[-3:]
+        run(["sha256sum", "-c", "SHA256SUMS"], cwd=cls.folder)
+        for archive in tarball, image:
+            run(["tar", "-xf", archive, "-C", str(cls.folder)])
+        cls.unpacked = pathlib.Path(tarball.removesuffix(".tar.xz"))
+        cls.root = cls.folder / "root"
+        (cls.root / "out").mkdir(parents=True)
+        [manifest] = json.loads((cls.folder / "manifest.json").read_text())
+        run(["tar", "-xf", str(cls.folder / manifest["Layers"][0]), "-C", str(cls.root)])
+        (cls.root / "usr/bin/martlet").unlink()
+        run([str(cls.unpacked / "install"), str(cls.root / "usr/local")])
+        (cls.root / "etc/hosts").write_text("127.0.0.1 localhost\n")
+        (cls.root / "etc/resolv.conf").write_text("")
+        for line in ("link add eth0 up type veth peer name eth1", "link set eth1 up",
+                     "address add 192.0.2.1/24 dev eth0", "route add default dev eth0"):
+            run(["ip", *line.split()])
+
+        log = cls.enterClassContext(open(cls.folder / "output", "w"))
+        cls.container = subprocess.Popen(
+            cls.entering("martlet-container", "--tls-san", "api.test"), env=ENVIRONMENT,
+            stdout=log, stderr=log)
+        cls.addClassCleanup(cls.remove)
+        wait_for("ready", lambda: "\nready: " in cls.output() or cls.container.poll() is not None)
+
+    @classmethod
+    def entering(cls, *command):
+        return ["unshare", "--mount", "sh", "-ec", ENTER, str(cls.root), *command]
+
+    @classmethod
+    def inside(cls, *command, **options):
+        return run(["nsenter", "--mount", "--target", str(cls.container.pid), *command],
+                   env=ENVIRONMENT, **options)
+
+    @classmethod
+    def output(cls):
+        return "\n" + (cls.folder / "output").read_text()
+
+    @classmethod
+    def remove(cls):
+        cls.container.terminate()
+        cls.container.wait(timeout=60)
+
+    def kubectl(self, *arguments, **options):
+        config = str(self.root / "out/martlet.kubeconfig")
+        return run([KUBECTL, "--kubeconfig", config, *arguments], **options)
+
+    def setUp(self):
+        self.assertIn("\nready: ", self.output())
+
+    def test_the_root_has_no_library_of_the_build(self):
+        names = " ".join(path.name for path in self.root.rglob("*.so*"))
+        self.assertNotRegex(
+            names, "swift|Foundation|icu|lmdb|jemalloc|ldns|yaml|nghttp2|sodium|libre2|stdc")
+        for program in "martlet", "martlet-dump":
+            path = str(self.root / "usr/local/bin" / program)
+            headers = run(["readelf", "--program-headers", "--dynamic", path]).out
+            self.assertNotRegex(headers, "INTERP|NEEDED")
+        keys = self.inside("martlet-dump", "/var/lib/martlet/replica-1", "keys", "/registry/")
+        self.assertIn("/registry/namespaces/default", keys.out)
+
+    def test_the_application_of_the_readme(self):
+        self.kubectl("apply", "-f", str(self.unpacked / "two-tier.yaml"))
+        curl = ["curl", "-sm", "5", "-H", "Host: localhost", "http://192.0.2.1/"]
+        wait_for("its answer", lambda: run(curl).out == "The backend says: Hello from Martlet.\n")
+        self.kubectl("delete", "-f", str(self.unpacked / "two-tier.yaml"))
+        wait_for("its pods are gone", lambda: not self.kubectl("get", "pods", "-o", "name").out)
+
+    def test_the_dashboard_and_the_allocation_metrics(self):
+        self.assertEqual(self.kubectl("get", "--raw", "/dashboard/main.js").out,
+                         (ROOT / "dashboard/main.js").read_text())
+        self.assertIn("Terminal",
+                      self.kubectl("get", "--raw", "/dashboard/vendor/xterm-modules.js").out)
+        self.assertRegex(self.kubectl("get", "--raw", "/metrics").out,
+                         r"\nmartlet_allocations_total [1-9]")
+
+    def test_time_zones(self):
+        self.assertFalse((self.root / "usr/share/zoneinfo").exists())
+        job = json.loads(self.kubectl("create", "cronjob", "c", "--image=i", "--schedule=@daily",
+                                      "--dry-run=client", "-o", "json").out)
+        for zone, code in ("Asia/Tokyo", 0), ("Asia/Nowhere", 1):
+            job["spec"]["timeZone"] = zone
+            done = self.kubectl("create", "--dry-run=server", "-f", "-",
+                                input=json.dumps(job), check=False)
+            self.assertEqual(done.code, code, done)
+
+    def test_names_and_users_of_other_name_services(self):
+        (self.root / "usr/local/bin/getent").write_text(GETENT)
+        (self.root / "usr/local/bin/getent").chmod(0o755)
+        (self.root / "etc/nsswitch.conf").write_text(
+            "hosts: files mdns4 [NOTFOUND=return] dns\npasswd: sss\n")
+        config = (self.root / "out/martlet.kubeconfig").read_text()
+        for name, code in ("localhost", 0), ("api.test", 0), ("absent.test", 1):
+            (self.root / "tmp/config").write_text(config.replace("127.0.0.1", name))
+            done = self.inside("martlet", "changes", "--kubeconfig", "/tmp/config", check=False)
+            self.assertEqual(done.code, code, done)
+
+        # Only a supplementary group may write here.
+        home = self.root / "home/ada"
+        home.mkdir(parents=True)
+        os.chown(home, 0, 4444)
+        home.chmod(0o770)
+        self.inside("env", "-u", "KUBECONFIG", "SUDO_UID=4242", "martlet", "kubeconfig", "--merge")
+        written = (home / ".kube/config").stat()
+        self.assertEqual((written.st_uid, written.st_gid), (4242, 4343))
+
+    def test_the_shim(self):
+        start = ["--data-dir", "/tmp/process"]
+        self.inside("martlet", "start", *start, "--runtime", "process", "--replicas", "1",
+                    "--store-port", "3379", "--api-port", "7443", "--proxy-health-port", "0")
+        self.addCleanup(self.inside, "martlet", "stop", *start)
+        kubectl = [KUBECTL, "--kubeconfig", str(self.root / "tmp/process/kubeconfig")]
+        wait_for("a pod", lambda: run([*kubectl, "run", "p", "--image=i", "--restart=Never",
+                                       "--command", "--", "echo", "hello"]))
+        wait_for("its output", lambda: run([*kubectl, "logs", "p"]).out == "hello\n")
+
+    def test_check_starts_a_sandbox(self):
+        self.assertIn("ok      pod sandbox", self.inside("martlet", "check").out)
+        (self.root / "tmp/broken").mkdir()
+        shutil.copy(self.root / "usr/bin/conntrack", self.root / "tmp/broken/runc")
+        path = "PATH=/tmp/broken:" + ENVIRONMENT["PATH"]
+        done = self.inside("env", path, "martlet", "check", check=False)
+        self.assertEqual(done.code, 1)
+        self.assertIn("MISSING pod sandbox: no sandbox starts: ", done.out)
+        self.assertEqual(list(self.root.glob("var/lib/martlet/.martlet-check-*")), [])
+
+    def test_a_damaged_tarball_installs_nothing(self):
+        with open(self.unpacked / "martlet-dump", "ab") as file:
+            file.write(b"\0")
+        done = run([str(self.unpacked / "install"), str(self.folder / "other")], check=False)
+        self.assertEqual(done.code, 1)
+        self.assertIn("martlet-dump: FAILED", done.err)
+        self.assertFalse((self.folder / "other").exists())
+
+
+if __name__ == "__main__":
+    unittest.main()
