@@ -41,6 +41,7 @@ struct APIServerFlagsTests {
 
     @Test(arguments: [
         ("--token-auth-file=f", "--token-auth-file is not supported"),
+        ("--enable-bootstrap-token-auth", "is not supported"),
         ("--audit-webhook-mode=batch", "--audit-webhook-mode"),
         ("--allow-privileged=false", "can only be true"), ("--secure-port=65536", "1 to 65535"),
         ("--secure-port", "needs a value"), ("stray", "not a flag"), ("--", "not a flag"),

@@ -22,16 +22,20 @@ package struct APIServerFlags {
     /// The only value of each that is supported.
     private static let fixed: [String: String] = [
         "allow-privileged": "true", "etcd-prefix": "/registry", "insecure-port": "0",
+        "service-node-port-range": "30000-32767",
     ]
     /// Flags that change nothing, and why.
     private static let ignored: [String: String] = [
         "advertise-address": "the Service kubernetes has no endpoints",
+        "api-audiences": "the API's audience is the in-cluster issuer",
         "enable-aggregator-routing": "requests always go to endpoints",
         "enable-priority-and-fairness": "priority levels always apply",
         "feature-gates": "Martlet has no feature gates",
         "max-mutating-requests-inflight": "priority levels limit requests",
         "max-requests-inflight": "priority levels limit requests",
+        "logtostderr": "the log always goes there",
         "profiling": "there are no Go profiles",
+        "request-timeout": "the server's own limit applies",
         "runtime-config": "the served APIs are fixed",
         "service-account-issuer": "tokens name the in-cluster issuer",
         "service-account-key-file": "the signing key verifies tokens",
@@ -43,7 +47,7 @@ package struct APIServerFlags {
     /// Given without a value, these are on.
     private static let switches: Set<String> = [
         "allow-privileged", "anonymous-auth", "enable-aggregator-routing",
-        "enable-priority-and-fairness", "profiling", "watch-cache",
+        "enable-priority-and-fairness", "logtostderr", "profiling", "watch-cache",
     ]
 
     static var help: String {
@@ -66,8 +70,6 @@ package struct APIServerFlags {
             } else if let only: String = Self.fixed[name] {
                 guard given[name] != only else { continue }
                 throw CommandError("--\(name) can only be \(only), not \(given[name] ?? "")")
-            } else if !Self.handled.contains(name), !Self.isAccessFlag(name) {
-                throw CommandError("--\(name) is not supported; --help lists the flags")
             }
         }
         var process: TestServerProcess = try Self.server(given)
@@ -175,6 +177,10 @@ package struct APIServerFlags {
                 guard argument.hasPrefix("-"), !name.isEmpty else {
                     throw CommandError("\(argument) is not a flag")
                 }
+                guard
+                    handled.contains(name) || isAccessFlag(name) || ignored[name] != nil
+                        || fixed[name] != nil
+                else { throw CommandError("--\(name) is not supported; --help lists the flags") }
                 let attached: String? = parts.count == 2 ? String(parts[1]) : nil
                 guard let value = attached ?? (switches.contains(name) ? "true" : rest.popFirst())
                 else { throw CommandError("--\(name) needs a value") }

@@ -118,6 +118,13 @@ final class LiveNodeGroup {
         if SimulatedFault(ofPod: text) == nil {
             reportUnknown(text, of: new, choices: SimulatedFault.podChoices, entry.link)
         }
+        let containers: [JSON] = new.spec["containers"]?.elements ?? []
+        if SimulatedFault(ofPod: text) == .notReady,
+            containers.allSatisfy({ $0["readinessProbe"] == nil })
+        {
+            let message: String = "not-ready needs a container with a readiness probe"
+            entry.link.report(PodEvent("IneffectiveFault", message, isWarning: true), about: new)
+        }
         endContainers(of: new, on: entry.node)
     }
 
@@ -218,7 +225,12 @@ final class LiveNodeGroup {
     /// Ends the running containers if the pod's fault says so.
     private func endContainers(of pod: Object, on node: SimulatedNode) {
         let text: String? = pod.annotation(SimulatedFault.annotation)
-        guard case .exit(let code)? = SimulatedFault(ofPod: text) else { return }
+        let code: Int32
+        switch SimulatedFault(ofPod: text) {
+        case .exit(let given)?: code = given
+        case .noImage?: code = 137
+        default: return
+        }
         let names: [String] = PodDescription(pod).all.filter { !$0.isInit }.map(\.name)
         for container in node.runtime.pods[pod.uid]?.containers ?? []
         where names.contains(container.name) {

@@ -6,7 +6,7 @@ package enum SimulatedFault: Equatable, Sendable {
     case notReady
     /// The pod's containers end with this code, now and after each start. Init containers do not.
     case exit(Int32)
-    /// No container of the pod can start, because its image is not found.
+    /// The pod's containers are killed, and none can start because its image is not found.
     case noImage
 
     package static let annotation: String = "martlet.io/fault"
