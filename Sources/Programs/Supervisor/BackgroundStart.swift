@@ -8,12 +8,13 @@ package enum BackgroundStart {
     private static let newSession: Int16 = 0x80
 
     /// Returns nil once it has printed a line that starts with `ready:`, or else its exit code.
-    /// A signal that comes earlier stops it.
+    /// A signal that comes earlier stops it, and so do 30 seconds in which no sandbox starts.
     package static func run(_ arguments: [String], logPath: String) throws(CommandError) -> Int32? {
         try Files.save(logPath, [], mode: 0o600)
         let pid: pid_t = try spawn([try executablePath()] + arguments, logPath: logPath)
         StopSignals.whenRaised { kill(pid, SIGTERM) }
         var shown: Int = 0
+        var deadline: MonotonicTime?
         while true {
             var status: Int32 = 0
             let hasEnded: Bool = unsafe waitpid(pid, &status, WNOHANG) == pid
@@ -22,9 +23,18 @@ package enum BackgroundStart {
             for line in lines.dropFirst(shown) {
                 say(String(line), to: line.hasPrefix("error: ") ? STDERR_FILENO : STDOUT_FILENO)
                 if line.hasPrefix("ready:"), !hasEnded { return nil }
+                if deadline == nil, line.contains("for its runtime: no sandbox starts") {
+                    deadline = MonotonicTime.now().advanced(milliseconds: 30_000)
+                }
             }
             shown = lines.count
             if hasEnded { return max(1, (status >> 8) & 0xff) }
+            if let end: MonotonicTime = deadline, end <= MonotonicTime.now() {
+                say("error: no pod sandbox starts; see `martlet check`", to: STDERR_FILENO)
+                kill(pid, SIGTERM)
+                while unsafe waitpid(pid, &status, 0) < 0, errno == EINTR {}
+                return 1
+            }
             usleep(20_000)
         }
     }

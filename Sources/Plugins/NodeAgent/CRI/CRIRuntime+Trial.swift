@@ -20,7 +20,9 @@ extension CRIRuntime {
             do throws(CRIError) {
                 try await startTrial()
             } catch {
-                problem = "no sandbox starts: \(error.description)"
+                // Without the sandbox's id, the same cause is reported only once.
+                let cause: String = error.description.replacing(/[0-9a-f]{64}/, with: "ID")
+                problem = "no sandbox starts: \(cause)"
             }
             await removeTrials()
         }
