@@ -148,6 +148,23 @@ struct DataTests {
             questions == [.object(ObjectName(.namespace, namespace: "", name: "shop"), at: nil)])
     }
 
+    @Test(arguments: [false, true])
+    func podsThatReadARemovedOrRestoredSecret(isOptional: Bool) throws {
+        let secret = try make(.secret, "s", "data: {a: YQ==}")
+        let pod = try make(
+            .pod, "p",
+            """
+            spec:
+              containers:
+              - {name: c, image: i, envFrom: [{secretRef: {name: s, optional: \(isOptional)}}]}
+            status: {containerStatuses: [{state: {running: {startedAt: "1970-01-01T00:01:40Z"}}}]}
+            """)
+        let removal = StaleInputs(try decide(then: [], now: [secret], prunes: true), [])
+        #expect(removal.problem(of: pod) != nil && (removal.obstacle(to: pod) == nil) == isOptional)
+        let restoring = StaleInputs(try decide(then: [secret], now: []), [])
+        #expect((restoring.problem(of: pod) != nil) == isOptional)
+    }
+
     /// The container started at second 100.
     @Test(arguments: [
         ("env: [{name: A, valueFrom: {secretKeyRef: {name: s, key: a}}}]", 50, true),
@@ -157,6 +174,7 @@ struct DataTests {
         ("envFrom: [{configMapRef: {name: s}}]", 50, false),
         ("volumeMounts: [{name: v, mountPath: /a, subPath: a}]", 50, true),
         ("volumeMounts: [{name: v, mountPath: /a}]", 50, false),
+        ("volumeMounts: [{name: all, mountPath: /a, subPath: a}]", 50, true),
     ])
     func podsThatKeepOldValues(use: String, editSecond: Int, isStale: Bool) throws {
         let then = try make(.secret, "s", "data: {a: YQ==, b: YQ==}")
@@ -168,7 +186,9 @@ struct DataTests {
             """
             spec:
               containers: [{name: c, image: i, \(use)}]
-              volumes: [{name: v, secret: {secretName: s}}]
+              volumes:
+              - {name: v, secret: {secretName: s}}
+              - {name: all, projected: {sources: [{secret: {name: s}}]}}
             status: {containerStatuses: [{state: {running: {startedAt: "1970-01-01T00:01:40Z"}}}]}
             """)
         let stale = StaleInputs(try decide(subjects, then: [then], now: [now]), subjects)

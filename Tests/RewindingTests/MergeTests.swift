@@ -75,6 +75,57 @@ struct MergeTests {
         #expect(try result.json["rules"] == role("pods", "services").json["rules"])
     }
 
+    @Test func aRightDoesNotMoveToAnotherResource() throws {
+        let all = try [("pods", "get, delete"), ("pods", "get"), ("secrets", "get")].map {
+            try make(.role, "r", "rules: [{apiGroups: [''], resources: [\($0)], verbs: [\($1)]}]")
+        }
+        let (result, text) = try undo(all[0], all[1], now: all[2])
+        #expect(result == all[2] && text.contains("keeps rules[0]"))
+    }
+
+    @Test func aLaterHostIsNotTakenForARemovedOne() throws {
+        let all = try ["", ", {host: b.test}", ", {host: c.test}"].map {
+            try make(.ingress, "i", "spec: {rules: [{host: a.test}\($0)]}")
+        }
+        #expect(try undo(all[0], all[1], now: all[2]).0 == all[2])
+    }
+
+    /// The change adds `b` to `a`, and a later one removes `a`.
+    @Test(arguments: [
+        [
+            "podSelector: {}, ingress: [{from: [ITEMS]}]", "{ipBlock: {cidr: 10.0.0.0/8}}",
+            "{ipBlock: {cidr: 11.0.0.0/8}}",
+        ],
+        ["podSelector: {}, ingress: [{ports: [ITEMS]}]", "{port: 80}", "{port: 81}"],
+        ["podSelector: {matchLabels: {ITEMS}}", "a: x", "b: x"],
+    ])
+    func aMergeDoesNotOpenAPolicy(parts: [String]) throws {
+        let all = try [parts[1], "\(parts[1]), \(parts[2])", parts[2]].map {
+            try make(.networkPolicy, "p", "spec: {\(parts[0].replacing("ITEMS", with: $0))}")
+        }
+        let (result, text) = try undo(all[0], all[1], now: all[2])
+        #expect(result == all[2] && text.contains("cannot be merged safely"))
+    }
+
+    @Test(arguments: [
+        [
+            "", "livenessProbe: {tcpSocket: {port: 1}}",
+            "livenessProbe: {tcpSocket: {port: 1}, initialDelaySeconds: 5}",
+        ],
+        [
+            "livenessProbe: {httpGet: {port: 1}}", "livenessProbe: {tcpSocket: {port: 1}}",
+            "livenessProbe: {exec: {command: [a]}}",
+        ],
+    ])
+    func aRecordThatWouldBeInvalidGoesBackWhole(versions: [String]) throws {
+        let all = try zip(versions, ["a", "a", "later"]).map {
+            try web("containers: [{name: main, image: \($1), \($0)}]")
+        }
+        let (result, text) = try undo(all[0], all[1], now: all[2])
+        let expected = try web("containers: [{name: main, image: later, \(versions[0])}]")
+        #expect(result.spec == expected.spec && text.contains("livenessProbe is overwritten"))
+    }
+
     @Test func aTrueConflictIsNamed() throws {
         let all = try ["a", "b", "c"].map { try web("containers: [{name: main, image: \($0)}]") }
         let (result, text) = try undo(all[0], all[1], now: all[2])

@@ -87,11 +87,12 @@ extension Subject {
 /// Decides with both states known in full, in the namespace `shop`.
 func decide(
     _ subjects: [Subject]? = nil, then: [Object], now: [Object], prunes: Bool = false,
-    isOneCommit: Bool = true, denying denied: [Surroundings.Question] = []
+    isOneCommit: Bool = true, excluding excluded: [ObjectName] = [],
+    denying denied: [Surroundings.Question] = []
 ) throws -> Outcome {
     let home = try make(.namespace, "shop")
     var rewind = Rewind(subjects ?? Subject.between(then, at: 1, and: now))
-    (rewind.prunes, rewind.isOneCommit) = (prunes, isOneCommit)
+    (rewind.prunes, rewind.isOneCommit, rewind.excluded) = (prunes, isOneCommit, excluded)
     var surroundings = Surroundings(then: then + [home], now: now + [home])
     for question in denied { surroundings.answers[question] = .isAllowed(false) }
     var result: Outcome?

@@ -76,6 +76,11 @@ extension ClusterSimulation {
                 checkDependents(of: old, in: deed.before, undo)
             } else if let old, let new, let now, now.uid == new.uid, !undo.before.dooms(now) {
                 checkFields(old: old, new: new, now: now, undo)
+            } else if old == nil, let new, let now, now.uid == new.uid, !undo.prunes,
+                !now.isBeingDeleted, now.controllerOwner == nil, now.fields != new.fields
+            {
+                guard undo.after.object(uid: now.uid)?.isBeingDeleted != false else { continue }
+                fail("later", "\(now.title) is removed with a later edit")
             } else if old == nil, let new, let left: Object = undo.after.object(uid: new.uid),
                 !left.isBeingDeleted, !undo.excuses(left)
             {

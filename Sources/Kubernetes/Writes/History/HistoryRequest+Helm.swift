@@ -35,6 +35,7 @@ extension HistoryRequest {
             else { continue }
             throw .badRequest("\(change.subject) exists and is not part of the release \(release)")
         }
+        Self.noteConflicts(in: commit, of: Self.helmManager)
         let kept: Set<ObjectName> = Set(commit.changes.map(\.subject))
         var isPartial: Bool = false
         for kind in Kinds.all where Rewind.covers(kind) && kind != .node {

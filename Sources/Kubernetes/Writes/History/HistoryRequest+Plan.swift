@@ -26,10 +26,10 @@ extension HistoryRequest {
         let shown: [JSON] = try await readable(items)
         if shown.count < items.count { notes.append("objects that you may not read are left out") }
         report["items"] = .array(shown)
-        report["settles"] = .bool(
-            report["quiet"] == true && shown.allSatisfy { $0["settles"] == true })
-        report["notes"] = .array(notes + (report["notes"]?.elements ?? []))
         let warnings: [JSON] = try await readable(report["warnings"]?.elements ?? [])
+        report["settles"] = .bool(
+            report["quiet"] == true && (shown + warnings).allSatisfy { $0["settles"] != false })
+        report["notes"] = .array(notes + (report["notes"]?.elements ?? []))
         report["warnings"] = .array(warnings.compactMap { $0["message"] })
         report["revision"] = .integer(past.newest)
         return report
@@ -66,6 +66,7 @@ extension HistoryRequest {
         }
         let commit: StagedCommit = try await applied(
             manifests, isDryRun: true, manager: manager ?? Self.applyManager, definesKinds: true)
+        if let manager { Self.noteConflicts(in: commit, of: manager) }
         if manager != Self.helmManager {
             for name in commit.changes.compactMap({ $0.before?.annotation(HelmRecord.nameKey) }) {
                 commit.notes.append(
@@ -74,6 +75,24 @@ extension HistoryRequest {
             }
         }
         return commit
+    }
+
+    /// The dry run is forced, and the real apply may not be.
+    static func noteConflicts(in commit: StagedCommit, of manager: String) {
+        for change in commit.changes {
+            let after: [JSON] = change.after?.metadata["managedFields"]?.elements ?? []
+            let losers: [String] = (change.before?.metadata["managedFields"]?.elements ?? [])
+                .filter { entry in
+                    !after.contains {
+                        $0["manager"] == entry["manager"] && $0["fieldsV1"] == entry["fieldsV1"]
+                    }
+                }
+                .compactMap { $0["manager"]?.stringValue }.filter { $0 != manager }
+            guard !losers.isEmpty else { continue }
+            commit.notes.append(
+                "\(change.subject) has fields that \(Set(losers).sorted().joined(separator: ", ")) "
+                    + "set; a server-side apply, as in Helm 4, fails without --force-conflicts")
+        }
     }
 
     private func deletion(of manifests: [JSON], _ past: Past) async throws(APIError) -> StagedCommit

@@ -5,15 +5,29 @@ import FieldManagement
 struct InverseMerge {
     /// A place that both the edit and a later one changed.
     struct Conflict: Equatable {
+        enum Result {
+            case overwritten
+            /// What the edit changed was removed later, and stays so.
+            case removed
+            /// It stays as it is, because a merge could mean what nobody asked for.
+            case kept
+        }
+
         let path: String
-        /// False if what the edit changed was removed later, and stays so.
-        let isOverwritten: Bool
+        let result: Result
     }
 
     private typealias Placed = (old: Int?, value: JSON)
 
     private static let conflictsMax: Int = 100
 
+    /// Without items, these lists select or allow nothing. Most others then stand for everything.
+    private static let additiveLists: Set<String> = [
+        ".rules", ".ingress", ".egress", ".tolerations", ".subjects", ".args",
+    ]
+
+    /// The name of the records that are not merged, but taken back whole.
+    var wholeRecord: String?
     private(set) var conflicts: [Conflict] = []
     private var path: [String] = []
 
@@ -28,26 +42,56 @@ struct InverseMerge {
         if values.allSatisfy({ $0.objectValue != nil }) {
             // A few fields of a record that is gone would not make a valid one.
             if current == nil, shape?.isMap == false {
-                addConflict(isOverwritten: false)
+                addConflict(.removed)
                 return nil
             }
+            if let wholeRecord, path.last(where: { $0.hasPrefix(".") }) == "." + wholeRecord {
+                addConflict(.overwritten)
+                return before
+            }
             let members: JSONObject = revertMembers(current, before, after, shape)
+            if members.isEmpty, widensIfEmptied(current, before, after) { return keep(current) }
             return members.isEmpty && mayVanish ? nil : .object(members)
         }
         if values.allSatisfy({ $0.arrayValue != nil }) {
             if RewindMutant.isOn(.listsRevertedWhole) { return before }
             let items: [JSON] = revertItems(
                 current?.elements ?? [], before?.elements ?? [], after?.elements ?? [], shape)
+            if items.isEmpty, widensIfEmptied(current, before, after) { return keep(current) }
             return items.isEmpty && mayVanish ? nil : .array(items)
         }
-        addConflict(isOverwritten: true)
+        addConflict(.overwritten)
         return before
     }
 
-    private mutating func addConflict(isOverwritten: Bool) {
+    /// An empty selector, rule or list of peers matches everything, which no version did.
+    private func widensIfEmptied(_ versions: JSON?...) -> Bool {
+        guard let place: String = path.last,
+            versions.allSatisfy({ $0 != nil && $0 != [] && $0 != [:] })
+        else { return false }
+        guard let item: JSON = versions[0]?[0] else {
+            return place.hasPrefix("[") || place == ".matchLabels" || place.hasSuffix("elector")
+        }
+        return place == ".matchConditions"
+            || (item["name"] == nil && !Self.additiveLists.contains(place))
+    }
+
+    private mutating func keep(_ current: JSON?) -> JSON? {
+        addConflict(.kept)
+        return current
+    }
+
+    /// For records that only their likeness has matched: whether all that the edit left alone is
+    /// still the same. Otherwise a right on one resource could end up in the rule for another.
+    private static func keepsContext(_ item: JSON, before: JSON, after: JSON) -> Bool {
+        let keys: [String] = [item, after].flatMap { $0.objectValue?.keys ?? [] }
+        return keys.allSatisfy { before[$0] != after[$0] || item[$0] == after[$0] }
+    }
+
+    private mutating func addConflict(_ result: Conflict.Result) {
         guard conflicts.count < Self.conflictsMax else { return }
         let text = String(path.joined().dropFirst().prefix(300))
-        conflicts.append(Conflict(path: text, isOverwritten: isOverwritten))
+        conflicts.append(Conflict(path: text, result: result))
     }
 
     private mutating func revertMembers(
@@ -85,21 +129,32 @@ struct InverseMerge {
             path.append(Self.step(to: item, at: index))
             defer { path.removeLast() }
             let after: JSON? = fromNow[index].map { new[$0] }
+            let isGuess: Bool = after.map { !matcher.isSame(item, $0) } ?? false
             if let origin: Int = fromNow[index].flatMap({ origins[$0] }) ?? returned[index] {
+                if isGuess, let after, after != old[origin], item != old[origin],
+                    !Self.keepsContext(item, before: old[origin], after: after)
+                {
+                    addConflict(.kept)
+                    result.append((origin, item))
+                    continue
+                }
                 let value: JSON? = revert(
                     item, before: old[origin], after: after, shape: shape?.element)
                 result.append((origin, value ?? item))
             } else if after == nil {
                 result.append((nil, item))
+            } else if isGuess {
+                addConflict(.kept)
+                result.append((nil, item))
             } else if item != after {
-                addConflict(isOverwritten: true)
+                addConflict(.overwritten)
             }
         }
         let remaining: Set<Int> = Set(fromNow.compactMap { $0 })
         for (index, place) in fromOld.enumerated() {
             guard let place, !remaining.contains(place), old[index] != new[place] else { continue }
             path.append(Self.step(to: new[place], at: place))
-            addConflict(isOverwritten: false)
+            addConflict(.removed)
             path.removeLast()
         }
         let order: [Int] = fromOld.compactMap { $0 }

@@ -5,16 +5,29 @@ struct ItemMatcher {
     /// Comparing by position takes quadratic time.
     private static let sequenceMax: Int = 2000
     private static let pairsMax: Int = 10_000
+    private static let nameFields: [String] = ["name", "host", "path", "key"]
 
     private let key: ((JSON) -> ExactString)?
 
-    /// A list for which the schema has no `key` goes by its items' names, if those are distinct.
+    /// A list for which the schema has no `key` goes by the first of `nameFields` that tells its
+    /// items apart.
     init(key: ((JSON) -> ExactString)?, lists: [[JSON]]) {
-        func name(_ item: JSON) -> ExactString { ExactString(item["name"]?.stringValue ?? "") }
-        let isNamed: Bool = lists.allSatisfy { list in
-            Set(list.compactMap { $0["name"]?.stringValue }).count == list.count
+        let field: String? = Self.nameFields.first { field in
+            lists.allSatisfy { list in
+                Set(list.compactMap { $0[field]?.stringValue }).count == list.count
+            }
         }
-        if key == nil, isNamed { self.key = name } else { self.key = key }
+        if key == nil, let field {
+            self.key = { ExactString($0[field]?.stringValue ?? "") }
+        } else {
+            self.key = key
+        }
+    }
+
+    /// False if only their places or their likeness make them versions of one item.
+    func isSame(_ one: JSON, _ other: JSON) -> Bool {
+        if one == other || (one["name"] != nil && one["name"] == other["name"]) { return true }
+        return key.map { $0(one) == $0(other) } ?? false
     }
 
     /// For each item, the index in `base` of the item with its key, or else of an equal one.

@@ -16,7 +16,10 @@ struct Reversal {
     /// `edits` are newest first. Their fields return to their earlier managers. Owners and
     /// finalizers stay, unless `revertsLinks`: a past owner may be gone, in which case the object
     /// would be collected.
-    init(_ current: Object, without edits: [Subject.Edit], revertsLinks: Bool = false) {
+    init(
+        _ current: Object, without edits: [Subject.Edit], revertsLinks: Bool = false,
+        wholeRecord: String? = nil
+    ) {
         let kept: [String] =
             Self.ownMetadata + (revertsLinks ? [] : ["ownerReferences", "finalizers"])
         func content(_ object: Object) -> JSON {
@@ -27,6 +30,7 @@ struct Reversal {
         }
         var result: Object = current
         var merge = InverseMerge()
+        merge.wholeRecord = wholeRecord
         for edit in edits {
             let managers: JSON? = ManagerReversal.entries(
                 current: result.json, before: edit.before.json, after: edit.after.json)

@@ -43,7 +43,7 @@ extension Rewinder {
         let claims: [Object] = list(.persistentVolumeClaim, in: now.namespace).filter {
             growth.removes(ObjectName($0))
         }
-        guard !rewind.prunes, let first: Object = claims.first else {
+        guard let first: Object = claims.first(where: { !mayLose($0) }) else {
             for claim in claims {
                 outcome.notes.append("\(shown(claim)) is deleted when \(name) is scaled down")
             }
@@ -51,23 +51,23 @@ extension Rewinder {
         }
         for key in ["replicas", "ordinals"] { target.spec[key] = now.spec[key] }
         outcome.addRemainder(
-            name, "keeps its replicas: scaling down would delete \(shown(first)); --prune allows it"
+            name, "keeps its replicas: scaling down would delete \(shown(first))\(remedy(first))"
         )
     }
 
     /// A StatefulSet that gets the policy back applies it to the pods that it still has to remove.
     func keepClaimsOfSurplusPods(_ set: inout Object) {
         let growth = Growth(set, from: nil)
-        guard growth.deletesScaled, !rewind.prunes else { return }
+        guard growth.deletesScaled else { return }
         let lost: Object? = list(.persistentVolumeClaim, in: set.namespace).first { claim in
-            !claim.isBeingDeleted
+            !claim.isBeingDeleted && !mayLose(claim)
                 && growth.surplusPod(of: ObjectName(claim)).flatMap { object($0) } != nil
         }
         guard let lost else { return }
         set.spec.set("Retain", at: "persistentVolumeClaimRetentionPolicy", "whenScaled")
         outcome.addRemainder(
             ObjectName(set),
-            "has whenScaled: Retain, or \(shown(lost)) would be deleted; --prune allows it")
+            "has whenScaled: Retain, or \(shown(lost)) would be deleted\(remedy(lost))")
     }
 
     /// False if the volume would count as released after the update.
@@ -88,7 +88,7 @@ extension Rewinder {
             removals.map { ($0.now?.uid ?? "", $0.revision) }
         ) { $1 }
         func goes(_ danger: Danger) -> Bool {
-            guard rewind.prunes else { return false }
+            guard mayLose(danger.holder) else { return false }
             // Pruning is for what is newer.
             return danger.causes.allSatisfy { cause in
                 guard let revision: Int64 = removedAt[cause.uid] else { return false }
@@ -101,7 +101,8 @@ extension Rewinder {
                 continue
             }
             for cause in danger.causes where spared.insert(cause.uid).inserted {
-                let isPrunable: Bool = !rewind.prunes && removedAt[cause.uid] != nil
+                let isPrunable: Bool =
+                    !rewind.prunes && !isExcluded(danger.holder) && removedAt[cause.uid] != nil
                 outcome.leaveOut(
                     ObjectName(cause),
                     "\(shown(danger.holder)) would be deleted with it"
@@ -123,7 +124,8 @@ extension Rewinder {
             }
             freed.metadata["ownerReferences"] = nil
             outcome.add(.update(freed, over: stored), identity: Bytes(stored.uid.utf8))
-            outcome.notes.append("\(name) keeps its data, and no longer belongs to \(cause)")
+            let stays: String = stored.holdsData ? "keeps its data" : "stays"
+            outcome.notes.append("\(name) \(stays), and no longer belongs to \(cause)")
         }
     }
 
@@ -132,11 +134,14 @@ extension Rewinder {
         let byUID: [String: Object] = Dictionary(doomed.map { ($0.uid, $0) }) { $1 }
         let namespaces: Set<String> = Set(doomed.map(\.namespace))
         // Only an object of the cluster can own one of the cluster, or of any namespace.
-        let holders: [Object] =
+        var holders: [Object] =
             namespaces.contains("")
             ? [ResourceKind.persistentVolumeClaim, .persistentVolume, .namespace]
                 .flatMap { list($0, in: "") }
             : namespaces.sorted().flatMap { list(.persistentVolumeClaim, in: $0) }
+        let listed: Set<String> = Set(holders.map(\.uid))
+        holders += (namespaces.contains("") ? [""] : namespaces.sorted())
+            .flatMap(excludedObjects).filter { !listed.contains($0.uid) }
         var known: [String: [Object]?] = [:]
         // Nil if an owner stays.
         func causes(_ dependent: Object, depth: Int) -> [Object]? {
@@ -162,7 +167,7 @@ extension Rewinder {
         return holders.compactMap { (holder: Object) -> Danger? in
             // The data of a pod's ephemeral volume ends with the pod.
             guard byUID[holder.uid] == nil, !holder.isBeingDeleted,
-                holder.controllerOwner?.kind != "Pod",
+                holder.controllerOwner?.kind != "Pod" || isExcluded(holder),
                 let found: [Object] = causes(holder, depth: 0), !found.isEmpty
             else { return nil }
             return (holder, found, holder.ownerReferences.allSatisfy { byUID[$0.uid] != nil })

@@ -159,6 +159,7 @@ extension Rewinder {
             return outcome.leaveOut(
                 name, "it was created again; --prune replaces it with the earlier one and its data")
         }
+        guard !isExcluded(now) else { return outcome.leaveOut(name, "its volume is excluded") }
         guard may("list", ObjectName(.pod, namespace: name.namespace, name: "")) else {
             return outcome.leaveOut(name, "replacing it needs the permission to list pods")
         }

@@ -35,7 +35,7 @@ extension Rewinder {
         }
         var revertsLinks: Bool = false
         if case .edit = subject.role { revertsLinks = true }
-        let reversal = Reversal(now, without: subject.edits, revertsLinks: revertsLinks)
+        let reversal: Reversal = validReversal(of: subject, now, revertsLinks: revertsLinks)
         var target: Object = reversal.target
         if !subject.isState {
             nameConflicts(reversal.conflicts, of: name)
@@ -68,6 +68,23 @@ extension Rewinder {
             outcome.advice[name] = "--prune replaces it"
         }
         outcome.add(.update(target, over: now), identity: identity)
+    }
+
+    /// A merge may leave half a probe, or two fields that exclude each other. The smallest record
+    /// around the invalid field then goes back whole.
+    private func validReversal(of subject: Subject, _ now: Object, revertsLinks: Bool) -> Reversal {
+        let merged = Reversal(now, without: subject.edits, revertsLinks: revertsLinks)
+        guard !subject.isState, let error: APIError = rejection(of: merged.target, over: now),
+            let field: String = error.details?["causes"]?[0]?["field"]?.stringValue
+        else { return merged }
+        let names: [String] = field.split(separator: ".").map { String($0.prefix { $0 != "[" }) }
+        let large: Set<String> = ["spec", "template", "metadata", "containers", "initContainers"]
+        for name in names.reversed().prefix(while: { !large.contains($0) }) {
+            let coarse = Reversal(
+                now, without: subject.edits, revertsLinks: revertsLinks, wholeRecord: name)
+            if rejection(of: coarse.target, over: now) == nil { return coarse }
+        }
+        return merged
     }
 
     /// A replacement does not wait for finalizers, and would run a Job or a pod again.
@@ -125,12 +142,17 @@ extension Rewinder {
     }
 
     private func nameConflicts(_ conflicts: [InverseMerge.Conflict], of name: ObjectName) {
-        let overwritten: [String] = conflicts.filter(\.isOverwritten).map(\.path)
+        let overwritten: [String] = conflicts.filter { $0.result == .overwritten }.map(\.path)
         if !overwritten.isEmpty, !RewindMutant.isOn(.conflictsUnnamed) {
             outcome.notes.append(
                 "\(name): a later change of \(Self.listed(overwritten)) is overwritten")
         }
-        let removed: [String] = conflicts.filter { !$0.isOverwritten }.map(\.path)
+        let kept: [String] = conflicts.filter { $0.result == .kept }.map(\.path)
+        if !kept.isEmpty {
+            outcome.addRemainder(
+                name, "keeps \(Self.listed(kept)): a later change cannot be merged safely")
+        }
+        let removed: [String] = conflicts.filter { $0.result == .removed }.map(\.path)
         guard !removed.isEmpty else { return }
         outcome.addRemainder(name, "stays without \(Self.listed(removed)), removed later")
     }

@@ -51,6 +51,7 @@ final class Rewinder {
         }
         for subject in rewind.subjects where isContainer(subject) { consider(subject) }
         for subject in rewind.subjects where !isContainer(subject) { consider(subject) }
+        protectContents()
         if !RewindMutant.isOn(.claimsGoWithOwner) { protectData() }
         if !RewindMutant.isOn(.dependentsStayDeleted) { returnDependents() }
         for object in removals.compactMap(\.now) {
@@ -61,6 +62,7 @@ final class Rewinder {
         }
         writeReturns()
         keepSurvivors()
+        nameIdleExclusions()
     }
 
     // MARK: - Questions
@@ -144,12 +146,23 @@ final class Rewinder {
             return outcome.leaveOut(name, "it was created again later")
         }
         guard subject.then != nil else {
-            if now.isBeingDeleted { return }
-            if rewind.prunes || !now.holdsData { return removals.append(subject) }
-            return outcome.leaveOut(name, "it may hold newer data; --prune removes it")
+            if !now.isBeingDeleted { remove(created: subject, now) }
+            return
         }
         if now.isBeingDeleted, !deletes { return outcome.leaveOut(name, "it was deleted later") }
         revert(subject, now)
+    }
+
+    private func remove(created subject: Subject, _ now: Object) {
+        let name: ObjectName = subject.name
+        let unedited: Object = Reversal(now, without: subject.edits).target
+        let isEdited: Bool = !FieldChange.edits(from: unedited, to: now).isEmpty
+        guard rewind.prunes || (!now.holdsData && !isEdited) else {
+            let reason: String = now.holdsData ? "it may hold newer data" : "it was edited later"
+            return outcome.leaveOut(name, reason + "; --prune removes it")
+        }
+        if isEdited { outcome.notes.append("\(name) is removed with its later edits") }
+        removals.append(subject)
     }
 
     /// Whether a person or a pipeline created the object.

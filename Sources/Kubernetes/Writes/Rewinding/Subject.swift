@@ -35,7 +35,8 @@ package struct Subject: Sendable {
     package var then: Object?
     package var now: Object?
     /// What to take back from `now`, newest first. A controller's edits do not belong here. For
-    /// an object that was created again, none stands for the whole difference.
+    /// an object that was created again, none stands for the whole difference. For one that an
+    /// action created, these are the later edits, which would be lost with it.
     package var edits: [Edit] = []
     /// When the first of the edits was made.
     package var editTime: WallTime?

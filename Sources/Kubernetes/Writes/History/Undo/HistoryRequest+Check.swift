@@ -36,6 +36,10 @@ extension HistoryRequest {
                 guard try await reader.access.reach(all) != nil else { continue }
                 touched?.add("list", all)
                 for pod in try await reader.past.objects(.pod, in: namespace) {
+                    if let obstacle: String = stale.obstacle(to: pod) {
+                        let name = ObjectName(pod)
+                        add(obstacle, of: name, uid: pod.uid, isReplaced: false, to: &findings)
+                    }
                     guard let problem: String = stale.problem(of: pod) else { continue }
                     add(
                         problem, of: ObjectName(pod), uid: pod.uid,

@@ -226,6 +226,9 @@ extension StateReader {
         subject.editTime = writes[0].time
         if let then: Object = subject.then, let end, then.uid != end.uid {
             subject.edits = [Subject.Edit(before: then, after: end)]
+        } else if subject.then == nil, let end, let now = subject.now, now.uid == end.uid {
+            // Each run of Helm edits the record before its own.
+            if HelmRecord(now) == nil { try await readEdits(of: &subject, since: end) }
         } else if subject.then != nil, subject.now != nil {
             for write in writes.reversed() {
                 guard let before: Object = try await object(name, at: write.start - 1),

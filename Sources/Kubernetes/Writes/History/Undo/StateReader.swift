@@ -92,7 +92,7 @@ final class StateReader {
     }
 
     /// The edits of API clients. Those with no other edit between them count as one.
-    private func readEdits(of subject: inout Subject, since then: Object) async throws(APIError) {
+    func readEdits(of subject: inout Subject, since then: Object) async throws(APIError) {
         var timeline = Timeline(past, subject.name)
         var joins: Bool = false
         var charged: SizeBudget = budget

@@ -61,7 +61,10 @@ struct UndoWriter {
             do {
                 try await stage(write, in: whole)
             } catch {
-                let parts: [String?] = [advice, outcome.advice[ObjectName(write.object)]]
+                var parts: [String?] = [advice, outcome.advice[ObjectName(write.object)]]
+                if error.message.contains("exceeded quota"), removes(write.object.kind) {
+                    parts.append("what is removed still counts, so exclude this and undo again")
+                }
                 let text: String = parts.compactMap { $0 }.joined(separator: "; ")
                 throw text.isEmpty && writes.count == 1
                     ? error : Self.named(error, write, text.isEmpty ? "nothing was changed" : text)
@@ -82,6 +85,11 @@ struct UndoWriter {
             }
         }
         return whole
+    }
+
+    /// Admission does not see that the same commit frees quota, addresses and ports.
+    private func removes(_ kind: ResourceKind) -> Bool {
+        writes.contains { if case .delete(let old) = $0 { old.kind == kind } else { false } }
     }
 
     private static func named(_ error: APIError, _ write: Write, _ advice: String) -> APIError {
@@ -158,6 +166,9 @@ struct UndoWriter {
             let isNew: Bool = old == nil || replaces
             let lost: String = isNew ? "a new address and node ports" : "other node ports"
             commit.notes.append("\(ObjectName(new)) gets \(lost): \(error.message)")
+            if removes(.service) {
+                commit.notes.append("a second rewind gets the node ports that this one frees")
+            }
         }
         var service: Object = new
         for key in ["clusterIP", "clusterIPs", "healthCheckNodePort"] { service.spec[key] = nil }
