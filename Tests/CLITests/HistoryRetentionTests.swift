@@ -9,11 +9,12 @@ import Testing
 @Suite struct HistoryRetentionTests {
     /// One revision a minute on top of an existing history, with a restart every five hours.
     @Test func keepsThePeriodFromItsFirstStartAcrossRestarts() {
-        var retention = HistoryRetention(seconds: 86_400)
+        var retention = HistoryRetention(seconds: HistoryRetention.defaultSeconds)
         var status = StoreStatus()
         for minute: Int64 in 0..<2000 {
             if minute % 300 == 0 {
-                retention = HistoryRetention(seconds: 86_400, saved: retention.saved)
+                retention = HistoryRetention(
+                    seconds: HistoryRetention.defaultSeconds, saved: retention.saved)
             }
             status.revision = 5000 + minute
             let target = retention.advance(byMilliseconds: 60_000, status, isUnderPressure: false)
@@ -43,5 +44,20 @@ import Testing
         #expect(!HistoryRetention.isUnderPressure(status, disk: disk))
         status.quotaBytes = 100 << 20
         #expect(HistoryRetention.isUnderPressure(status, disk: disk))
+    }
+
+    @Test(arguments: [383, 385] as [UInt64])
+    func aSmallFileSystemIsTightAtThreeEighths(free: UInt64) {
+        let disk = DiskSpace(freeBytes: free << 20, totalBytes: 1 << 30)
+        #expect(HistoryRetention.isUnderPressure(StoreStatus(), disk: disk) == (free < 384))
+    }
+
+    @Test func thePeriodStartsAnewAfterARestore() {
+        let saved: JSON = ["format": 1, "checkpoints": [[99_000, 900]]]
+        var retention = HistoryRetention(seconds: 10, saved: saved)
+        var status = StoreStatus()
+        status.revision = 500
+        #expect(retention.advance(byMilliseconds: 1, status, isUnderPressure: false) == nil)
+        #expect(retention.advance(byMilliseconds: 10_000, status, isUnderPressure: false) == 500)
     }
 }

@@ -203,11 +203,45 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
         self.paint("shared", "blue")
         self.assertEqual(self.get("cm shared")["data"], {"colour": "blue"})
 
+    def test_apply_is_forced_and_defines_kinds_only_for_later(self):
+        self.kubectl("apply --server-side --field-manager=other -f -",
+                     input=manifest("ConfigMap", "taken", data={"a": "theirs"}))
+        mine = manifest("ConfigMap", "taken", data={"a": "mine"})
+        self.assertIn("- data.a: theirs\n  + data.a: mine",
+                      self.martlet("apply --atomic --dry-run -f -", input=mine).out)
+        self.martlet("apply --atomic -f -", input=mine)
+        entries = self.get("cm taken --show-managed-fields")["metadata"]["managedFields"]
+        self.assertEqual([(one["manager"], one["operation"]) for one in entries],
+                         [("kubectl", "Apply")])
+        self.refused("apply --atomic -f -", "must be applied before its objects", input=manifest(
+            "CustomResourceDefinition", "socks.example.com", None, "apiextensions.k8s.io/v1",
+            spec={"group": "example.com", "scope": "Namespaced",
+                  "names": {"kind": "Sock", "plural": "socks"},
+                  "versions": [{"name": "v1", "served": True, "storage": True,
+                                "schema": {"openAPIV3Schema": {"type": "object"}}}]},
+        ) + manifest("Sock", "left", version="example.com/v1"))
+
+    def test_the_whole_cluster_is_compared_without_events(self):
+        first = self.paint("near", "red")
+        self.kubectl("create -f -", input=manifest("ConfigMap", "far", "kube-public") + manifest(
+            "Event", "noise", involvedObject={"namespace": "default", "name": "near"}))
+        self.paint("near", "blue")
+        compared = {item["name"] for item in self.items(f"diff --from {first}")}
+        listed = {one["name"] for item in self.items("changes -A") for one in item["objects"]}
+        for names in compared, listed:
+            self.assertEqual(names & {"near", "far", "noise"}, {"near", "far"})
+
     def test_undo_passes_over_controllers(self):
         self.kubectl("create deployment app --image=one")
         self.kubectl("set image deploy/app one=two")
         self.kubectl("wait deploy/app --for=jsonpath={.status.observedGeneration}=2")
         self.assertIn("deployment-controller", self.martlet("history deployments.apps/app").out)
+        everything, edits = (
+            [field["path"] for item in self.items("history deploy/app" + flag)
+             if item["operation"] == "updated" for field in item["fields"]]
+            for flag in ("", " --hide-status"))
+        self.assertLess(len(edits), len(everything))
+        self.assertIn("spec.template.spec.containers[0].image", edits)
         self.martlet("undo deploy/app --yes")
         [container] = self.get("deploy app")["spec"]["template"]["spec"]["containers"]
         self.assertEqual(container["image"], "one")
@@ -257,6 +291,9 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
                      "undo secret/vault --dry-run"]:
             self.assertNotRegex(self.martlet(line + " -o json").out, "hunter|aHVudGVy")
             self.assertIn("data.k: hunter2", self.martlet(line + " --show-secrets").out)
+        self.kubectl("annotate secret vault copy=hunter3")
+        self.assertNotIn("hunter3", self.martlet("history secret/vault --diff").out)
+        self.assertIn("hunter3", self.martlet("history secret/vault --diff --show-secrets").out)
         self.kubectl("create role reader --verb=get,list --resource=configmaps")
         self.kubectl("create rolebinding reader --role=reader --user=bob")
         self.assertIn("data.colour", self.martlet("history cm/open --as bob").out)

@@ -119,6 +119,8 @@ class PlanTests(Simulated):
         plan = self.plan("--drain", "node-1")
         self.assertEqual([(pod["effect"], pod["from"], pod["to"]) for pod in plan["web"]["pods"]],
                          [("moved", "node-1", "node-2")] * 2)
+        status, answer = self.api.ask("POST", "/martlet/v1/plan?drain=node-1&fieldManager=any")
+        self.assertEqual((status, len(answer["items"])), (200, len(plan)), answer)
         for least, code, effects in (1, 0, ["moved"] * 2), (2, 1, ["blocked"] * 2):
             budget = plain("policy/v1", "PodDisruptionBudget", "web", space, spec={
                 "minAvailable": least, "selector": {"matchLabels": {"app": "web"}}})
@@ -181,6 +183,25 @@ class PlanTests(Simulated):
         absent = text(workload("absent", namespace=space))
         self.assertIn("not found", self.martlet("plan", "--delete", "-f", "-", input=absent).err)
 
+    def test_a_deleted_claim_and_a_port_that_no_pod_has(self):
+        space = self.namespace("stored")
+        claim = plain("v1", "PersistentVolumeClaim", "data", space, spec={
+            "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Mi"}}})
+        web = workload("web", 1, namespace=space,
+                       volumes=[{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}])
+        service = plain("v1", "Service", "web", space,
+                        spec={"selector": {"app": "web"}, "ports": [{"port": 80}]})
+        self.apply(claim, web, service)
+        wait_for("the endpoint", lambda: '"ready":true' in self.cluster.kubectl(
+            "get", "--raw", f"/apis/discovery.k8s.io/v1/namespaces/{space}/endpointslices").out)
+        for objects, code in ([claim], 1), ([claim, web], 0):
+            done = self.martlet("plan", "--delete", "-f", "-", input=text(*objects))
+            self.assertIn("persistentvolumeclaim/data in stored is deleted", done.out)
+            self.assertEqual((done.code, "stays Terminating" in done.out), (code, bool(code)), done)
+        service["spec"]["ports"][0]["targetPort"] = "absent"
+        self.assertIn("service/web in stored loses all its ready pods",
+                      self.martlet("plan", "-f", "-", input=text(service)).out)
+
     def test_a_helm_release_and_a_field_manager(self):
         space = self.namespace("chart")
         old = [workload("web", 1, namespace=space, hostname="dropped"),
@@ -199,6 +220,11 @@ class PlanTests(Simulated):
             plan = self.plan("-n", space, *words, objects=new)
             self.assertEqual({name: self.effects(item) for name, item in plan.items()}, expected)
         self.assertEqual(self.plan("-n", space, "--helm-release", "shop", objects=old), {})
+        upgrade = ["plan", "-n", space, "--helm-release", "shop", "-f", "-"]
+        self.assertNotIn("--force-conflicts", self.martlet(*upgrade, input=text(*new)).out)
+        self.cluster.kubectl("-n", space, "set", "image", "deployment/web", "main=hotfix")
+        self.assertRegex(self.martlet(*upgrade, input=text(*new)).out,
+                         "web has fields that kubectl-set set.*--force-conflicts")
 
     def test_a_new_definition_with_its_objects(self):
         schema = {"type": "object", "properties": {"size": {"type": "integer"}}}
@@ -329,6 +355,43 @@ class ForkTests(Simulated):
         fork.up()
         return fork
 
+    def test_what_a_fork_of_the_present_lacks(self):
+        space = self.namespace("present")
+        service = {"namespace": space, "name": "absent"}
+        added = [plain("apiextensions.k8s.io/v1", "CustomResourceDefinition", "caps.example.com",
+                       spec={"group": "example.com", "scope": "Namespaced",
+                             "names": {"kind": "Cap", "plural": "caps"},
+                             "conversion": {"strategy": "Webhook", "webhook": {
+                                 "conversionReviewVersions": ["v1"],
+                                 "clientConfig": {"service": service}}},
+                             "versions": [{"name": "v1", "served": True, "storage": True,
+                                           "schema": {"openAPIV3Schema": {"type": "object"}}}]}),
+                 plain("apiregistration.k8s.io/v1", "APIService", "v1.far.example.com", spec={
+                     "group": "far.example.com", "version": "v1", "service": service,
+                     "groupPriorityMinimum": 100, "versionPriority": 1})]
+        self.addCleanup(self.cluster.kubectl, "delete", "-f", "-", input=text(*added))
+        self.apply(plain("v1", "Event", "noise", space, involvedObject={"namespace": space}),
+                   plain("v1", "ServiceAccount", "robot", space), *added)
+        for word in "earlier", "open-sesame":
+            self.apply(plain("v1", "Secret", "key", space, stringData={"k": word}))
+        token = self.cluster.kubectl("create", "token", "robot", "-n", space).out.strip()
+        fork = Cluster(nodes=None, replicas=None)
+        self.addCleanup(fork.close)
+        out = self.martlet("fork", "--data-dir", fork.directory).out
+        self.assertIn("left out: aggregated APIs (1)", out)
+        self.assertIn("left out: conversion webhooks (1)", out)
+        fork.up()
+        api = Client(fork, admin=True)
+        self.assertEqual(api.ask("GET", f"/api/v1/namespaces/{space}/events/noise")[0], 404)
+        past = api.ask("GET", f"/martlet/v1/history?resource=secret&namespace={space}&name=key")
+        self.assertEqual(len(past[1]["items"]), 1, past)
+        self.assertEqual([Client(one, token).ask("GET", "/api")[0] for one in (self.cluster, fork)],
+                         [200, 401])
+        value = fork.get_json("secret", "key", "-n", space)["data"]["k"]
+        self.assertEqual(base64.b64decode(value), b"open-sesame")
+        stored = fork.etcdctl("get", f"/registry/secrets/{space}/key", "-w", "json").out
+        self.assertNotIn(value.encode(), base64.b64decode(json.loads(stored)["kvs"][0]["value"]))
+
     def test_forks_of_the_past_and_of_a_backup(self):
         hook = plain("admissionregistration.k8s.io/v1", "ValidatingWebhookConfiguration", "guard",
                      webhooks=[{"name": "guard.example.com", "sideEffects": "None",
@@ -337,6 +400,7 @@ class ForkTests(Simulated):
                                 "rules": [{"apiGroups": [""], "apiVersions": ["v1"],
                                            "operations": ["CREATE"], "resources": ["services"]}]}])
         self.apply(workload("web"), hook, plain("v1", "Secret", "key", stringData={"k": "hush"}))
+        self.addCleanup(self.cluster.kubectl, "delete", "-f", "-", input=text(hook))
         self.wait_ready(2)
         pods = {pod["metadata"]["uid"] for pod in self.pods()}
         revision = self.api.ask("GET", "/martlet/v1/revision")[1]["revision"]
@@ -380,7 +444,7 @@ class DenyOneNamespace(http.server.BaseHTTPRequestHandler):
 
 
 class AuthorizerTests(unittest.TestCase):
-    def test_a_fork_asks_every_authorizer_about_what_it_reads(self):
+    def test_forks_and_plans_ask_every_authorizer_about_what_they_read(self):
         hook = http.server.ThreadingHTTPServer(("127.0.0.1", 0), DenyOneNamespace)
         self.addCleanup(hook.server_close)
         threading.Thread(target=hook.serve_forever, daemon=True).start()
@@ -399,6 +463,10 @@ class AuthorizerTests(unittest.TestCase):
         export = ["get", "--raw", "/martlet/v1/export", "--as"]
         wait_for("the binding", lambda: cluster.kubectl(*export, "bob"))
         self.assertIn('"configmaps"', cluster.kubectl(*export, "ada", check=False).err)
+        plan = [MARTLET, "plan", "--kubeconfig", cluster.directory + "/kubeconfig", "-f", "-"]
+        held = text(plain("v1", "ConfigMap", "held", "kube-public"))
+        run([*plan, "--as", "bob"], input=held)
+        self.assertIn('"configmaps"', run([*plan, "--as", "ada"], input=held, check=False).err)
 
 
 class RuntimeTests(unittest.TestCase):

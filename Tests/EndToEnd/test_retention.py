@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import shutil
 import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
@@ -27,6 +28,40 @@ class RetentionTests(unittest.TestCase):
         self.assertEqual(cluster.etcdctl("get", "steady", "--print-value-only").out.strip(), value)
         cluster.kubectl("create", "deployment", "web", "--image=web", "--", "sleep", "600")
         cluster.kubectl("rollout", "status", "deployment/web")
+
+    def test_which_clusters_compact(self):
+        """A replica that compacts saves its checkpoints when it stops."""
+        for starts in ([([], True), (["--history-retention", "0"], False), ([], True)],
+                       [(["--store-only"], False),
+                        (["--store-only", "--history-retention", "1h30m"], True)]):
+            cluster = Cluster(replicas=1, nodes=0)
+            self.addCleanup(cluster.close)
+            saved = pathlib.Path(cluster.directory, "replica-1/retention.json")
+            for cluster.flags, compacts in starts:
+                saved.unlink(missing_ok=True)
+                cluster.up()
+                cluster.stop()
+                self.assertEqual(saved.exists(), compacts, cluster.flags)
+
+    @unittest.skipUnless(os.getuid() == 0, "mounts need root")
+    def test_low_space_shortens_the_history(self):
+        cluster = Cluster(replicas=1, nodes=0, flags=["--store-only", "--history-retention", "7d"])
+        os.mkdir(cluster.directory)
+        self.addCleanup(cluster.close)
+        run(["mount", "-t", "tmpfs", "-o", "size=400m,mode=700", "tmpfs", cluster.directory])
+        self.addCleanup(run, ["umount", "--lazy", cluster.directory])
+        self.addCleanup(cluster.stop)
+        cluster.up()
+        for number in range(4):
+            cluster.etcdctl("put", "key", str(number))
+        cluster.etcdctl("get", "key", "--rev=2")
+        # A quarter is less than the limit of 3/8, and more than what raises the alarm.
+        with open(cluster.directory + "/filler", "wb") as filler:
+            free = shutil.disk_usage(cluster.directory).free
+            os.posix_fallocate(filler.fileno(), 0, free - (100 << 20))
+        wait_for("compaction", lambda: "compacted" in cluster.etcdctl(
+            "get", "key", "--rev=2", check=False).err)
+        self.assertIn("space is low", cluster.logs())
 
     def test_bad_flags(self):
         for flags, message in [

@@ -213,6 +213,26 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
         self.apply(config("newer", "differs"))
         self.assertNotIn("nothing to undo", self.martlet(f"undo -n differs --to {then}").out)
 
+    def test_the_check_names_a_workload_that_stays_unready(self):
+        self.start("nowhere")
+        self.kubectl("-n nowhere create deployment web --image=one")
+        self.kubectl("-n nowhere delete deployment web --cascade=foreground")
+        line = "undo -n nowhere deploy/web --dry-run"
+        self.assertIn("in a trial run, deployment/web in nowhere does not get all its pods ready",
+                      self.martlet(line).out)
+        self.assertNotIn("trial", self.martlet(line + " --no-check").out)
+
+    def test_a_creation_with_later_work_needs_prune(self):
+        self.start("shared")
+        self.apply(config("a", "shared"))
+        creation = self.last_change("shared")["revision"]
+        self.kubectl("-n shared label cm a by=ada")
+        self.assertIn("it was edited later", self.martlet(f"undo --change {creation} -y").out)
+        self.assertEqual(self.values("shared"), {"a": "good"})
+        self.martlet(f"undo --change {self.last_change('shared')['revision']} -y")
+        self.martlet(f"undo --change {creation} -y")
+        self.assertEqual(self.values("shared"), {})
+
     def test_a_provisioned_volume_is_not_pruned(self):
         then = self.start("driver")
         spec = {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"],
@@ -255,6 +275,8 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
             (f"-n stop --to {then} --exclude gadget", 'resource type "gadget"'),
         ]:
             self.refused(f"undo {line} -y", message)
+        self.assertEqual(self.values("stop"), {"a": "bad", "z": "bad"})
+        self.martlet(f"undo -n stop --to {then} --exclude configmaps -y")
         self.assertEqual(self.values("stop"), {"a": "bad", "z": "bad"})
         out = self.martlet(f"undo -n stop --to {then} --exclude cm/z -y").out
         self.assertIn("configmap/z is left out", out)
@@ -321,8 +343,10 @@ class WithData(RewindTools, unittest.TestCase):
     def test_a_bad_helm_upgrade_and_a_deleted_claim(self):
         self.write_chart()
         self.helm("install db ./db --create-namespace")
-        self.shell("shop", "deploy/db", "printf 'ada\\nbob\\n' >/d/rows")
+        self.shell("shop", "deploy/db", "echo ada >/d/rows")
         time = datetime.datetime.now(datetime.timezone.utc).isoformat()
+        # What a program writes later is not taken back.
+        self.shell("shop", "deploy/db", "echo bob >>/d/rows")
         self.helm("upgrade db ./db --set script=exit,mode=bad")
         self.kubectl("-n shop scale deploy/db --replicas=0")
         self.kubectl("-n shop delete pvc data")
