@@ -71,8 +71,8 @@ def main(arguments: list[str]) -> int:
             assert "evil" not in cluster.kubectl("-n", "shop", "get", "cm,deploy", "-ojson").out
     finally:
         cluster.close()
-    for name, times in [(f"rewind of {options.objects} objects (target 1000 ms for 500)", rewinds),
-                        ("list of their changes", lists)]:
+    title = f"rewind of {options.objects} objects with its check (target 1500 ms for 500)"
+    for name, times in [(title, rewinds), ("list of their changes", lists)]:
         print(f"{name}: median {statistics.median(times):.0f} ms,"
               f" {min(times):.0f} to {max(times):.0f}")
     return 0
