@@ -32,7 +32,7 @@ class NamedClusters(unittest.TestCase):
         cls.config.write_text(json.dumps(THEIRS))
         (cls.home / ".kube").mkdir()
         (cls.home / ".kube/config").symlink_to("../real-config")
-        for name in "web", "shop", "late":
+        for name in "web", "shop", "third", "late":
             cls.addClassCleanup(cls.martlet, "stop", "--name", name, check=False)
 
     @classmethod
@@ -83,9 +83,15 @@ class NamedClusters(unittest.TestCase):
         self.martlet("stop", "--name=web")
         state, _, _, api, _ = self.listed()["web"]
         self.assertEqual(state, "stopped")
+        self.martlet("start", "--name=third", "--runtime=process", *SMALL)
+        ranges = {self.kubectl(f"--context={name}", "get", "service", "kubernetes", "--output",
+                               "jsonpath={.spec.clusterIP}") for name in ("third", "martlet-shop")}
+        self.martlet("delete", "third")
         with socket.create_server(("127.0.0.1", int(api.rpartition(":")[2]))):
             self.martlet("start", "--name=web", cwd="/")
         self.assertNotEqual(self.listed()["web"][3], api)
+        self.assertNotIn(self.kubectl("get", "service", "kubernetes", "--namespace=default",
+                                      "--output=jsonpath={.spec.clusterIP}"), ranges)
         self.assertIn("only-web", self.kubectl("get", "serviceaccounts", "-ojson"))
 
     def test_4_delete_leaves_only_the_users_entries(self):

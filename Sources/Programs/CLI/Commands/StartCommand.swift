@@ -101,6 +101,7 @@ struct StartCommand: ParsableCommand {
         }
         try Files.ensureDirectory(directory.path, mode: 0o700)
         let ports: [String] = try named?.choosePorts(besides: expanded) ?? []
+        try named?.avoidOthersRanges()
         let log: String = directory.path + "/up.log"
         if let code = try BackgroundStart.run(arguments + ports, logPath: log) {
             throw ExitCode(code)

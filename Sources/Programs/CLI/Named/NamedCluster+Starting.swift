@@ -3,6 +3,7 @@ import ConfigFiles
 import Documents
 import Glibc
 import Host
+import Joining
 import Settings
 import Supervisor
 
@@ -28,6 +29,15 @@ extension NamedCluster {
         ) { !claimed.contains($0) && whyPortIsTaken($0, of: ClusterLayout.Replica.loopback) == nil }
         try write(record)
         return record.ports.map { "--\($0.key)=\($0.value)" }.sorted()
+    }
+
+    /// Keeps a new cluster out of the address ranges of the other named ones, running or not.
+    func avoidOthersRanges() throws {
+        guard !directory.hasLayout else { return }
+        for other in try Self.all() where other.name != name {
+            // A cluster whose files cannot be read does not start either.
+            try? RangeSelection.reserveRanges(of: other.directory)
+        }
     }
 
     /// Gives the user's kubeconfig the cluster's context, as the current one. Afterwards the

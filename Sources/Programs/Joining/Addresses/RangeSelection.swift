@@ -69,6 +69,13 @@ package struct RangeSelection {
         return settings
     }
 
+    /// Steers new clusters away from the ranges of a stopped one, until this process ends.
+    package static func reserveRanges(of directory: DataDirectory) throws(CommandError) {
+        guard Files.exists(NetworkSettings.path(in: directory)) else { return }
+        let settings: NetworkSettings = try NetworkSettings.read(directory)
+        for range in [settings.serviceRange, settings.clusterRange] { _ = reserve(range) }
+    }
+
     /// Returns what is in the way, if anything. The cluster's own routes may have survived a crash.
     private func reservePodRange(of settings: NetworkSettings) -> String? {
         let range: IPNetwork = settings.clusterRange
