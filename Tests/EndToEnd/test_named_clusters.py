@@ -73,6 +73,8 @@ class NamedClusters(unittest.TestCase):
                 (["image", "import", "-", "--name=other"], "no cluster named"),
                 (["start", "--name=x", "--data-dir=d"], "does not go with"),
                 (["start", "--name=x", "--nodes=99"], "--nodes"),
+                (["start", "--name=x", "--replicas=2"], "'martlet "),
+                (["start", "--name=x", "--config=/dev/null"], "give a plain file"),
                 (["start", "--name=x", "--audit-log-path=/dev/null/x"], "--audit-log-path"),
                 (["start", "--name=web", "--nodes=2"], "stop --name web")]:
             self.assertIn(message, self.martlet(*arguments, check=False).err)
@@ -123,6 +125,16 @@ class NamedClusters(unittest.TestCase):
         self.assertEqual(run(["git", "status", "--porcelain"], cwd=project).out, "")
         # The user's kubeconfig has no current context, so that of the folder counts.
         self.martlet("changes", cwd=project)
+        (project / "data").mkdir()
+        (project / "data/notes").touch()
+        self.addCleanup(self.martlet, "stop", "--data-dir=data", cwd=project)
+        self.martlet("stop", cwd=project)
+        self.martlet("start", "--data-dir=data", "--runtime=simulated", *SMALL, cwd=project)
+        listed = run(["git", "ls-files", "--others", "--exclude-standard"], cwd=project).out.split()
+        self.assertIn("data/notes", listed)
+        for name in listed:
+            self.assertNotRegex((project / name).read_text(errors="replace"), "PRIVATE KEY|key-data")
+        self.assertEqual([name for name in listed if name.count("/") > 1], [])
 
 
 class Help(unittest.TestCase):

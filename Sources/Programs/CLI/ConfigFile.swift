@@ -62,7 +62,7 @@ enum ConfigFile {
         return result
     }
 
-    private static func path(in arguments: [String]) -> String? {
+    static func path(in arguments: [String]) -> String? {
         guard
             let index = arguments.lastIndex(where: { $0 == "--config" || $0.hasPrefix("--config=") }
             )

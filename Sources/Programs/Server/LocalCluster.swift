@@ -48,7 +48,7 @@ package struct LocalCluster {
         let restored: ClusterRestore? = try ClusterRestore.begin(
             restore, in: directory, isJoined: false)
         if let restored { try finish(restored) }
-        if isOwnFolder { try directory.ignoreInGit() }
+        try directory.ignoreInGit(wholly: isOwnFolder)
         try supervise()
     }
 

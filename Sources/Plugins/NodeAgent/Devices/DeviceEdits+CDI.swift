@@ -22,14 +22,17 @@ extension DeviceEdits {
     package mutating func resolveCDI(folders: [String] = cdiFolders) throws {
         guard !cdiDevices.isEmpty else { return }
         var specs: [JSON] = []
+        var skipped: String = ""
         for folder in folders {
             for name in try Files.entriesIfPresent(folder)
             where name.hasSuffix(".json") || name.hasSuffix(".yaml") {
                 // A broken file matters only to those who need a device of it.
-                guard let bytes = try? Files.read(folder + "/" + name, bytesMax: 4 << 20),
-                    let spec = try? ConfigDocument.parse(bytes)
-                else { continue }
-                specs.append(spec)
+                let path: String = folder + "/" + name
+                do {
+                    specs.append(try ConfigDocument.parse(try Files.read(path, bytesMax: 4 << 20)))
+                } catch {
+                    skipped += "; \(path) cannot be read: \(error)"
+                }
             }
         }
         var applied: Set<Int> = []
@@ -40,7 +43,7 @@ extension DeviceEdits {
                 }
             }
             guard let index: Int = specs.lastIndex(where: { device(in: $0) != nil }) else {
-                throw DriverError("the CDI device \(name) is in no file of \(folders)")
+                throw DriverError("the CDI device \(name) is in no file of \(folders)\(skipped)")
             }
             if applied.insert(index).inserted { try add(specs[index]["containerEdits"], of: name) }
             try add(device(in: specs[index])?["containerEdits"], of: name)

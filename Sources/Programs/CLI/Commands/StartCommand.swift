@@ -1,4 +1,5 @@
 import ArgumentParser
+import Glibc
 import Host
 import Settings
 import Supervisor
@@ -48,6 +49,9 @@ struct StartCommand: ParsableCommand {
     }
 
     private func start() throws {
+        if let path: String = ConfigFile.path(in: flags), !Self.canBeReadAgain(path) {
+            throw CommandError("--config \(path): start reads it more than once; give a plain file")
+        }
         let given: [String] = try ConfigFile.expand(["up"] + flags)
         let configured: Substring? = given.first { $0.hasPrefix("--data-dir=") }?
             .trimmingPrefix("--data-dir=")
@@ -93,19 +97,36 @@ struct StartCommand: ParsableCommand {
         var arguments: [String] = ["up", "--data-dir", directory.path] + flags
         arguments += try named?.withoutChosenPorts(kept) ?? kept
         let expanded: [String] = try ConfigFile.expand(arguments)
-        let up: UpFlags = try UpCommand.parse(Array(expanded.dropFirst())).flags
-        if !directory.hasLayout, up.runtime.runtime == nil, up.restore.restore == nil,
-            !up.storeOnly, up.nodes != 0
-        {
-            arguments.append("--runtime=containerd")
-        }
+        let up: UpFlags = try Self.parse(flags: Array(expanded.dropFirst()))
+        let picksRuntime: Bool =
+            !directory.hasLayout && up.runtime.runtime == nil && up.restore.restore == nil
+            && !up.storeOnly && up.nodes != 0
+        if picksRuntime { arguments.append("--runtime=containerd") }
         try Files.ensureDirectory(directory.path, mode: 0o700)
         let ports: [String] = try named?.choosePorts(besides: expanded) ?? []
         try named?.avoidOthersRanges()
         let log: String = directory.path + "/up.log"
         if let code = try BackgroundStart.run(arguments + ports, logPath: log) {
+            if picksRuntime, geteuid() != 0 {
+                say("use sudo, or --runtime process or simulated, which need no root", to: 2)
+            }
             throw ExitCode(code)
         }
         if !ports.isEmpty { say("ports: " + ports.joined(separator: " ")) }
+    }
+
+    /// With the errors of `start`, and not those of a command without a parent.
+    private static func parse(flags: [String]) throws -> UpFlags {
+        do {
+            return try UpCommand.parse(flags).flags
+        } catch {
+            throw ValidationError(UpCommand.message(for: error))
+        }
+    }
+
+    /// False for a pipe or a terminal. A missing file is reported when it is read.
+    private static func canBeReadAgain(_ path: String) -> Bool {
+        var status = stat()
+        return unsafe stat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG
     }
 }

@@ -10,10 +10,19 @@ extension DataDirectory {
         return try Files.names(path).allSatisfy(Self.earlyFiles.contains)
     }
 
+    /// The entries that hold keys, tokens or the cluster's data, as git matches them.
+    private static let secretEntries: [String] = [
+        "pki*", "kubeconfig", "replica-[0-9]*", "node-[0-9]*", "backups", "snapshots", "restoring",
+        "flags.json", "backup.json", "up.log",
+    ]
+
     /// Keeps the keys out of a git repository around the directory. A `.gitignore` that is there
     /// already stays.
-    package func ignoreInGit() throws(CommandError) {
+    ///
+    /// - Parameter wholly: false for a folder that also has files of the user's.
+    package func ignoreInGit(wholly: Bool = true) throws(CommandError) {
         guard !Files.exists(path + "/.gitignore") else { return }
-        try Files.save(path + "/.gitignore", text: "*\n", mode: 0o644)
+        let text: String = wholly ? "*\n" : Self.secretEntries.map { "/\($0)\n" }.joined()
+        try Files.save(path + "/.gitignore", text: text, mode: 0o644)
     }
 }
