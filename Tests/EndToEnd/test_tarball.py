@@ -94,8 +94,8 @@ class TarballTests(unittest.TestCase):
         names = " ".join(path.name for path in self.root.rglob("*.so*"))
         self.assertNotRegex(
             names, "swift|Foundation|icu|lmdb|jemalloc|ldns|yaml|nghttp2|sodium|libre2|stdc")
-        for program in "martlet", "martlet-dump":
-            path = str(self.root / "usr/local/bin" / program)
+        for program in "usr/local/bin/martlet", "usr/bin/martlet-dump":
+            path = str(self.root / program)
             headers = run(["readelf", "--program-headers", "--dynamic", path]).out
             self.assertNotRegex(headers, "INTERP|NEEDED")
         keys = self.inside("martlet-dump", "/var/lib/martlet/replica-1", "keys", "/registry/")
@@ -167,11 +167,11 @@ class TarballTests(unittest.TestCase):
         self.assertEqual(list(self.root.glob("var/lib/martlet/.martlet-check-*")), [])
 
     def test_a_damaged_tarball_installs_nothing(self):
-        with open(self.unpacked / "martlet-dump", "ab") as file:
+        with open(self.unpacked / "martlet", "ab") as file:
             file.write(b"\0")
         done = run([str(self.unpacked / "install"), str(self.folder / "other")], check=False)
         self.assertEqual(done.code, 1)
-        self.assertIn("martlet-dump: FAILED", done.err)
+        self.assertIn("martlet: FAILED", done.err)
         self.assertFalse((self.folder / "other").exists())
 
 
