@@ -134,7 +134,7 @@ class NamedClusters(unittest.TestCase):
         self.assertIn("data/notes", listed)
         for name in listed:
             self.assertNotRegex((project / name).read_text(errors="replace"), "PRIVATE KEY|key-data")
-        self.assertEqual([name for name in listed if name.count("/") > 1], [])
+        self.assertEqual([name for name in listed if "replica-" in name], [])
 
 
 class Help(unittest.TestCase):
