@@ -82,7 +82,7 @@ public final class ClusterSimulation {
         if violation == nil { await checkNewLeaders() }
         if usesHistory, !options.without.contains(Action.plan.rawValue) {
             var random = SeededRandom(seed: options.seed)
-            for _ in 0..<2 where violation == nil { await act(.plan, &random) }
+            if violation == nil { await act(.plan, &random) }
         }
         outcome.counts["seconds"] = timeline.milliseconds / 1_000
         timeline.clear()

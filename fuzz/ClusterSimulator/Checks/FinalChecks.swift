@@ -106,13 +106,26 @@ extension ClusterSimulation {
             let used: Int = view.all(.pod, in: object.namespace).count { !$0.hasEnded }
             let shown: JSON? = object.status.path("used", "pods")
             return shown == .string("\(used)") ? nil : "shows \(shown ?? .null) of \(used) pods"
-        case .persistentVolume: return object.phase == "Bound" ? nil : "is \(object.phase)"
+        case .persistentVolume:
+            return object.phase == "Bound" || isSpare(object) ? nil : "is \(object.phase)"
         default: break
         }
         for (field, value) in expected where object.reported(field) != value {
             return "\(field) is \(object.reported(field)), not \(value)"
         }
         return nil
+    }
+
+    /// A rewind has restored the volume, but its claim is gone or has another one.
+    private func isSpare(_ volume: Object) -> Bool {
+        guard volume.phase == "Available", let holder: JSON = volume.spec["claimRef"],
+            holder["uid"] == nil
+        else { return false }
+        let claim: Object? = view.object(
+            .persistentVolumeClaim, holder["namespace"]?.stringValue ?? "",
+            holder["name"]?.stringValue ?? "")
+        return claim.map { $0.phase == "Bound" && $0.spec["volumeName"] != .string(volume.name) }
+            ?? true
     }
 
     private func problem(ofPod pod: Object) -> String? {

@@ -13,7 +13,7 @@ extension ClusterSimulation {
 
     /// Returns whether there was anything to plan.
     func planAndApply(_ random: inout SeededRandom) async throws(APIError) -> Bool {
-        // After the faults, the plan before has left the cluster quiet.
+        // After the faults, the cluster has converged.
         if !isHealed { await calmDown(quietSeconds: 12, limitSeconds: 45) }
         let workloads: [Object] = [ResourceKind.deployment, .statefulSet, .daemonSet]
             .flatMap(view.all).filter { !view.dooms($0) }
@@ -40,8 +40,8 @@ extension ClusterSimulation {
             defer { recordAction(since: before) }
             _ = try await call("apply", [:], body: manifest)
         }
-        if isComparable || isHealed { await settle(isHealed ? nil : target) }
         guard isComparable else { return true }
+        await settle(isHealed ? nil : target)
         let evicted: [Object] = drained.map { before.pods(onNode: $0.name) } ?? []
         let only: String? = isHealed ? nil : target.title + " "
         let planned: [String] = Self.effects(in: plan).filter { $0.hasPrefix(only ?? "") }

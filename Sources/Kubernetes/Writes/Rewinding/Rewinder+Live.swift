@@ -159,8 +159,12 @@ extension Rewinder {
 
     /// Names the owners and finalizers that a client has edited, since those stay.
     private func nameLinks(of subject: Subject, _ now: Object) {
+        // An owner that was restored under its name is no difference.
+        func names(_ object: Object?, _ key: String) -> [JSON] {
+            (object?.metadata[key]?.elements ?? []).map { $0["name"] ?? $0 }
+        }
         let paths: [String] = ["ownerReferences", "finalizers"].filter { key in
-            subject.then?.metadata[key] != now.metadata[key]
+            names(subject.then, key) != names(now, key)
                 && subject.edits.contains {
                     $0.before.metadata[key] != $0.after.metadata[key] && !$0.after.isBeingDeleted
                 }
