@@ -23,8 +23,8 @@ class FiveHostTests(unittest.TestCase):
     def setUpClass(cls):
         require_containerd()
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="martlet-package-"))
-        built = run([f"{ROOT}/tools/package", "--fast", "--binaries", str(BINARIES),
-                     "--output", folder], timeout=300)
+        built = run([f"{ROOT}/tools/package", "--fast", "--only", "deb",
+                     "--binaries", str(BINARIES), "--output", folder], timeout=300)
         run(["dpkg-deb", "-x", built.out.splitlines()[-1], folder])
         cls.lan = Lan(programs=folder + "/usr/bin")
         cls.addClassCleanup(cls.lan.close)
