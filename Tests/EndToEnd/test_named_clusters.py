@@ -133,7 +133,7 @@ class NamedClusters(unittest.TestCase):
         listed = run(["git", "ls-files", "--others", "--exclude-standard"], cwd=project).out.split()
         self.assertIn("data/notes", listed)
         for name in listed:
-            self.assertNotRegex((project / name).read_text(errors="replace"), "PRIVATE KEY|key-data")
+            self.assertNotRegex((project / name).read_bytes(), b"PRIVATE KEY|key-data")
         self.assertEqual([name for name in listed if "replica-" in name], [])
 
 

@@ -9,8 +9,8 @@ import pathlib
 import time
 
 from api_client import Client
-from benchmarks.plan import deployment, fill
 from cluster import MARTLET, Cluster, run, wait_for
+from plan import deployment, fill
 
 
 def megabytes(pid: int, field: str) -> float:

@@ -35,7 +35,7 @@ package struct KnownFolder: Sendable, Equatable {
         if let earlier, earlier.root == root { vacated = earlier.noting([scan]).vacated }
     }
 
-    /// The record with the folders that were empty, away or replaced by a mount in any of the scans.
+    /// The record with the folders that were empty, away or on another mount in any of the scans.
     package func noting(_ scans: [ManifestScan]) -> KnownFolder {
         var result: KnownFolder = self
         for scan in scans where scan.root == root {
