@@ -10,6 +10,8 @@ from hosts import Lan, is_ready
 from images import BUSYBOX, require_containerd
 from ingress_objects import ingress
 
+# For tools/package, which links beside the clusters of other modules.
+EXTRA_SECONDS = 900
 SERVE = ("mkdir /tmp/www; cd /tmp/www; echo $NODE >index.html; head -c 300000 /dev/zero >large;"
          " exec httpd -f -p 8080")
 # The pods leave a lost node at once instead of after five minutes.
@@ -24,7 +26,7 @@ class FiveHostTests(unittest.TestCase):
         require_containerd()
         folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="martlet-package-"))
         built = run([f"{ROOT}/tools/package", "--fast", "--only", "deb",
-                     "--binaries", str(BINARIES), "--output", folder], timeout=300)
+                     "--binaries", str(BINARIES), "--output", folder], timeout=EXTRA_SECONDS)
         run(["dpkg-deb", "-x", built.out.splitlines()[-1], folder])
         cls.lan = Lan(programs=folder + "/usr/bin")
         cls.addClassCleanup(cls.lan.close)

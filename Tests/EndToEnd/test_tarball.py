@@ -11,6 +11,8 @@ import unittest
 from cluster import BINARIES, KUBECTL, ROOT, run, wait_for
 from images import require_containerd
 
+# For tools/package, which links beside the clusters of other modules.
+EXTRA_SECONDS = 900
 # What a privileged container gets.
 ENTER = """
     mount --bind "$0" "$0" && cd "$0"
@@ -41,7 +43,7 @@ class TarballTests(unittest.TestCase):
         _, tarball, image = run(
             [f"{ROOT}/tools/package", "--fast", "--only", "tarball", "--only", "image",
              "--binaries", str(BINARIES), "--output", str(cls.folder)],
-            timeout=300).out.splitlines()[-3:]
+            timeout=EXTRA_SECONDS).out.splitlines()[-3:]
         run(["sha256sum", "-c", "SHA256SUMS"], cwd=cls.folder)
         for archive in tarball, image:
             run(["tar", "-xf", archive, "-C", str(cls.folder)])
