@@ -1,4 +1,4 @@
-package import Glibc
+import Glibc
 import Host
 
 /// jemalloc's settings for a child process. A `MALLOC_CONF` that the user has set takes precedence.
@@ -17,7 +17,7 @@ package enum AllocatorProfile {
     }
 
     /// Calls `spawn` with this process's environment and the settings.
-    package func withEnvironment(_ spawn: ([UnsafeMutablePointer<CChar>?]) -> pid_t) -> pid_t {
+    package func withEnvironment(_ spawn: ([UnsafeMutablePointer<CChar>?]) -> Int32) -> Int32 {
         let variables: [String] = variables
         return unsafe withCStrings(variables) { added in
             var all: [UnsafeMutablePointer<CChar>?] = unsafe []

@@ -1,9 +1,9 @@
 package import Basics
-package import Glibc
+import Glibc
 
 /// File operations whose errors are sentences for the terminal.
 extension Files {
-    package static func ensureDirectory(_ path: String, mode: mode_t) throws(CommandError) {
+    package static func ensureDirectory(_ path: String, mode: UInt32) throws(CommandError) {
         do { try makeDirectory(path, mode: mode) } catch {
             throw failure("cannot make directory", path, code: error.code)
         }
@@ -36,13 +36,13 @@ extension Files {
     }
 
     /// Readers see the old content or the new one, also after a power cut.
-    package static func save(_ path: String, _ content: Bytes, mode: mode_t) throws(CommandError) {
+    package static func save(_ path: String, _ content: Bytes, mode: UInt32) throws(CommandError) {
         do { try replace(path, with: content, mode: mode, syncs: true) } catch {
             throw failure("cannot write", error.path, code: error.code)
         }
     }
 
-    package static func save(_ path: String, text: String, mode: mode_t) throws(CommandError) {
+    package static func save(_ path: String, text: String, mode: UInt32) throws(CommandError) {
         try save(path, Bytes(text.utf8), mode: mode)
     }
 

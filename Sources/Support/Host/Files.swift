@@ -1,5 +1,5 @@
 public import Basics
-public import Glibc
+import Glibc
 
 /// What the kernel said when a file operation failed.
 public struct FileError: Error, CustomStringConvertible {
@@ -41,7 +41,7 @@ public enum Files {
     }
 
     /// Makes the directory and those above it.
-    public static func makeDirectories(_ path: String, mode: mode_t = 0o700) throws(FileError) {
+    public static func makeDirectories(_ path: String, mode: UInt32 = 0o700) throws(FileError) {
         if isDirectory(path) { return }
         guard path.utf8.count < PATH_MAX else {
             throw FileError(operation: "mkdir", path: String(path.prefix(200)), code: ENAMETOOLONG)
@@ -53,7 +53,7 @@ public enum Files {
     }
 
     /// Makes one directory; one that exists is left as it is.
-    public static func makeDirectory(_ path: String, mode: mode_t) throws(FileError) {
+    public static func makeDirectory(_ path: String, mode: UInt32) throws(FileError) {
         guard unsafe mkdir(path, mode) == 0 || errno == EEXIST else {
             throw FileError(operation: "mkdir", path: path, code: errno)
         }
@@ -102,7 +102,7 @@ public enum Files {
 
     /// With `syncs`, the content is on the disk when this returns.
     public static func write(
-        _ bytes: Bytes, to path: String, mode: mode_t = 0o600, syncs: Bool = false
+        _ bytes: Bytes, to path: String, mode: UInt32 = 0o600, syncs: Bool = false
     ) throws(FileError) {
         let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode)
         guard descriptor >= 0 else {
@@ -128,7 +128,7 @@ public enum Files {
     /// A reader sees the old content or the new one, never a part. With `syncs` that also holds
     /// after a power cut, and the new content is on the disk when this returns.
     public static func replace(
-        _ path: String, with bytes: Bytes, mode: mode_t = 0o600, syncs: Bool = false
+        _ path: String, with bytes: Bytes, mode: UInt32 = 0o600, syncs: Bool = false
     ) throws(FileError) {
         try write(bytes, to: path + ".new", mode: mode, syncs: syncs)
         try rename(path + ".new", to: path)
@@ -190,7 +190,7 @@ public enum Files {
         }
     }
 
-    public static func setMode(_ path: String, _ mode: mode_t) {
+    public static func setMode(_ path: String, _ mode: UInt32) {
         unsafe chmod(path, mode)
     }
 
