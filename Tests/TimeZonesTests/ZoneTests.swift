@@ -6,8 +6,8 @@ import TimeZones
 @Suite struct ZoneTests {
     /// A file without changes, in which the rule decides.
     static func file(rule: String) -> Bytes {
-        let counts: Bytes = Bytes(repeating: 0, count: 35) + [1, 0, 0, 0, 1]
-        let block: Bytes = Bytes("TZif".utf8) + counts + Bytes(repeating: 0, count: 7)
+        let counts = Bytes(repeating: 0, count: 35) + [1, 0, 0, 0, 1]
+        let block = Bytes("TZif".utf8) + counts + Bytes(repeating: 0, count: 7)
         return block + block + Bytes("\n\(rule)\n".utf8)
     }
 
@@ -22,6 +22,10 @@ import TimeZones
         ("Australia/Lord_Howe", "2050-04-02T15:00:00", 660, 630),
         ("Pacific/Apia", "2011-12-30T10:00:00", -600, 840),
         ("Etc/GMT+2", "2026-01-01T00:00:00", -120, -120),
+        ("PST", "2026-03-08T10:00:00", -480, -420),
+        ("IST", "2026-01-01T00:00:00", 330, 330),
+        ("SystemV/EST5", "2026-07-01T00:00:00", -300, -300),
+        ("SystemV/EST5EDT", "2026-04-26T07:00:00", -300, -240),
     ])
     func changes(name: String, time: String, before: Int, after: Int) throws {
         let zone = try #require(ZoneDatabase.zone(named: name))
@@ -39,6 +43,16 @@ import TimeZones
             zone.offset(at: $0) != zone.offset(at: $0 + 146_097 * 86_400)
         }
         #expect(differing == nil)
+    }
+
+    @Test func offsetsAsNames() {
+        let offsets = ["GMT+2": 120, "UTC-05:30": -330, "GMT+0545": 345, "GMT-18": -1_080]
+        for (name, minutes) in offsets {
+            #expect(ZoneRules(offsetName: name)?.offset(at: 0) == Int64(minutes * 60))
+        }
+        for name in ["GMT", "GMT+", "GMT2", "GMT+19", "GMT+1:60", "GMT+-1", "GMT+1:2:3", "CET+1"] {
+            #expect(ZoneRules(offsetName: name) == nil, "\(name)")
+        }
     }
 
     @Test func daysByNumber() throws {

@@ -10,10 +10,12 @@ package enum ZoneDatabase {
     package static func zone(named name: String) -> ZoneRules? {
         if let zone: ZoneRules = known.withLock({ $0[name] }) { return zone }
         guard isName(name) else { return nil }
+        if let target: String = FormerZoneNames.links[name] { return Self.zone(named: target) }
         let hosts: Bytes? = try? Files.read("/usr/share/zoneinfo/" + name)
         let zone: ZoneRules? =
             hosts.flatMap { ZoneRules(tzif: $0) }
             ?? BuiltInFiles.read("zoneinfo/" + name).flatMap { ZoneRules(tzif: $0) }
+            ?? FormerZoneNames.systemV(name)
         if let zone { known.withLock { $0[name] = zone } }
         return zone
     }

@@ -2,14 +2,20 @@ package import Basics
 
 /// A time zone's offsets from UTC, as a TZif file of version 2 or later has them (RFC 8536).
 package struct ZoneRules: Sendable {
-    package static let utc: ZoneRules = ZoneRules()
+    package static let utc: ZoneRules = ZoneRules(offset: 0)
 
     private var first: Int64 = 0
     private var changes: [(time: Int64, offset: Int64)] = []
     /// Applies from the last change on.
     private var later: YearlyRule?
 
-    private init() {}
+    init(offset: Int64) { first = offset }
+
+    /// Nil unless the rule is a POSIX `TZ` value.
+    init?(rule: String) {
+        guard let rule = YearlyRule(rule) else { return nil }
+        later = rule
+    }
 
     /// Nil unless the bytes are a whole file.
     package init?(tzif bytes: Bytes) {

@@ -10,7 +10,10 @@ public struct CronTimeZone: Sendable {
 
     /// nil unless the name is known, such as `Europe/Paris`.
     public init?(_ name: String) {
-        guard let zone = ZoneDatabase.zone(named: name) else { return nil }
+        // Of the offsets, 0.3 took those such as `GMT-2`.
+        let offset: ZoneRules? =
+            name.contains("+") || name.contains(":") ? nil : ZoneRules(offsetName: name)
+        guard let zone = ZoneDatabase.zone(named: name) ?? offset else { return nil }
         self.zone = zone
     }
 
