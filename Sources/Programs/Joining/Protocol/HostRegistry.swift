@@ -25,7 +25,13 @@ package struct HostRegistry: Sendable {
     let pipeline: WritePipeline
     let clusterRange: IPNetwork
     let ipv6Range: IPNetwork?
+    private let ranges: PodRangeFinder
     private var store: any Store { pipeline.cache.store }
+
+    init(pipeline: WritePipeline, clusterRange: IPNetwork, ipv6Range: IPNetwork?) {
+        (self.pipeline, self.clusterRange, self.ipv6Range) = (pipeline, clusterRange, ipv6Range)
+        ranges = PodRangeFinder(clusterRange: clusterRange)
+    }
 
     /// Creates the host's Node if it is missing, and returns its pod range.
     func register(_ host: HostIdentity) async throws -> (range: IPNetwork, isNew: Bool) {
@@ -52,6 +58,9 @@ package struct HostRegistry: Sendable {
                 return (try await create(host, replacing: holder), true)
             } catch let error as APIError where error.code == 409 {
                 try await Task.sleep(for: .milliseconds(Int.random(in: 0...20 * attempt)))
+            } catch {
+                ranges.rewind()
+                throw error
             }
         }
         throw rejection(503, "too many hosts are joining at once")
@@ -91,6 +100,7 @@ package struct HostRegistry: Sendable {
         keys += [ServerList.key(name), Self.backupsKey(name), Self.namePrefix + name.utf8]
         keys.append(RotationService.key(name))
         try await store.apply(keys.map { .delete(key: $0) })
+        ranges.rewind()
         return holder != nil || node != nil
     }
 
@@ -132,7 +142,13 @@ package struct HostRegistry: Sendable {
     /// Claims the name and a range in the commit that creates the Node.
     private func create(_ host: HostIdentity, replacing holder: KeyValue?) async throws -> IPNetwork
     {
-        let (range, claimRevision): (IPNetwork, Int64) = try await chooseRange(for: host)
+        try await pipeline.cache.synchronize([.node], .current)
+        guard
+            let (range, claimRevision) = try await ranges.choose(
+                for: host.name, having: host.podCIDR, isKnown: holder != nil, in: self)
+        else {
+            throw rejection(422, "the cluster range \(clusterRange) has no /24 left for this node")
+        }
         let nameKey: Bytes = Self.namePrefix + host.name.utf8
         let rangeKey: Bytes = Self.rangePrefix + range.description.utf8
         var options: WriteOptions = Self.system
@@ -172,35 +188,6 @@ package struct HostRegistry: Sendable {
         return range
     }
 
-    /// Prefers the range that the host has, then an unclaimed one. The claim of a deleted Node is
-    /// the last resort, because its host may still be running.
-    private func chooseRange(for host: HostIdentity) async throws -> (IPNetwork, Int64) {
-        var claims: [IPNetwork: KeyValue] = [:]
-        for claim in try await store.records(under: Self.rangePrefix) {
-            let text = String(decoding: claim.key.dropFirst(Self.rangePrefix.count), as: UTF8.self)
-            if let range = IPNetwork(text) { claims[range] = claim }
-        }
-        let nodes: CachedList = try await pipeline.cache.list(ObjectSelector(.node), .current)
-        let used: Set<IPNetwork> = Set(nodes.objects.compactMap(\.object).compactMap(Self.podRange))
-        let irregular: [IPNetwork] = used.filter { $0.prefixLength != 24 }
-        var free: [IPNetwork] = []
-        // The first /24 holds the address of DNS and the API relay.
-        for number in 1..<(Int(clamping: clusterRange.hostMask >> 8) + 1) {
-            guard let base = clusterRange.address(at: UInt128(number) << 8),
-                let range = IPNetwork(base, prefixLength: 24), !used.contains(range),
-                !irregular.contains(where: range.overlaps)
-            else { continue }
-            free.append(range)
-        }
-        let name = Bytes(host.name.utf8)
-        let unclaimed: [IPNetwork] = free.filter { (claims[$0]?.value ?? name) == name }
-        let own: IPNetwork? = unclaimed.first { $0 == host.podCIDR }
-        guard let range = own ?? unclaimed.first ?? free.first else {
-            throw rejection(422, "the cluster range \(clusterRange) has no /24 left for this node")
-        }
-        return (range, claims[range]?.modRevision ?? 0)
-    }
-
     private func revocation(_ holder: KeyValue) -> CommitRequest.Mutation {
         .put(key: Self.revokedPrefix + holder.value, value: [], lease: 0)
     }
@@ -211,5 +198,43 @@ package struct HostRegistry: Sendable {
 
     private static func podRange(_ node: Object) -> IPNetwork? {
         IPNetwork(CoreV1.Node(node).spec.podCIDR)
+    }
+}
+
+extension HostRegistry: PodRangeRecords {
+    /// Nodes by their /24. Those with a range of another size are under the empty key.
+    private static let nodesByRange: ObjectIndex = ObjectIndex { cached in
+        guard let range: IPNetwork = cached.transientObject.flatMap(podRange) else { return [] }
+        return [range.prefixLength == 24 ? range.description : ""]
+    }
+
+    package func claim(on range: IPNetwork) async throws -> PodRangeClaim? {
+        try await store.record(Self.rangePrefix + range.description.utf8).map(Self.claim)
+    }
+
+    package func allClaims() async throws -> [IPNetwork: PodRangeClaim] {
+        var claims: [IPNetwork: PodRangeClaim] = [:]
+        for record in try await store.records(under: Self.rangePrefix) {
+            let name: ArraySlice<UInt8> = record.key.dropFirst(Self.rangePrefix.count)
+            guard let range = IPNetwork(String(decoding: name, as: UTF8.self)) else { continue }
+            claims[range] = Self.claim(record)
+        }
+        // A claim whose Node the cache lacks would pass for that of a deleted Node.
+        try await pipeline.cache.synchronize([.node], .current)
+        return claims
+    }
+
+    package func isUsed(_ range: IPNetwork) async throws -> Bool {
+        for key in [range.description, ""] {
+            let nodes = try await pipeline.cache.list(.node, index: Self.nodesByRange, key: key)
+            let used: [IPNetwork] = nodes.objects.compactMap { $0.object.flatMap(Self.podRange) }
+            if used.contains(where: range.overlaps) { return true }
+        }
+        return false
+    }
+
+    private static func claim(_ record: KeyValue) -> PodRangeClaim {
+        PodRangeClaim(
+            host: String(decoding: record.value, as: UTF8.self), revision: record.modRevision)
     }
 }
