@@ -326,12 +326,62 @@ struct DeviceAllocationTests {
 
     @Test mutating func `A hopeless search ends, and holds up no other pod`() {
         offer((0..<40).map { "{name: d\($0)}" }.joined(separator: ","))
-        let impossible = request(selecting("false"), name: "none")
-        claim("costly", request("count: 20") + "," + impossible)
+        let more = "{name: x, deviceClassName: any, count: 21}"
+        claim("costly", request("count: 20") + ", {name: more, firstAvailable: [\(more)]}")
         #expect(cluster.message(of: "costly").contains("too costly"))
         claim("all", request("allocationMode: All"))
         claim("some", request("count: 32"))
         #expect(devices(of: "all").isEmpty && devices(of: "some").count == 32)
+    }
+
+    @Test mutating func `Claims that counting rules out are not searched`() {
+        offer(
+            (0..<40).map { "{name: d\($0), attributes: {g: {int: \($0 % 10)}, n: {int: \($0)}}}" }
+                .joined(separator: ","))
+        let first = request("count: 10", name: "first") + ","
+        let few = selecting("device.attributes['d'].n >= 30")
+        claim("none", first + request(selecting("false")))
+        claim("few", first + request("count: 11, \(few)"))
+        let halves = ["a", "b"].map { request("count: 6, \(few)", name: $0) }
+        claim("sum", first + halves.joined(separator: ","))
+        claim(
+            "match", first + request("count: 5", name: "a"),
+            "constraints: [{requests: [a], matchAttribute: d/g}]")
+        claim("distinct", request("count: 11"), "constraints: [{distinctAttribute: d/g}]")
+        for pod in ["none", "few", "sum", "match", "distinct"] {
+            #expect(cluster.message(of: pod).contains("2 cannot allocate all claims"), "\(pod)")
+        }
+    }
+
+    @Test(arguments: 0..<60) mutating func `Counting refuses nothing that can be met`(seed: Int) {
+        var random = SeededRandom(seed: UInt64(seed))
+        let all: [(group: Int, size: Int)] = (0..<6).map { _ in (random.below(3), random.below(3)) }
+        let wanted: [(count: Int, size: Int)] = (0..<2).map { _ in
+            (1 + random.below(2), random.below(3))
+        }
+        let rule: String? = [nil, "matchAttribute", "distinctAttribute"][seed % 3]
+        // Each device goes to the first request, to the second or to neither.
+        let isPossible: Bool = (0..<729).contains { (code: Int) -> Bool in
+            let owners: [Int] = [1, 3, 9, 27, 81, 243].map { code / $0 % 3 }
+            let taken: [Int] = all.indices.filter { owners[$0] < 2 }
+            let groups: Int = Set(taken.map { all[$0].group }).count
+            guard taken.allSatisfy({ all[$0].size >= wanted[owners[$0]].size }),
+                wanted.indices.allSatisfy({ one in owners.count { $0 == one } == wanted[one].count }
+                )
+            else { return false }
+            return rule == nil || groups == (rule == "matchAttribute" ? 1 : taken.count)
+        }
+        let listed: [String] = all.enumerated().map {
+            "{name: d\($0), attributes: {g: {int: \($1.group)}, s: {int: \($1.size)}}}"
+        }
+        offer(listed.joined(separator: ","))
+        let requests: [String] = wanted.enumerated().map {
+            let selector = selecting("device.attributes['d'].s >= \($1.size)")
+            return request("count: \($1.count), \(selector)", name: "r\($0)")
+        }
+        let constraints: String = rule.map { "{\($0): d/g}" } ?? ""
+        claim("p", requests.joined(separator: ","), "constraints: [\(constraints)]")
+        #expect(devices(of: "p").isEmpty != isPossible)
     }
 
     @Test(arguments: 0..<30) mutating func `The search agrees with trying every choice`(seed: Int) {

@@ -7,7 +7,7 @@ import Testing
 
 extension SchedulerTests {
     /// Terms against every pod on the same host.
-    private func repelling(_ numbers: Range<Int>, everywhere: Bool = false) -> JSON {
+    func repelling(_ numbers: Range<Int>, everywhere: Bool = false) -> JSON {
         let terms: [JSON] = numbers.map { number in
             let rule: JSON = ["key": .string("k\(number)"), "operator": "DoesNotExist"]
             var term: JSON = ["topologyKey": "host", "labelSelector": ["matchExpressions": [rule]]]

@@ -16,6 +16,8 @@ struct SchedulerTests {
         var revision: Int64 = 1
         var events: [String] = []
         var isDirty = false
+        /// When the latest plan wants the next one.
+        var delayMilliseconds: UInt64?
         var now = WallTime(seconds: 1_800_000_000)
         private var random = SeededRandom(seed: 1)
         private var plan = Plan()
@@ -59,16 +61,17 @@ struct SchedulerTests {
 
         /// Plans and commits until nothing is dirty; answers the plans made.
         @discardableResult
-        mutating func run() -> Int {
+        mutating func run(plansMax: Int = .max) -> Int {
             var plans = 0
-            while isDirty {
+            while isDirty, plans < plansMax {
                 isDirty = false
                 var context = ReconcileContext(view: view, now: now, random: random)
                 let plan = scheduler.reconcile(
                     ObjectReference(.pod, namespace: "", name: "pending"), &context)
                 random = context.random
                 events += plan.events.map { "\($0.reason): \($0.message)" }
-                if plan.requeueAfterMilliseconds != nil { isDirty = true }
+                delayMilliseconds = plan.requeueAfterMilliseconds
+                if delayMilliseconds ?? .max < 60_000 { isDirty = true }
                 apply(plan.mutations)
                 plans += 1
             }

@@ -31,14 +31,15 @@ struct Round {
     var plan: Plan = Plan()
     /// How the latest attempt ended. Nil if it waits for something.
     var outcome: SchedulerMetrics.Outcome?
-    /// Work on pods that did not fit, in nodes visited. It ends a round that would delay bindings.
+    /// Work beyond that of placing an ordinary pod, in nodes visited. It is charged to the pod's
+    /// namespace, and ends a round that would delay bindings.
     var effort: Int = 0
     /// Pods that count on a node until the round ends.
     var assumed: [ObjectReference: Assumption] = [:]
     /// Nominated pods that do not count yet, by rising priority.
     var nominees: [Assumption] = []
     /// Why pods with these needs do not fit, valid until the next assumption.
-    var failures: [PodNeeds: String] = [:]
+    var failures: [PodNeeds: (message: String, awaitsRoom: Bool)] = [:]
     /// The claims, volumes and victims that the plan has used.
     var taken: Set<ObjectReference> = []
     /// The allocation results that the plan writes.
@@ -63,6 +64,8 @@ struct Round {
         defer { random = context.random }
         plan.create(try context.make(object.kind, object.json, namespace: namespace))
     }
+
+    var hasPromises: Bool { !taken.isEmpty || !allocated.isEmpty }
 
     var isFull: Bool {
         plan.writes.count >= 500 || plan.byteCount >= 1 << 20 || effort >= Self.effortMax

@@ -68,7 +68,9 @@ extension Scheduler {
             if profile.filters.contains(.dynamicResources),
                 !deviceClaims.isEmpty || usesClasses || DeviceClaims.extendedClaim(of: pod) != nil
             {
-                devices = try PodDevices(pod, requesting: needs.footprint.requests, round)
+                devices = try PodDevices(
+                    pod, requesting: needs.footprint.requests,
+                    sharesResults ? selectors : SelectorCache(), round)
             }
         } catch {
             let diagnosis = Diagnosis(error, nodeCount: cluster.nodeCount)
@@ -86,6 +88,8 @@ extension Scheduler {
         }
         decide(&attempt, &round)
         round.effort += devices?.effort ?? 0
+        let sampled: Int = min(cluster.nodeCount, profile.sampleSize(of: cluster.nodeCount))
+        round.effort += volumes.effort(nodeCount: sampled)
         attempt.search.extraFilters = []
         if searches.count >= Self.templatesMax { searches = [:] }
         searches[needs] = attempt.search
@@ -108,9 +112,12 @@ extension Scheduler {
     }
 
     private mutating func decide(_ attempt: inout Attempt, _ round: inout Round) {
-        if sharesResults, attempt.isTypical, let message = round.failures[attempt.search.needs] {
-            round.effort += 50
-            return explain(attempt.pod, .unschedulable, message, &round)
+        let known = attempt.isTypical ? round.failures[attempt.search.needs] : nil
+        let effort: Int = round.effort
+        // The order of the namespaces must not depend on `sharesResults`.
+        defer { if known != nil { round.effort = effort + 50 } }
+        if sharesResults, let (message, awaitsRoom) = known {
+            return explain(attempt.pod, .unschedulable, message, awaitsRoom: awaitsRoom, &round)
         }
         let verdict: Filter? = attempt.answer?.filter
         if let verdict { attempt.search.extraFilters.append(verdict) }
@@ -120,7 +127,7 @@ extension Scheduler {
         let nodes: [Int] =
             preferred.map { [$0] } ?? attempt.search.feasibleNodes(&cluster, cursor: &cursor)
         if let failure: String = attempt.devices?.selectorFailure {
-            pending.park(attempt.reference, usesDevices: true)
+            park(attempt.pod, awaitsRoom: true, round)
             return explain(attempt.pod, .error, failure, &round)
         }
         if !nodes.isEmpty, verdict == nil, attempt.chain.ranksNodes {
@@ -147,10 +154,13 @@ extension Scheduler {
             return explain(attempt.pod, .unschedulable, diagnosis.message, &round)
         }
         guard let message: String = preempt(&attempt, diagnosis, &round) else { return }
-        if attempt.isTypical { round.failures[attempt.search.needs] = message }
+        // Devices and volumes that this plan takes are free again if its commit fails.
+        let awaitsRoom: Bool =
+            !diagnosis.contested.isEmpty || (!attempt.isTypical && round.hasPromises)
+        if attempt.isTypical { round.failures[attempt.search.needs] = (message, awaitsRoom) }
         // An extender can change its mind without any change in the cluster.
         if attempt.answer != nil { backOff(attempt.reference, now: round.steadyNow) }
-        explain(attempt.pod, .unschedulable, message, &round)
+        explain(attempt.pod, .unschedulable, message, awaitsRoom: awaitsRoom, &round)
     }
 
     private mutating func place(_ attempt: Attempt, on node: Int, _ round: inout Round) {
@@ -239,16 +249,29 @@ extension Scheduler {
 
     private mutating func explain(
         _ pod: Object, _ reason: WaitReason, _ message: String, node: String = "",
-        _ round: inout Round
+        awaitsRoom: Bool = true, _ round: inout Round
     ) {
-        let reference = ObjectReference(pod)
-        if reason != .gated, reason != .error {
-            let usesDevices: Bool =
-                pod.spec["resourceClaims"] != nil || DeviceClaims.extendedClaim(of: pod) != nil
-                || pending.entries[reference].map { usesDeviceClasses($0.needs) } == true
-            pending.park(reference, usesDevices: usesDevices)
+        if reason != .gated, reason != .error { park(pod, awaitsRoom: awaitsRoom, round) }
+        if round.explain(pod, reason, message, node: node) {
+            written.append((ObjectReference(pod), message))
         }
-        if round.explain(pod, reason, message, node: node) { written.append((reference, message)) }
+    }
+
+    /// `awaitsRoom` is false if no other pod's leaving can help.
+    private mutating func park(_ pod: Object, awaitsRoom: Bool, _ round: Round) {
+        let reference = ObjectReference(pod)
+        var triggers: [PendingPods.Trigger] = awaitsRoom ? [.room] : []
+        if pod.spec["resourceClaims"] != nil || DeviceClaims.extendedClaim(of: pod) != nil
+            || pending.entries[reference].map({ usesDeviceClasses($0.needs) }) == true
+        {
+            triggers.append(.devices)
+            for name in DeviceClaims.uses(of: pod).compactMap(\.claim)
+                + [ExtendedClaim.name(for: pod)]
+            {
+                triggers.append(.claim(.init(.resourceClaim, namespace: pod.namespace, name: name)))
+            }
+        }
+        pending.park(reference, until: triggers, now: round.steadyNow)
     }
 }
 

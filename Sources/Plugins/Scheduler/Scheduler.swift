@@ -34,6 +34,7 @@ public struct Scheduler: Reconciler {
     /// The key of the search that was used last.
     var latestSearch: PodNeeds?
     var cursor: Int = 0
+    let selectors: SelectorCache = SelectorCache()
     private var areClassesStale: Bool = false
     private var metrics: SchedulerMetrics?
     /// The pods that the last plan wrote: with their new message, or nil if it bound them.
@@ -74,7 +75,7 @@ public struct Scheduler: Reconciler {
         switch change.kind {
         case .node:
             let name: String = change.latest.name
-            if cluster.updateNode(name, from: change.old, to: change.new) { pending.fire(.room) }
+            if cluster.updateNode(name, from: change.old, to: change.new) { pending.fire(.nodes) }
         case .namespace:
             let name: String = change.latest.name
             if cluster.updateNamespace(name, labels: change.new?.labels) { pending.fire(.room) }
@@ -87,11 +88,22 @@ public struct Scheduler: Reconciler {
             pending.fire(.storage)
         case .deviceClass:
             areClassesStale = true
-            pending.fire(.room)
-        case .resourceSlice, .resourceClaim: pending.fire(.devices)
+            pending.fire(.nodes)
+        case .resourceSlice: pending.fire(.devices)
+        case .resourceClaim:
+            pending.fire(.claim(change.reference))
+            if Self.releasesDevices(change) { pending.fire(.devices) }
         default: return
         }
         if pending.hasWork || !ignoredTerms.isEmpty { dirty.mark(Self.key) }
+    }
+
+    private static func releasesDevices(_ change: Change) -> Bool {
+        guard let old: Object = change.old else { return false }
+        let held: [JSON] = DeviceClaims.results(of: old)
+        // The round that made a claim for extended resources kept devices free for it.
+        if held.isEmpty { return old.annotation(DeviceClaims.extendedAnnotation) != nil }
+        return held != change.new.map(DeviceClaims.results)
     }
 
     private mutating func observePlaced(_ change: Change) {
@@ -105,7 +117,8 @@ public struct Scheduler: Reconciler {
         if let old, let new, old == new { return }
         if let new {
             cluster.add(new.footprint, to: new.node)
-            pending.fire(.neighbours)
+            pending.fire(.neighbours(nil))
+            pending.fire(.neighbours(new.footprint.namespace))
             if old == nil { noteIgnoredTerms(of: change.latest, new.footprint) }
         }
         if let old {
@@ -171,10 +184,10 @@ public struct Scheduler: Reconciler {
             return
         }
         let needs: PodNeeds = sharedNeeds(of: object, profile: profile)
-        pending.entries[reference] = PendingPods.Entry(
+        let entry = PendingPods.Entry(
             uid: object.uid, created: object.creationTimestamp ?? WallTime(seconds: 0),
             needs: needs, queued: metrics?.now())
-        pending.enqueue(reference)
+        pending.add(reference, entry)
     }
 
     // MARK: Rounds
@@ -195,7 +208,10 @@ public struct Scheduler: Reconciler {
         ignoredTerms = [:]
         pending.wake(now: round.steadyNow)
         reserveRoom(&round)
-        while !round.isFull, let (reference, needs) = pending.take() {
+        pending.queue.startRound()
+        while !round.isFull,
+            let (reference, needs) = pending.take(effortLeft: Round.effortMax - round.effort)
+        {
             // A nominated pod keeps its room from pods of equal or lower priority.
             while let next = round.nominees.last,
                 next.footprint.priority >= needs.footprint.priority
@@ -204,8 +220,10 @@ public struct Scheduler: Reconciler {
                 assume(next.pod, next.footprint, on: next.node, &round)
             }
             let started: MonotonicTime? = metrics?.now()
+            let effort: Int = round.effort
             round.outcome = nil
             if let pod: Object = round.view[reference] { schedule(pod, needs, &round) }
+            pending.queue.charge(reference.namespace, effort: round.effort - effort)
             metrics?.attempted(round.outcome, since: started)
         }
         for entry in round.assumed.values { cluster.count(entry.footprint, -1, on: entry.node) }

@@ -43,7 +43,43 @@ struct DeviceAllocator {
 
     /// Nil if the devices do not suffice. Throws if a selector fails or the budget is spent.
     mutating func allocate() throws(Refusal) -> [Choice]? {
-        try meet(0, Partial(stock: stock))
+        try mayBeMet() ? try meet(0, Partial(stock: stock)) : nil
+    }
+
+    private mutating func mayBeMet() throws(Refusal) -> Bool {
+        var byClaim: [(claim: Object, demands: [DeviceDemand])] = []
+        for (index, request) in requests.enumerated() {
+            guard let demand: DeviceDemand = try firstDemand(index) else { return false }
+            // Which alternative a request gets is left to the search.
+            guard request.options.count == 1 else { continue }
+            if byClaim.last?.claim.name != request.claim.name {
+                byClaim.append((request.claim, []))
+            }
+            byClaim[byClaim.count - 1].demands.append(demand)
+        }
+        for (claim, demands) in byClaim {
+            for rule in claim.spec.path("devices", "constraints")?.elements ?? [] {
+                let covered: [DeviceDemand] = demands.filter { $0.option.isCovered(by: rule) }
+                try charge(covered.reduce(0) { $0 + $1.free.count })
+                guard DeviceDemand.mayBeMet(covered, under: rule) else { return false }
+            }
+        }
+        return DeviceDemand.mayBeMet(byClaim.flatMap(\.demands))
+    }
+
+    /// That of the first option which would have enough devices without the other requests.
+    private mutating func firstDemand(_ index: Int) throws(Refusal) -> DeviceDemand? {
+        let start = Partial(stock: stock)
+        for (rank, option) in requests[index].options.enumerated() {
+            if option.count == nil, stock.isIncomplete { continue }
+            let all: [Choice] = try suitable(index, rank)
+            let count: Int = option.count ?? all.count
+            let free: [OfferedDevice] = all.filter { fits($0, index, start) }.map(\.device)
+            if count > 0, count <= min(free.count, Self.claimDevicesMax) {
+                return DeviceDemand(option: option, count: count, free: free)
+            }
+        }
+        return nil
     }
 
     private mutating func charge(_ amount: Int) throws(Refusal) {
@@ -86,9 +122,12 @@ struct DeviceAllocator {
 
     private func fits(_ choice: Choice, _ index: Int, _ partial: Partial) -> Bool {
         let device: OfferedDevice = choice.device
-        let own: [Choice] = partial.choices.filter { $0.claim == choice.claim }
+        let chosen: [Choice] = partial.choices
+        // A claim's choices are adjacent. Indices spare the search a copy of each.
+        let first: Int? = chosen.indices.first { chosen[$0].claim == choice.claim }
+        let own: Range<Int> = (first ?? chosen.count)..<chosen.count
         guard device.isTolerated(by: choice.option.tolerations),
-            device.isShared || !own.contains(where: { $0.device.id == device.id }),
+            device.isShared || !own.contains(where: { chosen[$0].device.id == device.id }),
             choice.option.isAdmin || partial.stock.canTake(device, share: choice.share)
         else { return false }
         for rule in requests[index].claim.spec.path("devices", "constraints")?.elements ?? []
@@ -96,8 +135,9 @@ struct DeviceAllocator {
             let matched: String? = rule["matchAttribute"]?.stringValue
             let name: String = matched ?? rule["distinctAttribute"]?.stringValue ?? ""
             guard let value: JSON = device.attribute(name) else { return false }
-            for other in own where other.option.isCovered(by: rule) {
-                if (other.device.attribute(name) == value) != (matched != nil) { return false }
+            for other in own where chosen[other].option.isCovered(by: rule) {
+                let isEqual: Bool = chosen[other].device.attribute(name) == value
+                if isEqual != (matched != nil) { return false }
             }
         }
         return true

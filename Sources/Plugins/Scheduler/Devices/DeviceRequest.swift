@@ -32,8 +32,12 @@ struct DeviceRequest: Sendable {
     let claim: Object
     /// In the order of preference.
     private(set) var options: [Option] = []
+    /// The length of all selectors.
+    private(set) var selectorBytes: Int = 0
 
-    init(_ request: JSON, of claim: Object, _ view: ClusterView) throws(Refusal) {
+    init(_ request: JSON, of claim: Object, _ cache: SelectorCache, _ view: ClusterView)
+        throws(Refusal)
+    {
         self.claim = claim
         let own: String = request["name"]?.stringValue ?? ""
         for json in request["firstAvailable"]?.arrayValue ?? [request["exactly"] ?? [:]] {
@@ -44,8 +48,10 @@ struct DeviceRequest: Sendable {
             }
             var selectors: [DeviceSelectors] = []
             for holder in [deviceClass.spec, json] {
+                let list: [JSON] = holder["selectors"]?.elements ?? []
+                selectorBytes += SelectorCache.bytes(of: list)
                 do {
-                    selectors.append(try DeviceSelectors(holder["selectors"]?.elements ?? []))
+                    selectors.append(try cache.compile(list))
                 } catch {
                     throw .final("request \(name): \(error)")
                 }

@@ -8,6 +8,8 @@ struct DeviceStock: Sendable {
     private(set) var devices: [OfferedDevice] = []
     /// A pool is left out, because its driver has not published all of it or repeats a name.
     private(set) var isIncomplete: Bool = false
+    /// The number of devices and allocations that were read.
+    private(set) var size: Int = 0
     private var exclusive: Set<String> = []
     private var inUse: Set<String> = []
     /// What is left of the pools' counters and of the capacities of shared devices.
@@ -37,6 +39,7 @@ struct DeviceStock: Sendable {
         let all: [OfferedDevice] = slices.flatMap { slice in
             (slice.spec["devices"]?.elements ?? []).map { OfferedDevice($0, in: slice) }
         }
+        size += all.count + used.count
         let byID = Dictionary(all.map { ($0.id, $0) }) { first, _ in first }
         let count: Int64? = slices.first?.spec.path("pool", "resourceSliceCount")?.intValue
         guard count == Int64(slices.count), byID.count == all.count else {

@@ -30,6 +30,7 @@ final class PodDevices: Sendable {
         /// Allocated claims that kept the pod from a node which would otherwise take it.
         var obstacles: Set<String> = []
         var cost: UInt64 = 0
+        var stockSize: Int = 0
         var selectorFailure: String?
         /// By the classes that a node needs.
         var drafts: [[String: String]: ExtendedClaim] = [:]
@@ -41,13 +42,17 @@ final class PodDevices: Sendable {
     /// The stored claim for extended resources. It is also in `claims`.
     private let extended: Object?
     private let view: ClusterView
+    private let selectors: SelectorCache
     private let promised: [JSON]
     private let requests: [DeviceRequest]
     private let reach: [(claim: String, nodes: NodeAffinity)]
     private let findings: Locked<Findings> = Locked(Findings())
 
     /// Throws if no node can take the pod.
-    init(_ pod: Object, requesting resources: Resources, _ round: Round) throws(Refusal) {
+    init(_ pod: Object, requesting resources: Resources, _ selectors: SelectorCache, _ round: Round)
+        throws(Refusal)
+    {
+        self.selectors = selectors
         var named: [Object] = []
         for use in DeviceClaims.uses(of: pod) {
             named.append(
@@ -67,7 +72,7 @@ final class PodDevices: Sendable {
             guard max(claims.count, requests.count + listed.count) <= DeviceAllocator.devicesMax
             else { throw .final("the pod has over \(DeviceAllocator.devicesMax) device requests") }
             for request in listed where claim.status["allocation"] == nil {
-                requests.append(try DeviceRequest(request, of: claim, round.view))
+                requests.append(try DeviceRequest(request, of: claim, selectors, round.view))
             }
         }
         (self.pod, self.claims, self.requests) = (pod, claims, requests)
@@ -100,7 +105,11 @@ final class PodDevices: Sendable {
     }
 
     /// The work so far, in the units of `Round.effort`.
-    var effort: Int { Int(clamping: findings.withLock { $0.cost } / 10) }
+    var effort: Int {
+        let (cost, stockSize) = findings.withLock { ($0.cost, $0.stockSize) }
+        let bytes: Int = requests.reduce(0) { $0 + $1.selectorBytes }
+        return Int(Int32(clamping: cost)) + 10 * (stockSize + bytes)
+    }
 
     /// A selector that fails on one node keeps the pod from all, so that the mistake is noticed.
     var selectorFailure: String? { findings.withLock { $0.selectorFailure } }
@@ -147,15 +156,16 @@ final class PodDevices: Sendable {
             let claim: Object = draft.object
             for request in draft.requests {
                 do {
-                    requests.append(try DeviceRequest(request, of: claim, view))
+                    requests.append(try DeviceRequest(request, of: claim, selectors, view))
                 } catch {
                     return .failure(error)
                 }
             }
         }
         if requests.isEmpty { return .success([]) }
+        let stock = DeviceStock(on: cluster.nodes[index], view, promised: promised)
         var allocator = DeviceAllocator(
-            requests, DeviceStock(on: cluster.nodes[index], view, promised: promised),
+            requests, stock,
             budget: min(Self.nodeCostMax, Self.attemptCostMax.saturatingSubtract(spent)))
         var result: Result<[DeviceAllocator.Choice], Refusal> = .failure(
             .final("cannot allocate all claims"))
@@ -167,6 +177,7 @@ final class PodDevices: Sendable {
         findings.withLock { [result, cost = allocator.cost, failure = allocator.selectorFailure] in
             $0.selectorFailure = $0.selectorFailure ?? failure
             $0.byNode[index] = result
+            $0.stockSize += stock.size
             $0.cost = $0.cost.saturatingAdd(cost)
         }
         return result

@@ -100,6 +100,11 @@ struct PodVolumes: Sendable {
         }
     }
 
+    /// About the work of filtering that many nodes, in the units of `Round.effort`.
+    func effort(nodeCount: Int) -> Int {
+        open.reduce(claims.count) { $0 + $1.free.count } * (10 + nodeCount)
+    }
+
     func refusal(_ index: Int, _ cluster: ClusterState) -> Refusal? {
         for limit in limits where !cluster.nodes[index].matches(limit.affinity) {
             return .final(limit.reason)
