@@ -26,6 +26,8 @@ final class StagedCommit {
     var notes: [String] = []
     /// What the same undo writes. A custom resource needs no guard on a definition among these.
     var ownKeys: Set<Bytes> = []
+    /// The kinds of which the same undo deletes an object that still holds its quota and ports.
+    var lingering: Set<ResourceKind> = []
 
     init(_ request: HistoryRequest, manager: String, isDryRun: Bool) {
         self.request = request
@@ -82,14 +84,25 @@ final class StagedCommit {
     }
 
     /// Dependents are collected in the background.
-    func delete(_ old: Object) async throws(APIError) {
+    private static var deletion: DeleteOptions {
         var deletion = DeleteOptions()
         deletion.propagation = .background
+        return deletion
+    }
+
+    /// Whether `delete` removes the object, with no finalizer or grace period to wait for.
+    func removesAtOnce(_ old: Object) -> Bool {
+        let decision = try? Strategy.prepareDelete(
+            old.kind, old: old, options: Self.deletion, now: request.now)
+        return if case .remove? = decision { true } else { false }
+    }
+
+    func delete(_ old: Object) async throws(APIError) {
         var options: WriteOptions = options
-        options.deletion = deletion
+        options.deletion = Self.deletion
         try await admit("delete", old, over: old, options) { options throws(APIError) in
             let decision = try Strategy.prepareDelete(
-                old.kind, old: old, options: deletion, now: request.now)
+                old.kind, old: old, options: Self.deletion, now: request.now)
             return try await request.pipeline.admit(
                 .delete(old, decision), options, session, now: request.now)
         }

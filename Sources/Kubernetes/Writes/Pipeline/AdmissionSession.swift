@@ -29,6 +29,10 @@ public final class AdmissionSession {
     /// By key, webhook and policy configurations that apply in place of the stored ones; nil
     /// stands for none. Set it before the first write.
     package var admissionOverrides: [Bytes: Object?] = [:]
+    /// By namespace, the stored objects that this commit removes or, with `rest`, cuts down.
+    package private(set) var released: [String: [(old: Object, rest: Object?)]] = [:]
+    /// The UIDs of those that it removes.
+    private(set) var removed: Set<String> = []
     private var memos: [ObjectIdentifier: AnyObject] = [:]
     /// The latest result of `settings` for each kind.
     private var recent: [(kind: ResourceKind, namespace: String?, name: String?, found: [Object])] =
@@ -38,6 +42,13 @@ public final class AdmissionSession {
         self.cache = cache
         self.freshness = freshness
         isConfirmed = freshness == .current
+    }
+
+    /// Lets every write use the quota, addresses and ports that `old` has beyond `rest`, in
+    /// whatever order they come. Call it before the first write; one of them must be that of `old`.
+    package func release(_ old: Object, keeping rest: Object? = nil) {
+        released[old.namespace, default: []].append((old, rest))
+        if rest == nil { removed.insert(old.uid) }
     }
 
     public func object(
@@ -55,8 +66,12 @@ public final class AdmissionSession {
     public func list(
         _ kind: ResourceKind, namespace: String? = nil
     ) async throws(APIError) -> [Object] {
-        let stored: [Object] =
+        var stored: [Object] =
             try await cachedList(kind, namespace: namespace).objects.compactMap { $0.object }
+        // These stand in the way of others. A policy's parameter must guard its own removal.
+        if !removed.isEmpty, kind == .limitRange || kind == .priorityClass {
+            stored.removeAll { removed.contains($0.uid) }
+        }
         guard let own: [Bytes: Object] = staged[kind] else { return stored }
         let added: [Object] = own.values.filter { namespace == nil || $0.namespace == namespace }
         return stored.filter { own[$0.key] == nil } + added.sorted { $0.name < $1.name }

@@ -33,20 +33,34 @@ final class ServiceClaims {
         var claims: Set<String> = []
         /// How many of the session's objects have been read.
         var count: Int = 0
+        /// What the commit frees, with the UID of the Service that has it now.
+        var released: [String: String] = [:]
+
+        init(_ session: AdmissionSession) {
+            for (old, rest) in session.released.values.joined() where old.kind == .service {
+                let kept: [String] = ServiceClaims.claims(of: rest)
+                for claim in ServiceClaims.claims(of: old) where !kept.contains(claim) {
+                    released[claim] = old.uid
+                }
+            }
+        }
     }
 
     private let staged: Staged
 
     init(_ session: AdmissionSession, request: AdmissionRequest) {
         self.session = session
-        let known: Staged = session.memo { Staged() }
+        let known: Staged = session.memo { Staged(session) }
         for object in session.stagedInOrder[known.count...] where object.kind == .service {
             known.claims.formUnion(Self.claims(of: object))
         }
         known.count = session.stagedInOrder.count
         staged = known
         name = request.name
-        held = Set(Self.claims(of: request.old))
+        // An earlier write may have taken what this one was expected to give up.
+        held = Set(Self.claims(of: request.old)).filter {
+            known.released[$0] == nil || !known.claims.contains($0)
+        }
     }
 
     private static func claims(of service: Object?) -> [String] {
@@ -62,7 +76,9 @@ final class ServiceClaims {
             let found: CachedList = try await cache.list(
                 .service, index: Self.index, key: claim, revision == nil ? .current : .cached)
             revision = revision ?? found.revision
-            return !found.objects.isEmpty || staged.claims.contains(claim)
+            if staged.claims.contains(claim) { return true }
+            guard let leaver: String = staged.released[claim] else { return !found.objects.isEmpty }
+            return found.objects.contains { $0.object?.uid != leaver }
         } catch {
             throw APIError(error)
         }

@@ -57,13 +57,17 @@ struct UndoWriter {
     {
         let isWhole: Bool = writes.count <= 1 || isOneCommit
         let whole: StagedCommit = makeCommit(isDryRun: isDryRun || !isWhole)
+        try await release(writes, isWhole: isWhole, in: whole)
         for write in writes {
             do {
                 try await stage(write, in: whole)
             } catch {
                 var parts: [String?] = [advice, outcome.advice[ObjectName(write.object)]]
-                if error.message.contains("exceeded quota"), removes(write.object.kind) {
-                    parts.append("what is removed still counts, so exclude this and undo again")
+                if error.message.contains("exceeded quota"),
+                    whole.lingering.contains(write.object.kind)
+                {
+                    parts.append(
+                        "what is deleted counts until it is gone, so exclude this and undo again")
                 }
                 let text: String = parts.compactMap { $0 }.joined(separator: "; ")
                 throw text.isEmpty && writes.count == 1
@@ -87,9 +91,44 @@ struct UndoWriter {
         return whole
     }
 
-    /// Admission does not see that the same commit frees quota, addresses and ports.
-    private func removes(_ kind: ResourceKind) -> Bool {
-        writes.contains { if case .delete(let old) = $0 { old.kind == kind } else { false } }
+    /// Tells admission what the writes free. Of separate commits, the deletions come last.
+    private func release(_ writes: [Write], isWhole: Bool, in commit: StagedCommit)
+        async throws(APIError)
+    {
+        var mounted: [String: Set<String>] = [:]
+        for write in writes {
+            switch write {
+            case .replace(_, let old): commit.session.release(old)
+            case .update(let new, let old) where isWhole && old.kind == .service:
+                commit.session.release(old, keeping: new)
+            case .delete(let old):
+                var goes: Bool = isWhole && commit.removesAtOnce(old)
+                // This finalizer waits only for pods.
+                if isWhole, old.kind == .persistentVolumeClaim,
+                    old.finalizers == ["kubernetes.io/pvc-protection"]
+                {
+                    if mounted[old.namespace] == nil {
+                        mounted[old.namespace] = try await mountedClaims(in: old.namespace)
+                    }
+                    goes = mounted[old.namespace]?.contains(old.name) == false
+                }
+                if goes { commit.session.release(old) } else { commit.lingering.insert(old.kind) }
+                if old.spec["template"] != nil { commit.lingering.insert(.pod) }
+            default: break
+            }
+        }
+    }
+
+    private func mountedClaims(in namespace: String) async throws(APIError) -> Set<String> {
+        var names: Set<String> = []
+        for pod in try await past.objects(.pod, in: namespace) {
+            for volume in pod.spec["volumes"]?.elements ?? [] {
+                let claim: JSON? = volume.path("persistentVolumeClaim", "claimName")
+                names.insert(
+                    claim?.stringValue ?? "\(pod.name)-\(volume["name"]?.stringValue ?? "")")
+            }
+        }
+        return names
     }
 
     private static func named(_ error: APIError, _ write: Write, _ advice: String) -> APIError {
@@ -110,6 +149,7 @@ struct UndoWriter {
             let stored: Object? = try await past.object(ObjectName(planned.object), at: 0)
             guard let write: Write = try await Self.rebased(planned, on: stored) else { return }
             let part: StagedCommit = makeCommit(isDryRun: false)
+            try await release([write], isWhole: false, in: part)
             try await stage(write, in: part)
             if try await part.commit() { return }
         }
@@ -166,7 +206,7 @@ struct UndoWriter {
             let isNew: Bool = old == nil || replaces
             let lost: String = isNew ? "a new address and node ports" : "other node ports"
             commit.notes.append("\(ObjectName(new)) gets \(lost): \(error.message)")
-            if removes(.service) {
+            if commit.lingering.contains(.service) {
                 commit.notes.append("a second rewind gets the node ports that this one frees")
             }
         }

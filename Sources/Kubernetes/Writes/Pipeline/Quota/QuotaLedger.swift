@@ -28,7 +28,25 @@ struct QuotaLedger {
     ) async throws(APIError) -> QuotaLedger {
         if let known = session.ledgers[namespace] { return known }
         let list = try await session.cachedList(.resourceQuota, namespace: namespace)
-        return QuotaLedger(namespace: namespace, list)
+        var ledger = QuotaLedger(namespace: namespace, list)
+        for (old, rest) in session.released[namespace] ?? [] { ledger.release(old, keeping: rest) }
+        return ledger
+    }
+
+    /// Only before the first charge.
+    private mutating func release(_ old: Object, keeping rest: Object?) {
+        if old.kind == .resourceQuota, rest == nil { quotas.removeAll { $0.object.uid == old.uid } }
+        // The controller may have released a terminating pod already.
+        guard Quota.releaseTime(of: old) == nil else { return }
+        for index in quotas.indices {
+            var decrease: ResourceList = quotas[index].usage(of: old)
+            for (name, kept) in quotas[index].usage(of: rest) { decrease[name]? -= kept }
+            for (name, amount) in decrease where amount > .zero {
+                guard var used: Quantity = quotas[index].used[name] else { continue }
+                used -= amount
+                quotas[index].used[name] = max(used, .zero)
+            }
+        }
     }
 
     /// Makes a quota that the commit writes apply to the commit's later writes.
@@ -71,7 +89,8 @@ struct QuotaLedger {
                     quota.devices = try await deviceCharges(in: namespace, adding: [], session)
                 }
                 for kind in kinds {
-                    quota.recount(kind, try await session.list(kind, namespace: namespace))
+                    let all: [Object] = try await session.list(kind, namespace: namespace)
+                    quota.recount(kind, all.filter { !session.removed.contains($0.uid) })
                 }
                 quota.used.merge(known) { _, stored in stored }
             }
