@@ -10,6 +10,9 @@ import Store
 
 /// The retained revisions of the store, as one request sees them. It does not authorize.
 struct Past: Sendable {
+    /// The reason of the error for a value that cannot be decoded. Its message names the key.
+    static let unreadable: String = "StorageReadError"
+
     let store: any Store
     private(set) var oldest: Int64 = 1
     private(set) var newest: Int64 = 0
@@ -74,7 +77,8 @@ struct Past: Sendable {
             let object: Object = try Object.decode(value, as: kind)
             return Object(kind: object.latestKind, json: object.json, revision: object.revision)
         } catch {
-            throw .internalError("\(error)")
+            throw APIError(
+                code: 500, reason: unreadable, message: "a stored object cannot be read: \(error)")
         }
     }
 
@@ -93,16 +97,23 @@ struct Past: Sendable {
     }
 
     /// The present objects of a kind in a namespace or, for an empty name, in the cluster.
+    /// A value that cannot be decoded is an error, unless `maySkip` accepts it.
     func objects(
-        _ kind: ResourceKind, in namespace: String, where isWanted: (Object) -> Bool = { _ in true }
+        _ kind: ResourceKind, in namespace: String,
+        where isWanted: (Object) -> Bool = { _ in true },
+        maySkip: (KeyValue) -> Bool = { _ in false }
     ) async throws(APIError) -> [Object] {
         var request = RangeRequest(kind.prefix(namespace: namespace), limit: 500, revision: newest)
         var found: [Object] = []
         while true {
             let page: RangeResponse = try await range(request)
             for value in page.keyValues {
-                guard let object: Object = try Self.decode(value, kind) else { continue }
-                if isWanted(object) { found.append(object) }
+                do {
+                    guard let object: Object = try Self.decode(value, kind) else { continue }
+                    if isWanted(object) { found.append(object) }
+                } catch {
+                    guard maySkip(value) else { throw error }
+                }
             }
             guard page.more, let last: KeyValue = page.keyValues.last else { return found }
             request.range.start = last.key + [0]

@@ -80,8 +80,11 @@ extension StateReader {
             guard try await access.reach(all) != nil else { continue }
             for name in try await changed(kind, in: "", since: base) where !has(name) {
                 var change = ObjectChange(subject: name)
-                change.before = try await object(name, at: base)
-                change.after = try await object(name, at: past.newest)
+                try await ifReadable(name) { () async throws(APIError) in
+                    let before: Object? = try await self.object(name, at: base)
+                    change.after = try await self.object(name, at: past.newest)
+                    change.before = before
+                }
                 guard let object: Object = change.after ?? change.before,
                     HelmRecord.release(of: object)?.hasPrefix(namespace + "/") == true,
                     !change.edits.isEmpty
@@ -153,8 +156,11 @@ extension StateReader {
                     continue
                 }
                 for name in try await changed(kind, in: home, since: base) where !has(name) {
-                    guard let then: Object = try await object(name, at: base), !then.isBeingDeleted
-                    else { continue }
+                    var found: Object?
+                    try await ifReadable(name) { () async throws(APIError) in
+                        found = try await object(name, at: base)
+                    }
+                    guard let then: Object = found, !then.isBeingDeleted else { continue }
                     if mayBeMembers { wanted.append(name) }
                     for owner in then.ownerReferences {
                         byOwner[owner.uid, default: []].append((name, then.uid))
@@ -170,11 +176,13 @@ extension StateReader {
             }
         }
         for name in wanted where takes(name) {
-            let subject: Subject = try await self.subject(name, .dependent, at: base)
-            guard subject.now == nil || name.kind == .persistentVolumeClaim else { continue }
-            try await access.require(
-                ObjectName(name.kind, namespace: name.namespace, name: ""), at: base)
-            try await add(subject)
+            try await ifReadable(name) { () async throws(APIError) in
+                let subject: Subject = try await self.subject(name, .dependent, at: base)
+                guard subject.now == nil || name.kind == .persistentVolumeClaim else { return }
+                try await access.require(
+                    ObjectName(name.kind, namespace: name.namespace, name: ""), at: base)
+                try await add(subject)
+            }
         }
     }
 

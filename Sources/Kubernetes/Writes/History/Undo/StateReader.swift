@@ -25,6 +25,7 @@ final class StateReader {
     /// The deleted namespaces among the subjects.
     private(set) var deletedNamespaces: Set<String> = []
     private var seen: Set<ObjectName> = []
+    private var unreadable: Set<ObjectName> = []
     private var steps: Int = 0
     private var budget: SizeBudget = .undo
     private var surroundings: Surroundings = Surroundings()
@@ -81,6 +82,26 @@ final class StateReader {
     /// Adds an object that goes back to its state at the revision.
     func addState(_ name: ObjectName, at base: Int64) async throws(APIError) {
         guard takes(name) else { return }
+        try await ifReadable(name) { () async throws(APIError) in
+            try await readState(name, at: base)
+        }
+    }
+
+    /// Leaves out an object of which `read` cannot decode a version. It does not count as absent:
+    /// if the `Rewind` asks about it, the undo is refused.
+    func ifReadable(_ name: ObjectName, _ read: () async throws(APIError) -> Void)
+        async throws(APIError)
+    {
+        do {
+            try await read()
+        } catch {
+            guard error.reason == Past.unreadable else { throw error }
+            guard unreadable.insert(name).inserted, !rewind.excludes(name) else { return }
+            omissions.append("\(request.place(name)) is left out: \(error.message)")
+        }
+    }
+
+    private func readState(_ name: ObjectName, at base: Int64) async throws(APIError) {
         var subject: Subject = try await self.subject(name, .state, at: base)
         guard subject.mayNeedRewind else { return }
         if let then = subject.then, then.uid == subject.now?.uid, !rewind.excludes(name) {
@@ -190,8 +211,15 @@ final class StateReader {
             case .done(let outcome): return outcome
             case .needs(let questions):
                 for question in questions {
-                    let found: Surroundings.Answer = try await answer(to: question)
-                    surroundings.answers[question] = found
+                    do {
+                        let found: Surroundings.Answer = try await answer(to: question)
+                        surroundings.answers[question] = found
+                    } catch {
+                        guard error.reason == Past.unreadable else { throw error }
+                        throw HistoryRequest.refusal(
+                            "\(error.message); nothing was changed, because the undo may affect "
+                                + "that object; repair or delete its key first")
+                    }
                 }
             }
         }
@@ -207,17 +235,37 @@ final class StateReader {
         case .list(let kind, let namespace):
             return .objects(try await past.objects(kind, in: namespace))
         case .dependents(let owners, let namespace):
-            var found: [Object] = []
-            for kind in Kinds.all
-            where Rewind.keepsOwned(kind) && (namespace.isEmpty || kind.isNamespaced) {
-                found += try await past.objects(kind, in: namespace) { object in
-                    object.ownerReferences.contains { owners.contains($0.uid) }
-                }
-            }
-            return .objects(found)
+            return .objects(try await dependents(of: owners, in: namespace))
         case .permission(let verb, let name):
             return .isAllowed(try await request.authorizer.allows(request.user, name.access(verb)))
         }
+    }
+
+    /// An unreadable object is passed over unless it may have to be saved from a removed owner:
+    /// it is older than that owner, and was written since.
+    private func dependents(of owners: Set<String>, in namespace: String) async throws(APIError)
+        -> [Object]
+    {
+        let bases: Set<Int64> = Set(
+            rewind.subjects.filter { owners.contains($0.now?.uid ?? "") }.map(\.revision))
+        var found: [Object] = []
+        var skipped: [Bytes] = []
+        for kind in Kinds.all
+        where Rewind.keepsOwned(kind) && (namespace.isEmpty || kind.isNamespaced) {
+            found += try await past.objects(
+                kind, in: namespace,
+                where: { $0.ownerReferences.contains { owners.contains($0.uid) } },
+                maySkip: { value in
+                    skipped.append(value.key)
+                    return !bases.contains { value.createRevision <= $0 && $0 < value.modRevision }
+                })
+        }
+        for name in skipped.compactMap({ ObjectName(key: $0) })
+        where unreadable.insert(name).inserted {
+            guard try await access.reach(name) != nil else { continue }
+            notes.append("\(request.place(name)) cannot be read, so its owners stay as they are")
+        }
+        return found
     }
 
     /// Puts each live custom resource into one version of the definition that it will have.
@@ -252,7 +300,9 @@ final class StateReader {
             event throws(APIError) in
             guard let index: Int = places[event.keyValue.key],
                 let then: Object = rewind.subjects[index].then,
-                let last: Object = try Past.decode(event.previous, then.kind), last.uid == then.uid,
+                // Deleting a damaged object and rewinding is the way to repair it.
+                let last: Object = try? Past.decode(event.previous, then.kind),
+                last.uid == then.uid,
                 // Deleting a pod ends its containers, which does not mean that it was done.
                 last.kind != .pod || (last.deletionGracePeriodSeconds == nil)
             else { return }
