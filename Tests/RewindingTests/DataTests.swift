@@ -29,6 +29,19 @@ struct DataTests {
         #expect(limited.summary == ["create db"] && limited.text.contains("data-db-0 is left out"))
     }
 
+    @Test func aVolumeReturnsAloneOnlyIfItHadItsClaim() throws {
+        let (claim, volume) = try storage("data")
+        let newer = claim.edited {
+            $0.metadata["uid"] = "newer"
+            $0.spec["volumeName"] = "other"
+        }
+        let spare = try decide(then: [claim, volume], now: [newer])
+        #expect(spare.summary == ["create vdata"] && spare.text.contains("created again"))
+        #expect(try decide(then: [volume], now: []).summary.isEmpty)
+        let retained = volume.edited { $0.spec["persistentVolumeReclaimPolicy"] = "Retain" }
+        #expect(try decide(then: [retained], now: []).summary == ["create vdata"])
+    }
+
     @Test func aClaimThatWasDeletedSeparatelyIsNamed() throws {
         let set = try database()
         let (claim, volume) = try storage("data-db-0")

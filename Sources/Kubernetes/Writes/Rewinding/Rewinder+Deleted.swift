@@ -20,10 +20,24 @@ extension Rewinder {
         guard then.kind != .node else {
             return outcome.leaveOut(subject.name, "its agent registers it")
         }
+        if subject.isState, wasReleased(then, at: subject.revision) { return }
         // No controller can make a claim's data again, but that of a pod ends with the pod.
         let owner: OwnerReference? = then.controllerOwner
         let hasData: Bool = then.kind == .persistentVolumeClaim && owner?.kind != "Pod"
         if owner == nil || hasData { bringBack(subject) } else { waiting.append(subject) }
+    }
+
+    /// Whether it is a volume that was already on its way out. Restored, it would stay for good,
+    /// and give the deleted data to the next claim of that name.
+    private func wasReleased(_ volume: Object, at revision: Int64) -> Bool {
+        guard volume.kind == .persistentVolume,
+            volume.spec["persistentVolumeReclaimPolicy"] == "Delete",
+            let holder: JSON = volume.spec["claimRef"], let uid = holder["uid"]?.stringValue
+        else { return false }
+        let claim = ObjectName(
+            .persistentVolumeClaim, namespace: holder["namespace"]?.stringValue ?? "",
+            name: holder["name"]?.stringValue ?? "")
+        return object(claim, at: revision)?.uid != uid
     }
 
     func bringBack(_ subject: Subject) {
