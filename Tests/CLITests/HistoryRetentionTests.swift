@@ -46,6 +46,31 @@ import Testing
         #expect(HistoryRetention.isUnderPressure(status, disk: disk))
     }
 
+    @Test func theSpaceAlarmIsPressureOnAnEmptyDisk() {
+        var status = StoreStatus()
+        let disk = DiskSpace(freeBytes: 90 << 30, totalBytes: 100 << 30)
+        #expect(!HistoryRetention.isUnderPressure(status, disk: disk))
+        status.alarms = [StoreError.noSpace.message]
+        #expect(HistoryRetention.isUnderPressure(status, disk: disk))
+        #expect(HistoryRetention(seconds: 86_400).tickMilliseconds == 10_000)
+    }
+
+    /// The servers share one compaction revision.
+    @Test(arguments: [[600, 3600, 7200], [7200, 3600, 600]] as [[UInt64]])
+    func theShortestPeriodAmongServersApplies(periods: [UInt64]) {
+        var servers = periods.map { HistoryRetention(seconds: $0) }
+        var status = StoreStatus()
+        for minute: Int64 in 0..<200 {
+            status.revision = 1000 + minute
+            for index in servers.indices {
+                let target = servers[index].advance(
+                    byMilliseconds: 60_000, status, isUnderPressure: false)
+                status.compactRevision = target ?? status.compactRevision
+            }
+            #expect(status.compactRevision == (minute < 10 ? 0 : status.revision - 10))
+        }
+    }
+
     @Test(arguments: [383, 385] as [UInt64])
     func aSmallFileSystemIsTightAtThreeEighths(free: UInt64) {
         let disk = DiskSpace(freeBytes: free << 20, totalBytes: 1 << 30)

@@ -58,8 +58,9 @@ package struct HistoryRetention: Sendable {
         return target > status.compactRevision ? target : nil
     }
 
-    /// True well before the replica would raise the space alarm.
+    /// True well before the replica would raise the space alarm, and while any has raised it.
     package static func isUnderPressure(_ status: StoreStatus, disk: DiskSpace?) -> Bool {
+        if status.writeRefusal == .noSpace { return true }
         if status.quotaBytes > 0, status.fileBytesInUse > status.quotaBytes / 4 * 3 { return true }
         guard let disk else { return false }
         let reusable = UInt64(clamping: status.fileBytes - status.fileBytesInUse)

@@ -33,9 +33,8 @@ package struct RetentionService: Sendable {
         while !Task.isCancelled {
             if let status: StoreStatus = try? await store.status(), status.revision > 0 {
                 let now: MonotonicTime = .now()
-                let isUnderPressure: Bool =
-                    status.writeRefusal == .noSpace
-                    || HistoryRetention.isUnderPressure(status, disk: try? DiskSpace(at: directory))
+                let isUnderPressure: Bool = HistoryRetention.isUnderPressure(
+                    status, disk: try? DiskSpace(at: directory))
                 if isUnderPressure, !wasUnderPressure {
                     log.warning("space is low: compacting history before its retention ends")
                 }
