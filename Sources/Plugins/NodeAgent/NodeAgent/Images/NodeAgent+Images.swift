@@ -52,9 +52,10 @@ extension NodeAgent {
         note("Pulling", "Pulling image \"\(name)\"")
         let began = MonotonicTime.now()
         var failure: String?
+        let guarded = PullGuard(runtime: runtime, log: configuration.log)
         for login in candidates {
             do {
-                let image: RuntimeImage = try await PullGuard(runtime: runtime).run {
+                let image: RuntimeImage = try await guarded.run {
                     try await images.pull(name, login: login)
                 }
                 let elapsed: UInt64 = MonotonicTime.now().milliseconds(since: began)

@@ -1,7 +1,9 @@
 import AgentCore
 import Basics
 import Disks
+import Glibc
 import Host
+import Logging
 import PodRuntime
 
 /// Keeps image pulls within the host's `DiskBudget`. The size of an image is known only once it is
@@ -13,15 +15,14 @@ struct PullGuard: Sendable {
     private static let assumedBytes: UInt64 = 1 << 30
 
     let runtime: any ContainerRuntime
+    let log: Logger
 
     /// Runs `pull`, and cancels it before it causes an eviction, an alarm or an emptied trash.
     func run(_ pull: @escaping @Sendable () async throws -> RuntimeImage) async throws
         -> RuntimeImage
     {
         let folder: String = runtime.imageDirectory
-        let disks = HostDisks(directory: Files.folder(of: runtime.host.directory))
-        // A runtime may name a folder that only it can see. No budget applies to that.
-        let budget: DiskBudget? = try? await runtime.host.blocking { try disks.budget(at: folder) }
+        let budget: DiskBudget? = try await runtime.host.blocking { self.budget(at: folder) }
         guard let budget else { return try await pull() }
         return try await withThrowingTaskGroup(of: RuntimeImage.self) { group in
             group.addTask { try await pull() }
@@ -31,6 +32,20 @@ struct PullGuard: Sendable {
                 throw CancellationError()
             }
             return image
+        }
+    }
+
+    /// A budget that cannot be read is logged, and stops no pull. Blocking.
+    private func budget(at folder: String) -> DiskBudget? {
+        do {
+            return try HostDisks(directory: Files.folder(of: runtime.host.directory))
+                .budget(at: folder)
+        } catch {
+            // A runtime may name a folder that only it can see. No budget applies to that.
+            if error.code == ENOENT, error.path == folder { return nil }
+            log.warning("cannot read the disk budget for a pull into \(folder): \(error)")
+            // Without the host's thresholds, the pull still must not fill the disk.
+            return (try? DiskSpace(at: folder)).map { DiskBudget($0) }
         }
     }
 
