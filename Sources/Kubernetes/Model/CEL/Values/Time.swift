@@ -106,7 +106,8 @@ enum Time {
         let seconds = Int64(clamping: timestamp / second)
         guard
             let shift: Int64 = offset(zone).map({ Int64($0) })
-                ?? (ZoneDatabase.zone(named: zone) ?? ZoneRules(offsetName: zone))?.offset(at: seconds)
+                ?? (ZoneDatabase.zone(named: zone) ?? ZoneRules(offsetName: zone))?.offset(
+                    at: seconds)
         else { throw CELError("unknown time zone \(zone)") }
         return CivilTime(timestamp + Int128(shift) * second)
     }
