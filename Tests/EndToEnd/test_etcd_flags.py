@@ -4,6 +4,7 @@ import base64
 import http.client
 import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -131,6 +132,22 @@ class EtcdFlagsTests(unittest.TestCase):
         self.assertEqual((status, Metrics(text).value("etcd_server_has_leader")), (200, 1))
         self.assertEqual(self.get(members.metrics_port(1), "/v3/kv/range")[0], 404)
         self.assertIn("--enable-pprof is ignored", members.log(1))
+        self.check_retention(members)
+
+    def check_retention(self, members):
+        """None by default, and else the shortest. A member that has one saves it when it stops."""
+        def saved(number):
+            members.stop(number)
+            return any(pathlib.Path(members.data(number)).rglob("retention.json"))
+
+        for number, period in (2, "7d"), (3, "1s"):
+            self.assertEqual(members.ctl("get", "foo", "--rev=2").out, "foo\nbar\n")
+            self.assertFalse(saved(number))
+            members.start(number, [*members.arguments(number), "--history-retention", period])
+            wait_for("it is back", lambda number=number: members.ctl("get", "foo", number=number))
+        wait_for("compaction", lambda: "compacted" in members.ctl(
+            "get", "foo", "--rev=2", number=2, check=False).err)
+        self.assertTrue(saved(2))
 
     def test_a_new_cluster_begins_when_all_are_there(self):
         members = self.members()

@@ -3,6 +3,7 @@
 import datetime
 import json
 import os
+import pathlib
 import unittest
 
 from cluster import MARTLET, Cluster, run, wait_for
@@ -221,10 +222,43 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
                                 "schema": {"openAPIV3Schema": {"type": "object"}}}]},
         ) + manifest("Sock", "left", version="example.com/v1"))
 
+    def test_a_binding_applies_only_after_its_apply(self):
+        self.kubectl("create ns bound")
+        self.kubectl("-n bound create role binder --verb=get,create --resource=rolebindings")
+        self.kubectl("-n bound create role editor --verb=bind --resource=clusterroles")
+        for role in "binder", "editor":
+            self.kubectl(f"-n bound create rolebinding {role} --role={role} --user=bob")
+        binding = manifest(
+            "RoleBinding", "edit", "bound", "rbac.authorization.k8s.io/v1",
+            subjects=[{"kind": "User", "name": "bob"}],
+            roleRef={"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "edit"})
+        line, config = "apply --atomic -f - --as bob", manifest("ConfigMap", "c", "bound")
+        wait_for("the roles", lambda: self.martlet(line + " --dry-run", input=binding))
+        self.refused(line, 'resource "configmaps"', input=binding + config)
+        self.martlet(line, input=binding)
+        wait_for("the binding", lambda: self.martlet(line, input=config))
+
+    def test_files_folders_and_the_context(self):
+        folder = pathlib.Path(self.cluster.scratch, "app")
+        (folder / "more").mkdir(parents=True)
+        for path in "app.yaml", "more/extra.yaml":
+            (folder / path).write_text(manifest("ConfigMap", pathlib.Path(path).stem))
+        config = json.loads(self.kubectl("config view --flatten -o json").out)
+        config["contexts"].append({"name": "public", "context": {
+            **config["contexts"][0]["context"], "namespace": "kube-public"}})
+        (folder / "config").write_text(json.dumps(config))
+        self.martlet(f"apply --atomic -f {folder}/app.yaml -f {folder}/more/ "
+                     f"--kubeconfig {folder}/config --context public")
+        self.assertEqual(len(self.get("-n kube-public cm app extra")["items"]), 2)
+
     def test_the_whole_cluster_is_compared_without_events(self):
+        self.kubectl("create -f -", input=manifest(
+            "Lease", "noise", None, "coordination.k8s.io/v1",
+            spec={"renewTime": "2026-01-01T00:00:00.000000Z"}))
         first = self.paint("near", "red")
         self.kubectl("create -f -", input=manifest("ConfigMap", "far", "kube-public") + manifest(
             "Event", "noise", involvedObject={"namespace": "default", "name": "near"}))
+        self.kubectl('patch lease noise -p {"spec":{"renewTime":"2026-01-01T00:00:10.000000Z"}}')
         self.paint("near", "blue")
         compared = {item["name"] for item in self.items(f"diff --from {first}")}
         listed = {one["name"] for item in self.items("changes -A") for one in item["objects"]}

@@ -389,6 +389,9 @@ class ForkTests(Simulated):
                          [200, 401])
         value = fork.get_json("secret", "key", "-n", space)["data"]["k"]
         self.assertEqual(base64.b64decode(value), b"open-sesame")
+        keys = [path.read_text() for one in (fork, self.cluster)
+                for path in pathlib.Path(one.directory).glob("pki/secrets.keys")]
+        self.assertEqual(keys.count(pathlib.Path(fork.directory, "pki/secrets.keys").read_text()), 1)
         stored = fork.etcdctl("get", f"/registry/secrets/{space}/key", "-w", "json").out
         self.assertNotIn(value.encode(), base64.b64decode(json.loads(stored)["kvs"][0]["value"]))
 

@@ -191,6 +191,22 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
                          [["spec.template.spec.containers[0].image"]])
         self.assertEqual(result["notes"], [])
 
+    def test_what_an_operator_does_is_no_change(self):
+        self.start("operated", config("owner", "operated"))
+        self.kubectl("-n operated create rolebinding robot --clusterrole=edit "
+                     "--serviceaccount=operated:robot")
+        owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "controller": True,
+                 "uid": self.get("-n operated cm owner")["metadata"]["uid"]}
+        then = self.now()
+        for name, owners in ("response", [owner]), ("own", []):
+            made = {"apiVersion": "v1", "kind": "Secret",
+                    "metadata": {"name": name, "ownerReferences": owners}}
+            wait_for("the binding", lambda made=made: self.kubectl(
+                "-n operated create -f - --as system:serviceaccount:operated:robot",
+                input=json.dumps(made)))
+        self.assertEqual([one["name"] for item in self.items(f"changes -n operated --since {then}")
+                          for one in item["objects"]], ["own"])
+
     def test_what_an_update_cannot_reach_is_replaced(self):
         def web(app):
             spec = json.loads(json.dumps(workload(IDLE, volumes=[{"name": "data"}]))
@@ -371,6 +387,14 @@ class WithData(RewindTools, unittest.TestCase):
         self.martlet(f"undo -n shop --to {second - 1} -y")
         self.assertEqual(len(json.loads(self.helm("history db -o json"))), 1)
 
+    def check_a_fork_lacks(self, data):
+        def has(folder):
+            return any(path.read_bytes() == data for path in pathlib.Path(folder).rglob("rows"))
+
+        fork = self.cluster.scratch + "/fork"
+        self.martlet(f"fork --data-dir {fork}")
+        self.assertEqual((has(self.cluster.directory), has(fork)), (True, False))
+
     def test_a_claim_is_rescued_and_put_in_place_of_an_empty_one(self):
         claims = [{"metadata": {"name": "data"}, "spec": CLAIM}]
         self.start("set", manifest("StatefulSet", "db", "set", "apps/v1", spec={
@@ -378,6 +402,7 @@ class WithData(RewindTools, unittest.TestCase):
         self.shell("set", "db-0", "echo precious >/d/rows")
         then, before = self.now(), self.get("-n set pvc data-db-0")
         volume = before["spec"]["volumeName"]
+        self.check_a_fork_lacks(b"precious\n")
         for undo in ("pvc/data-db-0", f"--to {then}"):
             self.kubectl("-n set delete pvc data-db-0 --wait=false")
             self.kubectl(f"delete pv {volume} --wait=false")

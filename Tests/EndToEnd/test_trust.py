@@ -174,6 +174,7 @@ class Trust(unittest.TestCase):
             plain, {"server": f"127.0.0.1:{plain.port}/k8s/c-1/"}, {"token": "secret"}))
         [(path, headers)] = plain.seen
         self.assertEqual((path[:20], headers["Authorization"]), ("/k8s/c-1/martlet/v1/", None))
+        self.assertIn("since=1h", path)
 
     def test_proxies(self):
         server, proxy = self.serve("leaf"), self.serve(handler=Proxy)
@@ -185,7 +186,9 @@ class Trust(unittest.TestCase):
         self.assertEqual(proxy.seen, ["api.test"])
         self.assertIn("reached", self.call(
             server, {"certificate-authority": "leaf.crt", "proxy-url": f"http://{address}"}))
-        self.assertIn("proxy-url", self.call(server, {**cluster, "proxy-url": "ftp://x"}))
+        for url in "ftp://x", f"https://{address}":
+            self.assertIn("proxy-url is not an http or socks5 URL",
+                          self.call(server, {**cluster, "proxy-url": url}))
 
     def test_users(self):
         server, cluster = self.serve("leaf"), {"certificate-authority": "leaf.crt"}
@@ -201,6 +204,10 @@ class Trust(unittest.TestCase):
                 ({"as": "ann", "as-user-extra": {"a/b": ["c"]}}, "Impersonate-Extra-a%2fb", "c")]:
             self.assertIn("reached", self.call(server, cluster, user))
             self.assertEqual(server.seen.pop()[1][header], value)
+        provider = {"name": "oidc", "config": {
+            "refresh-token": "r", "idp-issuer-url": f"https://127.0.0.1:{server.port}"}}
+        self.assertIn("run kubectl first", self.call(server, cluster, {"auth-provider": provider}))
+        self.assertEqual(server.seen, [])
         self.assertIn("get it", self.call(
             server, cluster, {"exec": {"command": "./absent", "installHint": "get it"}}))
 
