@@ -231,7 +231,8 @@ class OnOwnStore(OnAnyStore, unittest.TestCase):
         binding = manifest(
             "RoleBinding", "edit", "bound", "rbac.authorization.k8s.io/v1",
             subjects=[{"kind": "User", "name": "bob"}],
-            roleRef={"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "edit"})
+            roleRef={"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole",
+                     "name": "edit"})
         line, config = "apply --atomic -f - --as bob", manifest("ConfigMap", "c", "bound")
         wait_for("the roles", lambda: self.martlet(line + " --dry-run", input=binding))
         self.refused(line, 'resource "configmaps"', input=binding + config)

@@ -391,7 +391,8 @@ class ForkTests(Simulated):
         self.assertEqual(base64.b64decode(value), b"open-sesame")
         keys = [path.read_text() for one in (fork, self.cluster)
                 for path in pathlib.Path(one.directory).glob("pki/secrets.keys")]
-        self.assertEqual(keys.count(pathlib.Path(fork.directory, "pki/secrets.keys").read_text()), 1)
+        own = pathlib.Path(fork.directory, "pki/secrets.keys").read_text()
+        self.assertEqual(keys.count(own), 1)
         stored = fork.etcdctl("get", f"/registry/secrets/{space}/key", "-w", "json").out
         self.assertNotIn(value.encode(), base64.b64decode(json.loads(stored)["kvs"][0]["value"]))
 
