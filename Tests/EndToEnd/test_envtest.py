@@ -12,6 +12,7 @@ import ssl
 import subprocess
 import tempfile
 import threading
+import time
 import unittest
 
 from api_client import Client, signing_request
@@ -64,13 +65,16 @@ class User(Client):
 
 
 class Environment:
-    """The two processes, with envtest's files and flags."""
+    """The two processes, with envtest's files and flags. They are Martlet unless `assets` names
+    a folder of others."""
 
-    def __init__(self, add_cleanup, variables=None):
+    def __init__(self, add_cleanup, variables=None, assets=None):
         self.add_cleanup = add_cleanup
         scratch = tempfile.TemporaryDirectory(prefix="martlet-envtest-")
         add_cleanup(scratch.cleanup)
-        self.assets = run([MARTLET, "envtest-assets", "assets"], cwd=scratch.name).out.strip()
+        self.assets = assets or run(
+            [MARTLET, "envtest-assets", "assets"], cwd=scratch.name).out.strip()
+        self.start_seconds = 0.0
         self.variables = {**os.environ, **(variables or {})}
         self.keys = Maker(scratch.name + "/keys")
         self.authority = self.keys.authority("serving-ca")
@@ -99,7 +103,7 @@ class Environment:
         self.admin = self.user("/CN=admin/O=system:masters")
 
     def start(self, name, flags, connection, health):
-        log = pathlib.Path(self.keys.path(name + ".log"))
+        log, began = pathlib.Path(self.keys.path(name + ".log")), time.monotonic()
         with log.open("w") as output:
             process = subprocess.Popen(
                 [f"{self.assets}/{name}", *flags], env=self.variables, stderr=output)
@@ -117,6 +121,7 @@ class Environment:
                 connection.close()
 
         wait_for(f"{name} is healthy", is_healthy)
+        self.start_seconds += time.monotonic() - began
         return process
 
     @staticmethod
