@@ -88,8 +88,8 @@ struct UndoAdmissionTests {
         #expect(await names("secrets") == ["b"])
     }
 
-    @Test(arguments: [false, true])
-    func aPrunedClaimMakesRoomUnlessAPodHasIt(isMounted: Bool) async throws {
+    /// A pod can still come and hold it, and an undo can then revive it.
+    @Test func aPrunedClaimStillCounts() async throws {
         let claim: JSON = [
             "spec": [
                 "accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "1Gi"]],
@@ -97,20 +97,14 @@ struct UndoAdmissionTests {
         ]
         try await create("resourcequotas", "q", ["spec": ["hard": ["requests.storage": "1Gi"]]])
         try await create("persistentvolumeclaims", "a", claim)
-        var pod = TestCluster.pod("p")
-        let volume: JSON = [
-            "name": "v", "persistentVolumeClaim": ["claimName": isMounted ? "b" : "a"],
-        ]
-        pod.set([volume], at: "spec", "volumes")
-        try await cluster.create(TestCluster.pods, pod)
         let start = cluster.store.revision
         let key = ResourceKind.persistentVolumeClaim.key(namespace: "default", name: "a")
         _ = try await cluster.store.commit(CommitRequest(mutations: [.delete(key: key)]))
         try await setUsed(["requests.storage": "0"])
         try await create("persistentvolumeclaims", "b", claim)
         let answer = await rewind(to: start)
-        #expect(answer.status == (isMounted ? 403 : 200), "\(answer.text)")
-        #expect(await names("persistentvolumeclaims").contains("a") == !isMounted)
+        #expect(answer.message.contains("counts until it is gone"), "\(answer.text)")
+        #expect(await names("persistentvolumeclaims") == ["b"])
     }
 
     @Test func prunedLimitsDoNotApply() async throws {
@@ -152,6 +146,20 @@ struct UndoAdmissionTests {
         let answer = await rewind(to: start, prune: false)
         #expect(answer.status == 200, "\(answer.text)")
         #expect(await [nodePort("a"), nodePort("b")] == [30010, 30011])
+    }
+
+    @Test func aServiceThatCannotHaveItsEarlierPortKeepsItsOwn() async throws {
+        try await create("services", "a", service(port: 30010))
+        try await create("services", "b", service(port: 30011))
+        let start = cluster.store.revision
+        for (name, port) in [("a", 30012), ("b", 30010)] as [(String, Int64)] {
+            let ports: JSON = [["port": 80, "nodePort": .integer(port)]]
+            try await patch("services/" + name, ["spec": ["ports": ports]])
+        }
+        try await create("services", "newer", service(port: 30011))
+        let answer = await rewind(to: start, prune: false)
+        #expect(answer.status == 200 && answer.text.contains("other node ports"), "\(answer.text)")
+        #expect(await [nodePort("a"), nodePort("b"), nodePort("newer")] == [30012, 30010, 30011])
     }
 
     @Test func aReplacedObjectIsCountedOnce() async throws {

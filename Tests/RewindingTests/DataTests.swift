@@ -39,7 +39,9 @@ struct DataTests {
         #expect(spare.summary == ["create vdata"] && spare.text.contains("created again"))
         #expect(try decide(then: [volume], now: []).summary.isEmpty)
         let retained = volume.edited { $0.spec["persistentVolumeReclaimPolicy"] = "Retain" }
-        #expect(try decide(then: [retained], now: []).summary == ["create vdata"])
+        let released = try decide(then: [retained, newer], now: [newer])
+        #expect(released.summary == ["create vdata"])
+        #expect(try released.written("vdata").spec["claimRef"] == retained.spec["claimRef"])
     }
 
     @Test func aClaimThatWasDeletedSeparatelyIsNamed() throws {

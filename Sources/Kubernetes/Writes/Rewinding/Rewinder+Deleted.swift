@@ -20,18 +20,19 @@ extension Rewinder {
         guard then.kind != .node else {
             return outcome.leaveOut(subject.name, "its agent registers it")
         }
-        if subject.isState, wasReleased(then, at: subject.revision) { return }
+        // It was already on its way out. Restored, it would stay for good, and give the deleted
+        // data to the next claim of that name.
+        if subject.isState, wasReleased(then, policy: "Delete", at: subject.revision) { return }
         // No controller can make a claim's data again, but that of a pod ends with the pod.
         let owner: OwnerReference? = then.controllerOwner
         let hasData: Bool = then.kind == .persistentVolumeClaim && owner?.kind != "Pod"
         if owner == nil || hasData { bringBack(subject) } else { waiting.append(subject) }
     }
 
-    /// Whether it is a volume that was already on its way out. Restored, it would stay for good,
-    /// and give the deleted data to the next claim of that name.
-    private func wasReleased(_ volume: Object, at revision: Int64) -> Bool {
+    /// Whether it is a volume with this reclaim policy whose claim was gone at the revision.
+    func wasReleased(_ volume: Object, policy: String, at revision: Int64) -> Bool {
         guard volume.kind == .persistentVolume,
-            volume.spec["persistentVolumeReclaimPolicy"] == "Delete",
+            volume.spec["persistentVolumeReclaimPolicy"]?.stringValue == policy,
             let holder: JSON = volume.spec["claimRef"], let uid = holder["uid"]?.stringValue
         else { return false }
         let claim = ObjectName(

@@ -51,7 +51,7 @@ extension Rewinder {
             outcome.notes.append(
                 "\(name) comes back unbound: the data of a deleted volume cannot be restored")
         }
-        clearRuntimeState(&object)
+        clearRuntimeState(&object, at: item.revision)
         if !RewindMutant.isOn(.ownersKeepOldUID) { object.metadata = renamed(object.metadata) }
         object.metadata["uid"] = .string(uids[item.object.uid] ?? Names.uid(using: &random))
         if object.json["spec"] != nil { object.spec = renamed(object.spec) }
@@ -181,7 +181,7 @@ extension Rewinder {
             && policy(volume) == "Delete"
     }
 
-    private func clearRuntimeState(_ object: inout Object) {
+    private func clearRuntimeState(_ object: inout Object, at revision: Int64) {
         let name = ObjectName(object)
         let managers: [JSON] = (object.metadata["managedFields"]?.elements ?? []).filter {
             $0["subresource"] != "status"
@@ -199,7 +199,10 @@ extension Rewinder {
         } else if object.kind == .job {
             outcome.notes.append("\(name) runs again from the start")
         } else if object.kind == .persistentVolume {
-            object.spec.set(nil, at: "claimRef", "uid")
+            // Reserved by name alone, it would go to a later claim of that name.
+            if !wasReleased(object, policy: "Retain", at: revision) {
+                object.spec.set(nil, at: "claimRef", "uid")
+            }
             let lost: String = "data that was deleted with the volume cannot be restored"
             outcome.notes.append("\(name): \(Self.goesToTrash(object) ? Self.trashNote : lost)")
         } else if object.kind == .serviceAccount {

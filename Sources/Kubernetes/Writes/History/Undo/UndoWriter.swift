@@ -19,6 +19,8 @@ struct UndoWriter {
     private var writes: [Write] = []
     private let keys: Set<Bytes>
     private let overrides: [Bytes: Object?]
+    /// Whether a Service may take the node ports that the update of another gives up.
+    private var tradesPorts: Bool = true
 
     init(_ request: HistoryRequest, _ past: Past, _ outcome: Outcome) async throws(APIError) {
         (self.request, self.past, self.outcome) = (request, past, outcome)
@@ -57,11 +59,20 @@ struct UndoWriter {
     {
         let isWhole: Bool = writes.count <= 1 || isOneCommit
         let whole: StagedCommit = makeCommit(isDryRun: isDryRun || !isWhole)
-        try await release(writes, isWhole: isWhole, in: whole)
+        release(writes, isWhole: isWhole, in: whole)
         for write in writes {
             do {
                 try await stage(write, in: whole)
             } catch {
+                // A Service that cannot have its earlier ports must keep its present ones.
+                if tradesPorts, error.code == 422, case .update(_, let old) = write,
+                    old.kind == .service
+                {
+                    var plain: UndoWriter = self
+                    plain.tradesPorts = false
+                    return try await plain.write(
+                        isOneCommit: isOneCommit, isDryRun: isDryRun, advice: advice)
+                }
                 var parts: [String?] = [advice, outcome.advice[ObjectName(write.object)]]
                 if error.message.contains("exceeded quota"),
                     whole.lingering.contains(write.object.kind)
@@ -92,43 +103,20 @@ struct UndoWriter {
     }
 
     /// Tells admission what the writes free. Of separate commits, the deletions come last.
-    private func release(_ writes: [Write], isWhole: Bool, in commit: StagedCommit)
-        async throws(APIError)
-    {
-        var mounted: [String: Set<String>] = [:]
+    /// An object that only begins to go frees nothing, because its deletion can be undone.
+    private func release(_ writes: [Write], isWhole: Bool, in commit: StagedCommit) {
         for write in writes {
             switch write {
             case .replace(_, let old): commit.session.release(old)
-            case .update(let new, let old) where isWhole && old.kind == .service:
+            case .update(let new, let old) where isWhole && tradesPorts && old.kind == .service:
                 commit.session.release(old, keeping: new)
             case .delete(let old):
-                var goes: Bool = isWhole && commit.removesAtOnce(old)
-                // This finalizer waits only for pods.
-                if isWhole, old.kind == .persistentVolumeClaim,
-                    old.finalizers == ["kubernetes.io/pvc-protection"]
-                {
-                    if mounted[old.namespace] == nil {
-                        mounted[old.namespace] = try await mountedClaims(in: old.namespace)
-                    }
-                    goes = mounted[old.namespace]?.contains(old.name) == false
-                }
+                let goes: Bool = isWhole && commit.removesAtOnce(old)
                 if goes { commit.session.release(old) } else { commit.lingering.insert(old.kind) }
                 if old.spec["template"] != nil { commit.lingering.insert(.pod) }
             default: break
             }
         }
-    }
-
-    private func mountedClaims(in namespace: String) async throws(APIError) -> Set<String> {
-        var names: Set<String> = []
-        for pod in try await past.objects(.pod, in: namespace) {
-            for volume in pod.spec["volumes"]?.elements ?? [] {
-                let claim: JSON? = volume.path("persistentVolumeClaim", "claimName")
-                names.insert(
-                    claim?.stringValue ?? "\(pod.name)-\(volume["name"]?.stringValue ?? "")")
-            }
-        }
-        return names
     }
 
     private static func named(_ error: APIError, _ write: Write, _ advice: String) -> APIError {
@@ -149,7 +137,7 @@ struct UndoWriter {
             let stored: Object? = try await past.object(ObjectName(planned.object), at: 0)
             guard let write: Write = try await Self.rebased(planned, on: stored) else { return }
             let part: StagedCommit = makeCommit(isDryRun: false)
-            try await release([write], isWhole: false, in: part)
+            release([write], isWhole: false, in: part)
             try await stage(write, in: part)
             if try await part.commit() { return }
         }
