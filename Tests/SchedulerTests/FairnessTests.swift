@@ -105,6 +105,42 @@ extension SchedulerTests {
         #expect(bench.events.count == 401)
     }
 
+    @Test func anImportantPodDoesNotPayForItsNamespacesOthers() {
+        var bench = Bench()
+        bench.put(.node, node("n", pods: "1"))
+        bench.add(.deviceClass, "any", spec: [:])
+        // Long selectors make one attempt cost more than a namespace may lead by.
+        let text = "device.driver == '\(String(repeating: "x", count: 9000))'"
+        let selectors = JSON.array(
+            Array(repeating: ["cel": ["expression": .string(text)]], count: 8))
+        let request: JSON = [
+            "name": "r", "exactly": ["deviceClassName": "any", "selectors": selectors],
+        ]
+        bench.add(.resourceClaim, "c", spec: ["devices": ["requests": [request]]])
+        bench.put(.pod, pod("costly", spec: using("c")))
+        bench.put(pod("low"), in: "other")
+        bench.run(plansMax: 1)
+        #expect(bench.scheduled("costly") != nil && bench.count(on: "n") == 0)
+        bench.put(.pod, pod("high", spec: ["priority": 1000, "preemptionPolicy": "Never"]))
+        bench.run()
+        #expect(bench.node(of: "high") == "n")
+    }
+
+    @Test func retriesDoNotAddUpToALead() {
+        var bench = Bench()
+        var spec = repelling(0..<9)
+        (spec["priority"], spec["preemptionPolicy"]) = (1000, "Never")
+        bench.put(.pod, pod("high", spec: spec))
+        bench.put(pod("low"), in: "other")
+        for index in 0..<40 {
+            bench.put(.node, node("n", pods: "0", labels: ["a": .string("\(index)")]))
+            bench.run()
+        }
+        bench.put(.node, node("n", pods: "1"))
+        bench.run()
+        #expect(bench.node(of: "high") == "n")
+    }
+
     @Test func onlyARelevantChangeRetriesAPod() {
         var bench = Bench()
         bench.put(.node, node("n"))

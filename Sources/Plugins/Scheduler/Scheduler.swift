@@ -223,7 +223,9 @@ public struct Scheduler: Reconciler {
             let effort: Int = round.effort
             round.outcome = nil
             if let pod: Object = round.view[reference] { schedule(pod, needs, &round) }
-            pending.queue.charge(reference.namespace, effort: round.effort - effort)
+            pending.queue.charge(
+                reference.namespace, priority: needs.footprint.priority,
+                effort: round.effort - effort)
             metrics?.attempted(round.outcome, since: started)
         }
         for entry in round.assumed.values { cluster.count(entry.footprint, -1, on: entry.node) }

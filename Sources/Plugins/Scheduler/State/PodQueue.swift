@@ -6,6 +6,7 @@ import Reconciling
 ///
 /// The highest rank goes first, and within a rank the namespace that has had the least work. A
 /// namespace that is more than `leadMax` ahead of another waits for it, whatever their ranks.
+/// Work counts per priority, so cheap, important pods do not pay for their namespace's others.
 struct PodQueue: Sendable {
     /// What an attempt counts beside its effort, in the units of `Round.effort`.
     private static let attemptWork: Int = 100
@@ -47,7 +48,8 @@ struct PodQueue: Sendable {
 
     /// By namespace. No lane is empty.
     private var lanes: [String: [Rank: Lane]] = [:]
-    private var accounts: [String: Account] = [:]
+    /// By namespace and priority.
+    private var accounts: [String: [Int64: Account]] = [:]
     /// The least work among the namespaces in line. One that returns starts there at the least.
     private var level: Int = 0
     /// The next turns, the first one last.
@@ -58,7 +60,16 @@ struct PodQueue: Sendable {
     var isEmpty: Bool { lanes.isEmpty }
 
     mutating func append(_ pod: ObjectReference, _ rank: Rank, created: WallTime) {
+        if lanes.isEmpty { forgiveLeads() }
         lanes[pod.namespace, default: [:]][rank, default: Lane()].arrivals.append((created, pod))
+    }
+
+    /// Nobody is waiting, so a lead shrinks to one turn. Otherwise it would grow with every retry.
+    private mutating func forgiveLeads() {
+        let workMax: Int = level + Self.attemptWork
+        accounts = accounts.mapValues { own in
+            own.mapValues { Account(work: min($0.work, workMax), latestEffort: $0.latestEffort) }
+        }
     }
 
     /// For a namespace that has no pending pod left.
@@ -74,24 +85,24 @@ struct PodQueue: Sendable {
     mutating func take(effortLeft: Int) -> (pod: ObjectReference, rank: Rank)? {
         if turns.isEmpty { planTurns() }
         guard let (namespace, rank, work) = turns.popLast(),
-            ceiling == nil || accounts[namespace]?.latestEffort ?? 0 <= effortLeft,
+            ceiling == nil || accounts[namespace]?[rank.priority]?.latestEffort ?? 0 <= effortLeft,
             let pod: ObjectReference = lanes[namespace]?[rank]?.take()
         else { return nil }
         if lanes[namespace]?[rank]?.isEmpty == true { lanes[namespace]?[rank] = nil }
         if lanes[namespace]?.isEmpty == true { lanes[namespace] = nil }
-        accounts[namespace, default: Account()].work = work
+        accounts[namespace, default: [:]][rank.priority, default: Account()].work = work
         ceiling = rank.priority
         return (pod, rank)
     }
 
-    mutating func charge(_ namespace: String, effort: Int) {
-        accounts[namespace]?.work += Self.attemptWork + effort
-        accounts[namespace]?.latestEffort = effort
+    mutating func charge(_ namespace: String, priority: Int64, effort: Int) {
+        accounts[namespace]?[priority]?.work += Self.attemptWork + effort
+        accounts[namespace]?[priority]?.latestEffort = effort
     }
 
     private mutating func planTurns() {
         var line: [(namespace: String, rank: Rank, work: Int)] = lanes.compactMap { name, own in
-            own.keys.max().map { (name, $0, max(level, accounts[name]?.work ?? 0)) }
+            own.keys.max().map { (name, $0, max(level, accounts[name]?[$0.priority]?.work ?? 0)) }
         }
         level = line.map(\.work).min() ?? level
         let (workMax, priorityMax): (Int, Int64) = (level + Self.leadMax, ceiling ?? .max)
