@@ -375,8 +375,9 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
 /// The folders of `Tests`, without that suffix. Tests/EndToEnd drives the built programs instead.
 let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "APIServer": [
-        "APIServer", "Audit", "Basics", "Documents", "GateCalls", "HTTP", "Host", "Kinds",
-        "ObjectCache", "Objects", "RBAC", "Store", "TestSupport", "Tokens", nioCore, nioPosix,
+        "APIServer", "Audit", "Basics", "Documents", "GateCalls", "HTTP", "Host", "Identity",
+        "Kinds", "ObjectCache", "Objects", "PKI", "RBAC", "SignIn", "Store", "TestSupport",
+        "Tokens", crypto, cryptoExtras, logging, nioCore, nioPosix,
     ],
     "Admission": [
         "Admission", "Audit", "Basics", "Controllers", "Documents", "Encryption", "GateCalls",
@@ -437,6 +438,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "LMDB": ["Basics", "LMDB"],
     "ManifestFolder": ["Basics", "Host", "ManifestFolder", "Settings"],
     "MartletStore": ["Basics", "Host", "MartletStore", "PKI"],
+    "Migration": ["Basics", "Documents", "Migration", "Objects", crypto, cryptoExtras],
     "NodeAgent": [
         "AgentCore", "Basics", "CRI", "CRIClient", "Devices", "Disks", "Documents", "DriverClient",
         "Host", "Kinds", "NodeAgent", "Objects", "PluginSettings", "PodRules", "PodRuntime",
