@@ -354,6 +354,11 @@ class Drivers(PodTools, unittest.TestCase):
                      "spec": {**rival["spec"], "nodeName": "node-1"}})
         self.event("rival", "ReadWriteOncePod access mode and is already in use")
         self.delete("rival")
+        # A deletion cancels a retry that is under way, and a cancelled stage is rightly undone.
+        # After this event, retries end before they reach the driver.
+        self.patch(self.attachment("sole") + "/status",
+                   status={"attached": False, "attachError": {"message": "withdrawn"}})
+        self.event("refused", "FailedAttachVolume: .*withdrawn")
         self.delete("refused")
         self.api.until(self.attachment("sole"), 404)
         self.fault(DISK, "NodeStageVolume")
