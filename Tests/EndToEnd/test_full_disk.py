@@ -55,23 +55,28 @@ class FullDiskTests(unittest.TestCase):
     def test_the_alarm_comes_and_goes(self):
         """NOSPACE as in etcd: puts are refused, all else goes on, and room that is made ends it."""
         self.cluster.up()
-        acknowledged, refusal = {}, None
-        for number in range(2000):
+        acknowledged = {}
+
+        def is_refused(key, number):
             # Does not compress, so that snapshot files take their part of the disk too.
             value = os.urandom(50_000).hex()
-            done = self.cluster.etcdctl("put", f"fill/{number}", input=value, check=False)
-            if done.code != 0:
-                refusal = done
-                break
-            acknowledged[f"fill/{number}"] = value
-        self.assertIsNotNone(refusal, "the disk never filled up")
-        self.assertIn("etcdserver: mvcc: database space exceeded", refusal.err)
+            done = self.cluster.etcdctl("put", key, input=value, number=number, check=False)
+            if done.code == 0:
+                acknowledged[key] = value
+            else:
+                self.assertIn("etcdserver: mvcc: database space exceeded", done.err)
+            return done.code != 0
+
+        def is_listed(number):
+            listed = self.cluster.etcdctl("alarm", "list", number=number, check=False)
+            return "alarm:NOSPACE" in listed.out
+
+        # An early alarm may end by itself, when the replicas cut their logs or replace their
+        # snapshots. The puts go on until one lasts.
+        self.assertTrue(any(
+            is_refused(key, 1) and all(map(is_listed, (1, 2, 3))) and is_refused(key, 2)
+            for key in map("fill/{}".format, range(2000))), "no alarm reached every replica")
         self.assertGreater(len(acknowledged), 20)
-        for number in (1, 2, 3):
-            wait_for(f"the alarm at replica {number}", lambda: "alarm:NOSPACE" in
-                     self.cluster.etcdctl("alarm", "list", number=number).out)
-        refused = self.cluster.etcdctl("put", "more", "1", number=2, check=False)
-        self.assertIn("etcdserver: mvcc: database space exceeded", refused.err)
 
         # Everything that was acknowledged can be read, at each replica.
         for number in (1, 2, 3):
