@@ -115,6 +115,7 @@ class AuthTests(unittest.TestCase):
 
     # What users do.
 
+    @unittest.skipUnless(WHEEL, "MARTLET_TEST_ETCD_FOLDER holds the second etcdctl")
     def test_every_user_has_their_own_on_every_replica_with_both_clients(self):
         for program in ETCDCTLS:
             for number in (1, 2, 3):

@@ -139,6 +139,8 @@ class Containerd(SharedPodTests, unittest.TestCase):
         lowest = run(["sh", "-c", "echo -997 >/proc/self/oom_score_adj; " + script]).out
         self.assertEqual([self.output("best-effort"), self.output("guaranteed")],
                          ["1000\n", lowest])
+        if lowest != "-997\n":
+            self.skipTest("lowering the score needs CAP_SYS_RESOURCE; see tools/in-vm")
 
     def test_security_context_terminal_and_sidecar(self):
         script = ("tty; cat /proc/self/status /proc/sys/net/ipv4/ip_unprivileged_port_start;"

@@ -1,7 +1,7 @@
 """Pod fields that depend on the container runtime.
 
-With a runtime that lacks a feature, a test checks that the pod fails by name. To test the features
-themselves, put containerd 2 and runc 1.2 or later first in PATH.
+With a runtime that lacks a feature, a test checks that the pod fails by name, and counts as
+skipped. To test the features themselves, put containerd 2 and runc 1.2 or later first in PATH.
 """
 
 import json
@@ -28,11 +28,11 @@ class RuntimeFeatures(PodTools, unittest.TestCase):
         handler = status.get("runtimeHandlers", [{}])[0]
         cls.features = {**status.get("features", {}), **handler.get("features", {})}
 
-    def is_refused(self, name, feature, field):
-        if self.features.get(feature):
-            return False
-        self.assertRegex(self.finished(name)["message"], field + ": .*runtime lacks the feature")
-        return True
+    def require(self, name, feature, field):
+        if not self.features.get(feature):
+            message = self.finished(name)["message"]
+            self.assertRegex(message, field + ": .*runtime lacks the feature")
+            self.skipTest(f"the runtime lacks {feature}")
 
     def shell(self, name, script):
         return self.cluster.kubectl("exec", name, "--", "sh", "-c", script).out
@@ -50,8 +50,7 @@ class RuntimeFeatures(PodTools, unittest.TestCase):
         self.create(resource("Secret", "key", stringData={"k": "plum\n"}), *(
             pod(name, container(IDLE, volumeMounts=mounts), hostUsers=False, volumes=volumes)
             for name in ("one", "two")))
-        if self.is_refused("one", "userNamespaces", "spec.hostUsers"):
-            return
+        self.require("one", "userNamespaces", "spec.hostUsers")
         self.ready("one")
         self.ready("two")
         maps = [self.shell(name, "cat /proc/self/uid_map").split() for name in ("one", "two")]
@@ -82,8 +81,8 @@ class RuntimeFeatures(PodTools, unittest.TestCase):
                                     mount("v", "/v", readOnly=True, recursiveReadOnly=mode)]),
                 volumes=[{"name": "v", "hostPath": {"path": str(outer)}}]))
             feature = "recursiveReadOnlyMounts"
-            if mode == "Enabled" and self.is_refused(name, feature, "recursiveReadOnly"):
-                continue
+            if mode == "Enabled":
+                self.require(name, feature, "recursiveReadOnly")
             effect = "Enabled" if self.features.get(feature) and mode != "Disabled" else "Disabled"
             self.assertEqual(self.output(name), effect + "\n")
             self.assertEqual(self.main(name)["volumeMounts"][0],
@@ -97,8 +96,8 @@ class RuntimeFeatures(PodTools, unittest.TestCase):
             self.create(pod(policy.lower(), container("id -G", image="staff:1"), securityContext={
                 "runAsUser": 0, "supplementalGroups": [7], "supplementalGroupsPolicy": policy}))
         self.assertEqual(self.output("merge"), "0 7 50\n")
-        if not self.is_refused("strict", "supplementalGroupsPolicy", "supplementalGroupsPolicy"):
-            self.assertEqual(self.output("strict"), "0 7\n")
+        self.require("strict", "supplementalGroupsPolicy", "supplementalGroupsPolicy")
+        self.assertEqual(self.output("strict"), "0 7\n")
 
     def test_a_local_seccomp_profile(self):
         folder = pathlib.Path(self.cluster.directory) / "node-1/seccomp"

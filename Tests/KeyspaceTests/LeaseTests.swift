@@ -36,7 +36,10 @@ import Testing
         #expect(try revoked.get() == 7)
         #expect(listener.text == "-a@7 |7")
         #expect(try fixture.text(.all) == ["b=2", "c=2"])
-        guard case .revision(let again) = try fixture.apply(.leaseRevoke(id: 7)) else { return }
+        guard case .revision(let again) = try fixture.apply(.leaseRevoke(id: 7)) else {
+            Issue.record("another kind of result")
+            return
+        }
         #expect(again == .failure(.leaseNotFound))
     }
 

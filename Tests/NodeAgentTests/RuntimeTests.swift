@@ -10,9 +10,18 @@ import ProcessRuntime
 import Store
 import Testing
 
-/// The agent with the real shim: containers, logs, adoption. Needs root and the built shim; says
-/// so where it has neither.
-@Suite(.serialized) struct RuntimeTests {
+private let builtShim: String? = {
+    let program = CommandLine.arguments[0]
+    let folder = program.prefix(upTo: program.lastIndex(of: "/") ?? program.startIndex)
+    let places = ["\(folder)/martlet-shim", ".build/release/martlet-shim"]
+    return places.first { unsafe access($0, X_OK) == 0 }
+}()
+
+/// The agent with the real shim: containers, logs, adoption.
+@Suite(
+    .serialized, .enabled(if: getuid() == 0, "the process runtime's namespaces need root"),
+    .enabled(if: builtShim != nil, "martlet-shim is not built"))
+struct RuntimeTests {
     private struct Node {
         var agent: NodeAgent
         var runtime: ProcessRuntime
@@ -27,20 +36,6 @@ import Testing
 
     private let store = FakeStore()
     private let directory = "/tmp/martlet-agent-test-\(getpid())"
-
-    /// Nil, with the reason printed, where the test cannot run.
-    private func shim() -> String? {
-        guard getuid() == 0 else {
-            print("skipped: the process runtime's namespaces need root")
-            return nil
-        }
-        let program = CommandLine.arguments[0]
-        let folder = program.prefix(upTo: program.lastIndex(of: "/") ?? program.startIndex)
-        let places = ["\(folder)/martlet-shim", ".build/release/martlet-shim"]
-        let found = places.first { unsafe access($0, X_OK) == 0 }
-        if found == nil { print("skipped: no martlet-shim at \(places)") }
-        return found
-    }
 
     private func start(_ shim: String, isIsolated: Bool) async throws -> Node {
         let runtime = try await ProcessRuntime(
@@ -92,7 +87,7 @@ import Testing
 
     @Test(.timeLimit(.minutes(10)), arguments: [true, false])
     func runsToItsEnd(isIsolated: Bool) async throws {
-        guard let shim = shim() else { return }
+        let shim = try #require(builtShim)
         let node = try await start(shim, isIsolated: isIsolated)
         let script = "echo out $POD_IP; echo err >&2; ls \(directory) | wc -l; exit 3"
         try await put(
@@ -119,7 +114,7 @@ import Testing
     }
 
     @Test(.timeLimit(.minutes(10))) func successorAdoptsRunningPods() async throws {
-        guard let shim = shim() else { return }
+        let shim = try #require(builtShim)
         var node = try await start(shim, isIsolated: true)
         try await put(PodBuilder.pod("stays", uid: "stays", containers: shell("sleep 1000")))
         let first = try await wait("stays") { $0?.status["phase"] == "Running" }
@@ -150,7 +145,7 @@ import Testing
 
     /// The store goes back to a copy in which one pod is starting and another not yet deleted.
     @Test(.timeLimit(.minutes(10))) func aRestoredStoreIsBroughtUpToDate() async throws {
-        guard let shim = shim() else { return }
+        let shim = try #require(builtShim)
         let stubborn: JSON = shell("trap '' TERM; sleep 1000")
         try await put(PodBuilder.pod("runs", uid: "runs", containers: shell("sleep 1000")))
         try await put(PodBuilder.pod("back", uid: "back", containers: stubborn))
