@@ -326,7 +326,9 @@ struct DeviceAllocationTests {
 
     @Test mutating func `A hopeless search ends, and holds up no other pod`() {
         offer((0..<40).map { "{name: d\($0)}" }.joined(separator: ","))
-        let more = "{name: x, deviceClassName: any, count: 21}"
+        // Counting leaves the choice between alternatives to the search.
+        let more = ["a", "b"].map { "{name: \($0), deviceClassName: any, count: 21}" }
+            .joined(separator: ",")
         claim("costly", request("count: 20") + ", {name: more, firstAvailable: [\(more)]}")
         #expect(cluster.message(of: "costly").contains("too costly"))
         claim("all", request("allocationMode: All"))
@@ -336,10 +338,10 @@ struct DeviceAllocationTests {
 
     @Test mutating func `Claims that counting rules out are not searched`() {
         offer(
-            (0..<40).map { "{name: d\($0), attributes: {g: {int: \($0 % 10)}, n: {int: \($0)}}}" }
+            (0..<40).map { "{name: d\($0), attributes: {g: {int: \($0 % 10)}, i: {int: \($0)}}}" }
                 .joined(separator: ","))
         let first = request("count: 10", name: "first") + ","
-        let few = selecting("device.attributes['d'].n >= 30")
+        let few = selecting("device.attributes['d'].i >= 30")
         claim("none", first + request(selecting("false")))
         claim("few", first + request("count: 11, \(few)"))
         let halves = ["a", "b"].map { request("count: 6, \(few)", name: $0) }
