@@ -76,6 +76,15 @@ struct DataTests {
         #expect(outcome.text.contains("data-db-1"))
     }
 
+    @Test func pruningKeepsAClaimThatOutlivedAnEarlierScaleDown() throws {
+        let (two, one) = (
+            try database(replicas: 2, policy: "whenScaled"), try database(policy: "whenScaled")
+        )
+        let claim = try storage("data-db-1").claim
+        let outcome = try decide(then: [one, claim], now: [two, claim], prunes: true)
+        #expect(outcome.writes.isEmpty && outcome.text.contains("data-db-1, which it had then"))
+    }
+
     @Test func undoingACreationKeepsTheClaim() throws {
         let set = try database()
         let now = [set, try storage("data-db-0", owner: set).claim]

@@ -11,7 +11,7 @@ extension Rewinder {
     private static let generationsMax: Int = 32
 
     /// Leaves out the parts of an update that are impossible for a volume, or would delete one.
-    func keepData(_ target: inout Object, _ now: Object) {
+    func keepData(_ target: inout Object, _ now: Object, at revision: Int64) {
         let name = ObjectName(now)
         if now.kind == .persistentVolumeClaim, target.spec != now.spec,
             rejection(of: target, over: now) != nil
@@ -32,27 +32,29 @@ extension Rewinder {
             )
         }
         guard now.kind == .statefulSet, !RewindMutant.isOn(.scaleDownDeletesClaims) else { return }
-        keepReplicas(&target, now)
+        keepReplicas(&target, now, at: revision)
         if !Growth(now, from: nil).deletesScaled { keepClaimsOfSurplusPods(&target) }
     }
 
-    private func keepReplicas(_ target: inout Object, _ now: Object) {
+    private func keepReplicas(_ target: inout Object, _ now: Object, at revision: Int64) {
         let name = ObjectName(now)
         let growth = Growth(target, from: now)
         guard growth.deletesScaled, growth.changesMembers else { return }
         let claims: [Object] = list(.persistentVolumeClaim, in: now.namespace).filter {
             growth.removes(ObjectName($0))
         }
-        guard let first: Object = claims.first(where: { !mayLose($0) }) else {
+        // Pruning is for what is newer.
+        let older: Object? = claims.first { object(ObjectName($0), at: revision)?.uid == $0.uid }
+        guard let first: Object = older ?? claims.first(where: { !mayLose($0) }) else {
             for claim in claims {
                 outcome.notes.append("\(shown(claim)) is deleted when \(name) is scaled down")
             }
             return
         }
         for key in ["replicas", "ordinals"] { target.spec[key] = now.spec[key] }
+        let end: String = older == nil ? remedy(first) : ", which it had then too"
         outcome.addRemainder(
-            name, "keeps its replicas: scaling down would delete \(shown(first))\(remedy(first))"
-        )
+            name, "keeps its replicas: scaling down would delete \(shown(first))\(end)")
     }
 
     /// A StatefulSet that gets the policy back applies it to the pods that it still has to remove.

@@ -45,7 +45,7 @@ extension Rewinder {
         if !revertsLinks, now.uid == subject.then?.uid { nameLinks(of: subject, now) }
         keepLivingOwners(&target, now)
         keepAddress(&target, now)
-        keepData(&target, now)
+        keepData(&target, now, at: subject.revision)
         if now.isBeingDeleted { return rescue(target, over: now, at: subject.revision) }
         if now.kind == .statefulSet {
             let isAnother: Bool = now.uid != subject.then?.uid
