@@ -36,6 +36,11 @@ struct Undoing {
         }
     }
 
+    /// Whether the user asked to prune, and was told that all objects of the namespace go.
+    func prunesContents(of namespace: Object) -> Bool {
+        prunes && notes.contains("all objects of \(namespace.noted) are deleted with it")
+    }
+
     func says(_ words: String, about object: Object) -> Bool {
         notes.contains { $0.hasPrefix(object.noted) && $0.contains(words) }
     }
@@ -65,6 +70,11 @@ extension ClusterSimulation {
         for now in undo.before.judged where !keys.contains(now.key) {
             // What a removed object owns goes with it, and a claim may return to its old volume.
             guard now.ownerReferences.isEmpty, now.kind != .persistentVolumeClaim else { continue }
+            // A later object is not unrelated to the creation of its namespace.
+            let home: Object? = written.first { $0.kind == .namespace && $0.name == now.namespace }
+            if let home, deed.before.object(uid: home.uid) == nil, undo.prunesContents(of: home) {
+                continue
+            }
             checkReturn(of: now, from: undo.before, undo, rule: "later")
         }
         for object in written {
