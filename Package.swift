@@ -604,6 +604,11 @@ let cTargets: [Target] = [
 /// generate heavy load, take longer to optimize than to run.
 func settings(_ name: String) -> [SwiftSetting] {
     if fuzzed.contains(name) { return house + [.unsafeFlags(["-O", "-sanitize=fuzzer,address"])] }
+    // ArgumentParser can bring CoreFoundation in, which the compiler may then take for the module
+    // that defines the C library's `stat`.
+    let imports: [SwiftSetting] =
+        name == "CLI"
+        ? [.unsafeFlags(["-disable-upcoming-feature", "MemberImportVisibility"])] : []
     let cold: Set<String> = [
         "CLI", "Settings", "Joining", "Recovery", "ManifestFolder", "Maintenance", "Supervisor",
         "Dashboard", "CRIClient", "DriverClient", "CSI", "Devices", "SignIn", "ConfigFiles",
@@ -614,7 +619,8 @@ func settings(_ name: String) -> [SwiftSetting] {
         "BackupTests", "ReplicaTests", "HTTPTests", "EtcdAPITests", "SimulatorTests",
     ]
     let isCold: Bool = cold.contains(name) || name.hasSuffix("Tests") && !loadTests.contains(name)
-    return house + (isCold ? [.unsafeFlags(["-Onone"], .when(configuration: .release))] : [])
+    return house + imports
+        + (isCold ? [.unsafeFlags(["-Onone"], .when(configuration: .release))] : [])
 }
 
 func library(_ name: String, _ path: String, _ dependencies: [Target.Dependency]) -> Target {
