@@ -52,6 +52,8 @@ public struct BackendTLS: Sendable, Hashable {
     private let authorityPEM: String?
     private let identity: TLSCertificate.Pair?
     private let verifies: Bool
+    /// Whether TLS 1.0 and 1.1 will do.
+    public var allowsOldVersions: Bool = false
 
     /// - Parameters:
     ///   - authorityPEM: Each certificate in it is trusted. Nil trusts the host's CAs.
@@ -72,7 +74,7 @@ public struct BackendTLS: Sendable, Hashable {
         do {
             return try ClientTLS(
                 trust: verifies ? .bundle(authorityPEM) : .anyServer, identity: identity,
-                applicationProtocols: ["http/1.1"])
+                applicationProtocols: ["http/1.1"], allowsOldVersions: allowsOldVersions)
         } catch {
             throw HTTPError(.tls, "invalid CA bundle or client certificate: \(error)")
         }

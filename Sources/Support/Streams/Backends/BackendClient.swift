@@ -55,13 +55,15 @@ public final class BackendClient: Sendable {
     }
 
     /// Returns at the head of the response, on a connection of its own. An `Upgrade` header is
-    /// passed on; other hop-by-hop headers are not.
+    /// passed on; other hop-by-hop headers are not. `rule` applies to an address, and `closes` asks
+    /// the server to close the connection after the response.
     public func open(
-        _ request: HTTPClientRequest, body: Bytes = [], to backend: Backend, tls: BackendTLS?
+        _ request: HTTPClientRequest, body: Bytes = [], to backend: Backend, tls: BackendTLS?,
+        rule: DialRule = .unrestricted, closes: Bool = false
     ) async throws(HTTPError) -> BackendResponse {
         do {
-            return try await connect(backend, tls)
-                .exchange(request, body: body, authority: backend.authority)
+            return try await connect(backend, tls, rule: rule)
+                .exchange(request, body: body, authority: backend.authority, closes: closes)
         } catch {
             throw error as? HTTPError ?? HTTPError(.connect, "\(error)")
         }
@@ -80,10 +82,12 @@ public final class BackendClient: Sendable {
         return (fresh, try await fresh.exchange(request, body: body, authority: host))
     }
 
-    private func connect(_ backend: Backend, _ tls: BackendTLS?) async throws -> BackendConnection {
+    private func connect(_ backend: Backend, _ tls: BackendTLS?, rule: DialRule = .unrestricted)
+        async throws -> BackendConnection
+    {
         try Task.checkCancellation()
         let context: ClientTLS? = try tls.map { try self.context(for: $0) }
-        let channel: any Channel = try await channel(to: backend)
+        let channel: any Channel = try await channel(to: backend, rule: rule)
         let made: EventLoopFuture<BackendConnection> = channel.eventLoop.submit {
             try BackendConnection(
                 channel, tls: context, serverName: tls?.serverName ?? backend.host)
@@ -92,10 +96,9 @@ public final class BackendClient: Sendable {
         return try await made.get()
     }
 
-    private func channel(to backend: Backend) async throws -> any Channel {
+    private func channel(to backend: Backend, rule: DialRule) async throws -> any Channel {
         if case .address(let host, let port) = backend {
-            return try await Sockets.connect(
-                host: host, port: port, rule: .unrestricted, group: group())
+            return try await Sockets.connect(host: host, port: port, rule: rule, group: group())
         }
         guard let dial else { throw HTTPError(.connect, "no route to \(backend.authority)") }
         let remote: ByteStream = try await dial(backend)

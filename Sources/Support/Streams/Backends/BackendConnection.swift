@@ -27,9 +27,9 @@ final class BackendConnection: ChannelInboundHandler, RemovableChannelHandler, @
 
     func close() { body.close() }
 
-    func exchange(_ request: HTTPClientRequest, body bytes: [UInt8], authority: String)
-        async throws -> BackendResponse
-    {
+    func exchange(
+        _ request: HTTPClientRequest, body bytes: [UInt8], authority: String, closes: Bool = false
+    ) async throws -> BackendResponse {
         var head = NIOHTTP1.HTTPRequestHead(
             version: .http1_1, method: HTTPMethod(rawValue: request.method), uri: request.target)
         head.headers.add(name: "Host", value: request.authority ?? authority)
@@ -42,6 +42,8 @@ final class BackendConnection: ChannelInboundHandler, RemovableChannelHandler, @
         if let name = request.headers["upgrade"] {
             head.headers.add(name: "Connection", value: "Upgrade")
             head.headers.add(name: "Upgrade", value: name)
+        } else if closes {
+            head.headers.add(name: "Connection", value: "close")
         }
         let response: EventLoopPromise<BackendResponse> = channel.eventLoop.makePromise()
         channel.eventLoop.execute { [head] in self.send(head, bytes, response) }
