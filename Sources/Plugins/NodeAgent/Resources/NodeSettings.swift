@@ -26,6 +26,11 @@ public struct NodeSettings: Sendable {
     public var podsMax: Int64 = 110
     public var reserved: ResourceAmounts = [:]
     public var manifestDirectory: String?
+    public var offlineStart: OfflineStart = .safe
+    /// How long the pods get to stop when the host shuts down. Zero leaves them to the host.
+    public var shutdownGrace: Duration = .zero
+    /// The part of it that is kept for the critical pods, which stop last.
+    public var criticalShutdownGrace: Duration = .zero
     /// Of the HTTPS port. Nil is the default for this kind of node, and the port 0 is none.
     public var port: Int?
     public var address: String?
@@ -46,6 +51,10 @@ public struct NodeSettings: Sendable {
         }
         for signal in softThresholds.keys where softMilliseconds[signal] == nil {
             throw Problem(description: "eviction-soft-grace-period lacks \(signal.rawValue)")
+        }
+        guard criticalShutdownGrace <= shutdownGrace else {
+            throw Problem(
+                description: "shutdown-grace-period-critical-pods is above shutdown-grace-period")
         }
         guard (certificateFile == nil) == (keyFile == nil) else {
             throw Problem(description: "tls-cert-file and tls-private-key-file need each other")
@@ -72,6 +81,13 @@ public struct NodeSettings: Sendable {
         case "housekeeping-interval":
             housekeepingMilliseconds = max(100, try Self.milliseconds(value))
         case "max-pods": podsMax = try Self.number(value, 100_000)
+        case "shutdown-grace-period": shutdownGrace = try Self.grace(value)
+        case "shutdown-grace-period-critical-pods": criticalShutdownGrace = try Self.grace(value)
+        case "offline-start":
+            guard let choice = OfflineStart(rawValue: value) else {
+                throw Self.expected("safe, all or none", value)
+            }
+            offlineStart = choice
         case "allowed-unsafe-sysctls": unsafeSysctls = value.split(separator: ",").map(String.init)
         case "pod-manifest-path": manifestDirectory = try Self.absolute(value)
         case "tls-cert-file": certificateFile = try Self.absolute(value)
@@ -154,6 +170,13 @@ public struct NodeSettings: Sendable {
             throw expected("a duration such as 1m30s", text)
         }
         return UInt64(min(duration.wholeMilliseconds, 1 << 40))
+    }
+
+    /// The packaged service gives a stop a little more than five minutes.
+    private static func grace(_ text: String) throws -> Duration {
+        let length: UInt64 = try milliseconds(text)
+        guard length <= 300_000 else { throw expected("a duration of at most 5m", text) }
+        return .milliseconds(length)
     }
 
     /// The node's part in the budgets of its file systems.

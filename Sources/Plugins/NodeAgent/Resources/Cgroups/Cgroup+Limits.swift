@@ -1,6 +1,6 @@
 import Basics
 import Glibc
-import Host
+public import Host
 
 extension Cgroup {
     func child(_ path: String) -> Cgroup {
@@ -28,6 +28,15 @@ extension Cgroup {
         try setWeight(isV2 ? 1 + (limits.cpuShares - 2) * 9_999 / 262_142 : limits.cpuShares)
         try setQuota(limits.cpuQuota)
         try write(isV2 ? "memory.max" : "memory.limit_in_bytes", limitText(limits.memoryBytes))
+    }
+
+    /// Whether the host has cgroups v2, where the kernel can kill a cgroup as a whole.
+    public static let canKillAsGroup: Bool = Files.exists(mountPoint + "/cgroup.controllers")
+
+    /// Has the kernel kill all its processes when memory runs out for one, so that a container does
+    /// not go on without a part of itself.
+    public func killAsGroup() throws(FileError) {
+        if isV2 { try write("memory.oom.group", "1") }
     }
 
     private func limitText(_ limit: Int64) -> String {

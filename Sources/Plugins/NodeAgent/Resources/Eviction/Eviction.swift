@@ -9,7 +9,7 @@ public enum Eviction {
     private static let storage: String = "ephemeral-storage"
 
     /// Static pods and those of the system priority classes are never evicted.
-    static func isCritical(_ pod: Object) -> Bool {
+    public static func isCritical(_ pod: Object) -> Bool {
         StaticPod.isStatic(pod) || CoreV1.Pod(pod).spec.priority ?? 0 >= 2_000_000_000
     }
 
