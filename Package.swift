@@ -259,7 +259,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         ],
         "DriverClient": [
             "AgentCore", "Basics", "CNode", "Documents", "HTTP", "Host", "HostState", "PodRuntime",
-            "WireMessages",
+            "WireMessages", nioCore, nioPosix,
         ],
         "CSI": [
             "AgentCore", "Basics", "CMartlet", "Documents", "DriverClient", "HTTP", "Host", "Kinds",
@@ -440,9 +440,10 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "MartletStore": ["Basics", "Host", "MartletStore", "PKI"],
     "Migration": ["Basics", "Documents", "Migration", "Objects", crypto, cryptoExtras],
     "NodeAgent": [
-        "AgentCore", "Basics", "CRI", "CRIClient", "Devices", "Disks", "Documents", "DriverClient",
-        "Host", "Kinds", "NodeAgent", "Objects", "PluginSettings", "PodRules", "PodRuntime",
-        "ProcessRuntime", "Resources", "Store", "Views", "Volumes", "WireMessages", nioPosix,
+        "AgentCore", "Basics", "CRI", "CRIClient", "CSI", "Devices", "Disks", "Documents",
+        "DriverClient", "HTTP", "Host", "Kinds", "NodeAgent", "Objects", "PluginSettings",
+        "PodRules", "PodRuntime", "ProcessRuntime", "Resources", "Store", "Streams", "Views",
+        "Volumes", "WireMessages", nioCore, nioPosix,
     ],
     "ObjectCache": [
         "Basics", "Documents", "Kinds", "ObjectCache", "Objects", "Reconciling", "Store",

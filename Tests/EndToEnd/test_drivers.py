@@ -413,6 +413,8 @@ class Drivers(PodTools, unittest.TestCase):
             if word == "hang":
                 self.create(pod("bystander", container("echo fine")))
                 self.assertEqual(self.log("bystander"), "fine\n")
+                # The pod stays until its call has an outcome.
+                self.fault(name, method)
             if word != "crash":
                 self.delete(word)
         self.assertEqual(driver.wait(), 1)

@@ -151,7 +151,8 @@ class Docker(FakeRuntime, unittest.TestCase):
         self.assertEqual(fields(label)[1], [b"martlet.io/node"])
 
     def test_an_image_volume_is_refused(self):
-        self.create(pod("model", container(), volumes=[{"name": "m", "image": {"reference": "m"}}]))
+        self.create(pod("model", container(volumeMounts=[{"name": "m", "mountPath": "/m"}]),
+                        volumes=[{"name": "m", "image": {"reference": "m"}}]))
         self.addCleanup(self.cluster.kubectl, "delete", "pod", "model")
         self.event("model", "FailedMount: .*Docker has no image volumes")
 

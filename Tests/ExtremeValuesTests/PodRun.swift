@@ -65,7 +65,9 @@ struct PodRun {
                     state: .exited(code: 1, finishedAt: wall.rfc3339), startedAt: wall.rfc3339)
                 actions += life.containerStarted(name, id: id, startedAt: wall.rfc3339, now: now)
                 actions += life.postStartFinished(name, id: id, failure: nil, now: now)
-            case .stopContainer(let id, _, _):
+            case .runHook(let name, let id, .preStop, _):
+                actions += life.preStopFinished(name, id: id, failure: nil, now: now)
+            case .stopContainer(let id, _):
                 guard let ended = running.removeValue(forKey: id) else { continue }
                 actions += life.containerExited(ended, now: now, wall: wall)
             case .probe(let name, let id, let kind, _):

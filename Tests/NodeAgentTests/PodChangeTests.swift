@@ -105,7 +105,7 @@ import Testing
         #expect(driver.condition("Ready") == "True")
         #expect(driver.pass(1_000).isEmpty)
         let actions = driver.lifecycle.podChanged(deleted(grace: 1), now: driver.now)
-        #expect(actions == [.stopContainer(id: "c0", graceSeconds: 1, preStop: nil)])
+        #expect(actions == [.stopContainer(id: "c0", graceSeconds: 1)])
     }
 
     @Test func aProbeHasItsOwnGrace() {
@@ -113,7 +113,7 @@ import Testing
         var driver = running(pod(["livenessProbe": probe]))
         let actions = driver.lifecycle.probeFinished(
             "c", id: "c0", kind: .liveness, succeeded: false, output: "", now: driver.now)
-        #expect(actions.contains(.stopContainer(id: "c0", graceSeconds: 1, preStop: nil)))
+        #expect(actions.contains(.stopContainer(id: "c0", graceSeconds: 1)))
     }
 
     @Test(arguments: ["livenessProbe", "startupProbe"])

@@ -138,7 +138,7 @@ import Testing
         deleted.json.set("2026-01-02T03:04:05Z", at: "metadata", "deletionTimestamp")
         deleted.json.set(7, at: "metadata", "deletionGracePeriodSeconds")
         let stop = driver.lifecycle.podChanged(PodDescription(deleted), now: driver.now)
-        #expect(stop.contains(.stopContainer(id: "c0", graceSeconds: 7, preStop: nil)))
+        #expect(stop.contains(.stopContainer(id: "c0", graceSeconds: 7)))
         #expect(stop.events == ["Killing"])
         #expect(driver.exited("c", code: 143) == [.stopSandbox])
         #expect(driver.lifecycle.sandboxStopped(now: driver.now) == [.remove])

@@ -80,6 +80,7 @@ package struct AgentProcess {
         configuration.gate = GateCaller(store)
         configuration.log = log
         let agent = try NodeAgent(configuration, store: store, runtime: runtime)
+        await membership?.whenRemoved { await agent.leaveCluster() }
         let copier = VolumeCopier(directory, node: node, runtime: runtime) { agent.currentPods }
         await withTaskGroup(of: Void.self) { tasks in
             tasks.addTask { await copier.recover() }
@@ -95,6 +96,7 @@ package struct AgentProcess {
             if runtime is CRIRuntime { tasks.addTask { await rotateContainerdLog(runtime.host) } }
             await stop.wait()
             if reason() == .signal, joined == nil { await agent.stopPods() }
+            if reason() == .signal, joined != nil { await agent.stopPodsIfHostShutsDown() }
             tasks.cancelAll()
         }
         await runtime.shutdown()

@@ -3,6 +3,7 @@ import Host
 import Joining
 import ManifestFolder
 import Recovery
+import Resources
 package import Settings
 import Supervisor
 
@@ -83,6 +84,10 @@ package struct JoinedHost {
             },
             upkeep: { if options.role == .server { renewal.renewIfDue(now: .now()) } })
         supervisor.needsEveryChild = true
+        let node = try? NodeSettings(arguments: options.kubernetes.kubeletArguments)
+        if let grace: Duration = node?.shutdownGrace, grace > .zero {
+            supervisor.agentStopMilliseconds += UInt64(grace.wholeMilliseconds) + 6_000
+        }
         var installer = AuthorityInstaller(directory)
         var watch = AddressWatch(directory, host, isFixed: options.address != nil)
         supervisor.needsRestart = { installer.update(isSettled: $0) || watch.hasMoved(now: .now()) }

@@ -30,6 +30,20 @@ public enum ClusterMutant: UInt8, Sendable, CaseIterable {
     // Plugin hosts
     case listMissesDeletions
     case rejectionNotRetried
+    // Containers that run once
+    case lostRecordRunsAgain
+    case startNotRecorded
+    case prunedInitRunsAgain
+    // Volumes and devices
+    case unstageOvertakesStage
+    case timeoutCountsAsRefusal
+    case restartForgetsCalls
+    case failedUnstageForgotten
+    case failedSaveIgnored
+    case podsShareOneQueue
+    case fencedNodeStartsPods
+    case startsWithoutDevice
+    case deviceGivenTwice
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

@@ -24,10 +24,24 @@ public struct RuntimeFeatures: Sendable, Hashable {
     public let hasStrictGroups: Bool
     /// Whether image volumes go through CRI. Otherwise the agent mounts them with `ctr`.
     public var mountsImages: Bool = false
+    /// Whether it reads CDI files. Otherwise the agent applies what it can of them.
+    public var resolvesCDI: Bool = false
+    /// Whether the host has SELinux, and the runtime would run a container without its label.
+    public var ignoresSELinux: Bool = false
 
     public init(handlers: [Handler] = [], hasStrictGroups: Bool = false) {
         self.handlers = handlers.sorted { $0.name < $1.name }
         self.hasStrictGroups = hasStrictGroups
+    }
+
+    /// Whether a runtime reads CDI files, judging by its `NAME://VERSION`. containerd does so from
+    /// 2.0 on, and from 1.7.2 on if it `isConfigured` to, as the private one is.
+    public static func resolvesCDI(runtime: String, isConfigured: Bool) -> Bool {
+        if runtime.hasPrefix("cri-o://") { return true }
+        guard runtime.hasPrefix("containerd://") else { return false }
+        let numbers: [Int] = runtime.dropFirst("containerd://".count).drop { $0 == "v" }
+            .split(separator: ".").prefix(3).map { Int($0.prefix(while: \.isNumber)) ?? 0 }
+        return !numbers.lexicographicallyPrecedes(isConfigured ? [1, 7, 2] : [2])
     }
 
     /// `IfPossible` must never fail a pod, so it applies only if every handler supports it.

@@ -2,6 +2,7 @@ public import AgentCore
 import Basics
 import CRIClient
 public import PodRuntime
+import Resources
 import Views
 
 extension CRIRuntime {
@@ -60,6 +61,12 @@ extension CRIRuntime {
         await retryUntilDone("reading container \(id)") { try await refresh(id) }
         guard let container = state.value.containers[id] else {
             throw RuntimeError("RunContainerError", failure)
+        }
+        if Cgroup.canKillAsGroup, container.state == .running,
+            let cgroup: Cgroup = await process(of: container)?.cgroup
+        {
+            // The container may have ended, or its cgroup may lack the memory controller.
+            try? await host.blocking { try cgroup.killAsGroup() }
         }
         guard container.startedAt.isEmpty else { return container }
         throw RuntimeError(container.hasEnded ? "StartError" : "RunContainerError", failure)

@@ -1,10 +1,13 @@
 public import AgentCore
 import CRIClient
+import Host
 import PodRuntime
 import Views
 
 extension CRIRuntime {
     public var features: RuntimeFeatures { state.value.features }
+
+    private static let hasSELinux: Bool = Files.exists("/sys/fs/selinux/enforce")
 
     /// Asks for the runtime's status, and records the features in it.
     func readStatus() async throws(CRIError) -> CRIRuntimeStatus {
@@ -17,6 +20,10 @@ extension CRIRuntime {
         var found = RuntimeFeatures(
             handlers: handlers, hasStrictGroups: response.features.supplementalGroupsPolicy)
         found.mountsImages = version.hasPrefix("cri-o:")
+        found.resolvesCDI = RuntimeFeatures.resolvesCDI(
+            runtime: version, isConfigured: daemon != nil)
+        // The private containerd labels nothing, because the agent does not label volumes.
+        found.ignoresSELinux = daemon != nil && Self.hasSELinux
         if found != features { state.update { [found] in $0.features = found } }
         return response.status
     }

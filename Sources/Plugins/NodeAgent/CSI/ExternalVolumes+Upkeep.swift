@@ -15,11 +15,35 @@ import Volumes
 extension ExternalVolumes {
     private static let periodMilliseconds: UInt64 = 60_000
 
-    /// Runs until the task is cancelled. It acts each minute, and when the claim changes.
+    struct Upkeep: Sendable {
+        var task: Task<Void, Never>?
+        var owesRepublish: Bool = false
+        /// The volume's size on this node, if that is known.
+        var size: Quantity?
+    }
+
+    /// Looks after a mounted volume until `endUpkeep`.
+    func watch(_ use: VolumeUse, isNew: Bool) {
+        upkeep.withLock { all in
+            guard all[use.path] == nil else { return }
+            let task = Task {
+                guard let volume = CSIMount(use) else { return await self.measure(use.path) }
+                await self.follow(volume, isNew: isNew)
+            }
+            let size = Quantity(use.claim?.status.path("capacity", "storage"))
+            all[use.path] = Upkeep(task: task, size: size)
+        }
+    }
+
+    func endUpkeep(of path: String) {
+        upkeep.withLock { $0.removeValue(forKey: path) }?.task?.cancel()
+        usages.withLock { $0[local(path)] = nil }
+    }
+
+    /// Runs until the task is cancelled. It looks each minute, and when the claim changes.
     /// A volume that is not new may have been published long ago, with tokens about to expire.
-    func maintain(_ volume: CSIMount, isNew: Bool) async {
+    private func follow(_ volume: CSIMount, isNew: Bool) async {
         var published: MonotonicTime? = isNew ? .now() : nil
-        var size: Quantity? = Quantity(volume.use.claim?.status.path("capacity", "storage"))
         while !Task.isCancelled {
             guard let session = try? await session(for: volume, host.access),
                 case let read = try? await readClaim(of: volume), read != nil || volume.isInline
@@ -27,23 +51,46 @@ extension ExternalVolumes {
                 try? await Task.sleep(for: .seconds(5))
                 continue
             }
-            let isDue: Bool =
-                published.map(MonotonicTime.now().milliseconds(since:)) ?? .max
-                >= Self.periodMilliseconds
-            try? await turns.take(volume.identity.uniqueName) {
-                if isDue, session.settings["requiresRepublish"] == true {
-                    published = .now()
-                    await republish(volume, session)
-                }
-                // Another pod's task may have expanded the volume meanwhile.
-                let claim: Object? =
-                    read.map { ClaimExpansion($0.claim).isPending } == true
-                    ? try await readClaim(of: volume)?.claim : read?.claim
-                size = await expandIfDue(volume, session, claim: claim, since: size) ?? size
+            let age: UInt64 = published.map(MonotonicTime.now().milliseconds(since:)) ?? .max
+            let republishes: Bool =
+                age >= Self.periodMilliseconds && session.settings["requiresRepublish"] == true
+            if republishes { published = .now() }
+            let isDue: Bool = upkeep.withLock { all in
+                if republishes { all[volume.target]?.owesRepublish = true }
+                guard let claim = read.map({ ClaimExpansion($0.claim) }) else { return republishes }
+                if Self.isDue(claim, session, since: all[volume.target]?.size) { return true }
+                all[volume.target]?.size = claim.capacity
+                return republishes
             }
+            if isDue { onUpkeepDue(volume) }
             await measure(volume, session)
             await waitForChange(of: read?.claim, after: read?.revision ?? 0)
         }
+    }
+
+    /// Publishes the volume again and expands it, as far as either is due. A failure is an event.
+    func maintain(_ volume: CSIMount, isNew: Bool, _ access: ObjectAccess) async {
+        guard let session = try? await session(for: volume, isNew ? access : host.access) else {
+            return
+        }
+        if isNew { return _ = await expandIfDue(volume, session, claim: volume.use.claim) }
+        let state: Upkeep? = upkeep.withLock { all in
+            defer { all[volume.target]?.owesRepublish = false }
+            return all[volume.target]
+        }
+        if state?.owesRepublish == true { await republish(volume, session) }
+        // Another pod's turn may have expanded the volume meanwhile.
+        let claim: Object? = try? await readClaim(of: volume)?.claim
+        if let size = await expandIfDue(volume, session, claim: claim, since: state?.size) {
+            upkeep.withLock { $0[volume.target]?.size = size }
+        }
+    }
+
+    private static func isDue(_ claim: ClaimExpansion, _ session: Session, since: Quantity?) -> Bool
+    {
+        claim.isPending
+            || (session.details.capabilities.contains(.expansion)
+                && claim.hasGrownElsewhere(since: since))
     }
 
     private func readClaim(of volume: CSIMount) async throws -> (claim: Object, revision: Int64)? {
@@ -90,7 +137,7 @@ extension ExternalVolumes {
         (request.volumeID, request.path) = (volume.identity.handle, session.shown(volume.target))
         request.stagingPath = session.shown(ledger[volume.pod.uid][volume.target]?.staging ?? "")
         let answer: DriverVolumeStats? = try? await session.driver.call(
-            CSIDrivers.service + "NodeGetVolumeStats", request, seconds: 30)
+            CSIDrivers.service + "NodeGetVolumeStats", request, within: .seconds(30))
         guard let answer else { return }
         var usage = FileSystemUsage()
         for part in answer.usage {
@@ -106,16 +153,14 @@ extension ExternalVolumes {
 
     /// Grows the volume on this node if its claim waits for that, or if another node has grown a
     /// shared volume beyond `since`. Returns the size that it now has here, if that is known.
-    @discardableResult
-    func expandIfDue(_ volume: CSIMount, _ session: Session, claim: Object?, since: Quantity? = nil)
+    private func expandIfDue(
+        _ volume: CSIMount, _ session: Session, claim: Object?, since: Quantity? = nil
+    )
         async -> Quantity?
     {
         guard let claim, claim.uid == volume.use.claim?.uid else { return nil }
         let state = ClaimExpansion(claim)
-        let canExpand: Bool = session.details.capabilities.contains(.expansion)
-        guard state.isPending || (canExpand && state.hasGrownElsewhere(since: since)) else {
-            return state.capacity
-        }
+        guard Self.isDue(state, session, since: since) else { return state.capacity }
         func edit(_ change: (inout ClaimExpansion) -> Void) async throws {
             guard state.isPending else { return }
             try await host.access.edit(claim.kind, namespace: claim.namespace, name: claim.name) {

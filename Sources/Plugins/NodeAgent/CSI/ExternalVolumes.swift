@@ -8,36 +8,33 @@ import Kinds
 package import Objects
 package import PodRuntime
 package import Resources
-package import Volumes
 
-/// Mounts and unmounts the volumes that another program provides: a CSI driver, or `mount.nfs`.
+/// Carries out the calls for volumes that another program provides: a CSI driver, or `mount.nfs`.
+/// `Holdings` decides on them, and makes one at a time for each volume.
 package final class ExternalVolumes: Sendable {
     /// Gets a ServiceAccount token that is bound to a pod.
     package typealias Tokens =
         @Sendable (_ pod: Object, _ audience: String, _ seconds: Int64?)
         async throws -> (text: String, expiry: WallTime)
 
-    /// Stands in the ledger for pods that are gone, and holds the volumes that are still staged.
-    static let orphans: String = "unstaging"
-
     package let drivers: CSIDrivers
     let host: DriverHost
     let ledger: Ledger<Publication>
     let reporter: StorageReporter
     let tokens: Tokens
-    /// Calls for one volume never overlap, as CSI demands.
-    let turns: Turns = Turns()
     /// The last known usage, by the mount's path on this host.
     let usages: Locked<[String: FileSystemUsage]> = Locked([:])
-    /// Counts the volumes that were left to `orphans`.
-    let orphaned: Watched<Int> = Watched(0)
-    /// The tasks that look after mounted volumes, by pod and path.
-    private let upkeep: Locked<[String: [String: Task<Void, Never>]]> = Locked([:])
+    /// The mounted volumes that are looked after, by their paths.
+    let upkeep: Locked<[String: Upkeep]> = Locked([:])
+    /// Asks for a turn for `DriverCall.maintain`.
+    let onUpkeepDue: @Sendable (CSIMount) -> Void
 
     /// Blocking.
-    package init(_ host: DriverHost, tokens: @escaping Tokens) throws {
-        self.host = host
-        self.tokens = tokens
+    package init(
+        _ host: DriverHost, tokens: @escaping Tokens,
+        onUpkeepDue: @escaping @Sendable (CSIMount) -> Void
+    ) throws {
+        (self.host, self.tokens, self.onUpkeepDue) = (host, tokens, onUpkeepDue)
         drivers = CSIDrivers(host)
         ledger = try Self.ledger(in: host.runtime.directory)
         reporter = StorageReporter(host, drivers, ledger)
@@ -49,32 +46,15 @@ package final class ExternalVolumes: Sendable {
 
     /// Runs until the task is cancelled. `node` gives the Node as it was last read.
     package func run(node: @Sendable () -> Object?) async {
-        async let unstaging: Void = unstageOrphans()
         await reporter.run(node: node)
-        await unstaging
-        for task in upkeep.withLock({ $0 }).values.flatMap(\.values) { task.cancel() }
+        for entry in upkeep.withLock({ $0 }).values { entry.task?.cancel() }
     }
 
-    /// One volume that cannot be unstaged does not hold up another for longer than a call.
-    private func unstageOrphans() async {
-        var pause: UInt64 = 0
-        while !Task.isCancelled {
-            let seen: Int = orphaned.value
-            for (path, entry) in ledger[Self.orphans] {
-                do {
-                    try await unmount(entry, at: path, of: Self.orphans)
-                } catch {
-                    guard !Task.isCancelled else { return }
-                    host.warn(nil, "FailedUnmount", RuntimeError("Error", error).message)
-                }
-            }
-            pause = ledger[Self.orphans].isEmpty ? 0 : min(max(pause * 2, 500), 60_000)
-            await orphaned.wait(milliseconds: pause > 0 ? pause : 86_400_000) { $0 != seen }
-        }
-    }
+    /// What is on the disk, by pod uid and path.
+    package var records: [String: [String: Publication]] { ledger.all }
 
-    /// The pods that hold volumes, by uid.
-    package var pods: Set<String> { Set(ledger.all.keys).subtracting([Self.orphans]) }
+    /// Whether the pod has a volume whose file system may not answer.
+    package func hasMounts(_ pod: String) -> Bool { !ledger[pod].isEmpty }
 
     /// Whether the path is that of a volume mounted here, whose file system may not answer.
     package func owns(_ path: String, of pod: String) -> Bool {
@@ -86,54 +66,98 @@ package final class ExternalVolumes: Sendable {
 
     func local(_ path: String) -> String { host.root + "/" + path }
 
-    func save(_ entry: Publication?, _ path: String, _ pod: String) async throws {
-        try await ledger.set(entry, key: path, pod: pod, on: host.runtime)
-    }
-
     func isMounted(_ path: String) async throws -> Bool {
         try await host.runtime.blocking { try MountTable.contains(self.local(path)) }
     }
 
-    /// Whether the volume is ready as far as the node can tell without its driver.
-    func isReady(_ entry: Publication, at path: String) async throws -> Bool {
-        guard entry.step == .done, entry.bootID == host.bootID else { return false }
-        return entry.isMount ? try await isMounted(path) : true
-    }
-
-    /// Makes the volume available to its pod, and returns where it is. One that an earlier agent
-    /// has mounted needs neither its driver nor a server. `access` reads for the pod.
-    package func mount(_ use: VolumeUse, access: ObjectAccess) async -> Result<String, RuntimeError>
+    /// Makes one of the calls for volumes. `access` reads for the pod, and `isObsolete` ends those
+    /// calls that only wait.
+    package func perform(_ request: DriverRequest, access: ObjectAccess, isObsolete: Watched<Bool>)
+        async -> Result<DriverAnswer, DriverFailure>
     {
         do {
-            guard host.runtime.isolation != .unprivileged else {
-                throw DriverError("mounting needs a node agent that runs as root")
-            }
-            guard let volume = CSIMount(use) else {
-                let path: String = try await mountNFS(use)
-                look(after: path, of: use.pod) { await self.measure(path) }
-                return .success(local(path))
-            }
-            let isNew: Bool = try await turns.take(volume.identity.uniqueName) {
-                try await publish(volume, access)
-            }
-            look(after: volume.target, of: use.pod) { await self.maintain(volume, isNew: isNew) }
-            return .success(local(volume.target))
-        } catch let error as RuntimeError where error.reason == RuntimeError.attachmentLimit {
-            return .failure(error)
+            return .success(try await answer(request, access, isObsolete))
         } catch {
-            let message: String = RuntimeError("FailedMount", error).message
-            let subject: String = "MountVolume.SetUp failed for volume \"\(use.name)\""
-            return .failure(RuntimeError("FailedMount", "\(subject) : \(message)"))
+            var failure = DriverFailure(error)
+            var place: String?
+            switch request.call {
+            case .stage(let volume): place = volume.staging
+            case .unpublish(_, let path), .unstage(_, let path): place = path
+            default: break
+            }
+            if let place { failure.isUnmounted = (try? await isMounted(place)) == false }
+            return .failure(failure)
         }
     }
 
-    private func look(
-        after path: String, of pod: Object, _ body: @escaping @Sendable () async -> Void
-    ) {
-        upkeep.withLock { tasks in
-            guard tasks[pod.uid]?[path] == nil else { return }
-            tasks[pod.uid, default: [:]][path] = Task { await body() }
+    private func answer(
+        _ request: DriverRequest, _ access: ObjectAccess, _ isObsolete: Watched<Bool>
+    )
+        async throws -> DriverAnswer
+    {
+        let deadline: Duration? = request.call.deadline
+        func attached(_ volume: CSIMount) async throws -> Session {
+            var found: Session = try await session(for: volume, access)
+            found.attachment = request.attachment
+            return found
         }
+        switch request.call {
+        case .saveMount(let entry, let path, let owner): try await save(entry, path, owner)
+        case .findMounts(let paths): return .mounted(try await mounted(among: paths))
+        case .describeDriver(let volume):
+            return try await abandonable(after: deadline, when: isObsolete) {
+                try await self.describe(volume, access)
+            }
+        case .awaitAttachment(let volume, let trustsSaved):
+            return try await abandonable(after: deadline, when: isObsolete) {
+                if !trustsSaved { try await self.reporter.reportVolumes() }
+                let session: Session = try await self.session(for: volume, access)
+                // The node's last read is kept either way, but only a server's answer counts.
+                let found = try await self.attachment(of: volume, session)
+                if trustsSaved { return .attached(found) }
+                return .attached(try await self.attachment(of: volume, session.live(self.host)))
+            }
+        case .stage(let volume): try await stage(volume, attached(volume))
+        case .publish(let volume, let staging):
+            try await publish(volume, attached(volume), staging: staging)
+        case .settle(let volume):
+            try await abandonable(when: isObsolete) {
+                try await self.settle(volume, self.session(for: volume, access))
+            }
+            return .mounted(try await mounted(among: [volume.target]))
+        case .maintain(let volume, let isNew): await maintain(volume, isNew: isNew, access)
+        case .watch(let use, let isNew): watch(use, isNew: isNew)
+        case .unpublish(let volume, let path):
+            try await undo("NodeUnpublishVolume", volume, at: path, for: request.pod)
+        case .unstage(let volume, let path):
+            try await undo("NodeUnstageVolume", volume, at: path, for: request.pod)
+        case .mountNFS(let use): try await mountNFS(use, within: deadline ?? .seconds(60))
+        case .unmountNFS(let path): try await unmountNFS(at: path)
+        case .removeFolders(let path):
+            try await host.runtime.blocking { self.removeFolders(of: path) }
+        case .saveGrant, .saveClaim, .preferDevices, .allocate, .prepareClaim, .unprepareClaim:
+            throw DriverError("not a call for a volume")
+        }
+        return .done
+    }
+
+    private func save(_ entry: Publication?, _ path: String, _ pod: String) async throws {
+        if entry?.isLeaving != false { endUpkeep(of: path) }
+        let wasAttached: Bool = ledger[pod][path]?.isAttached == true
+        try await ledger.set(entry, key: path, pod: pod, on: host.runtime)
+        if wasAttached, entry?.isAttached != true { drivers.changes.update { $0 += 1 } }
+    }
+
+    private func mounted(among paths: [String]) async throws -> Set<String> {
+        try requireRoot()
+        var found: Set<String> = []
+        for path in paths where try await isMounted(path) { found.insert(path) }
+        return found
+    }
+
+    func requireRoot() throws(DriverError) {
+        guard host.runtime.isolation == .unprivileged else { return }
+        throw DriverError("mounting needs a node agent that runs as root")
     }
 
     /// Returns when the file systems of a pod's volumes answer. Call it before the agent's own
@@ -147,51 +171,15 @@ package final class ExternalVolumes: Sendable {
                 host.warn(pod, "SlowDriver", "\(source): the mount \(target) does not answer")
             }
             defer { warning.cancel() }
-            _ = try await onOwnThread { (Files.resolved(target), FileSystemUsage(at: target)) }
-        }
-    }
-
-    /// Unmounts a pod's volumes. Returns when that is done, or the task is cancelled.
-    package func release(_ pod: String) async {
-        let tasks: [String: Task<Void, Never>] =
-            upkeep.withLock { $0.removeValue(forKey: pod) } ?? [:]
-        for task in tasks.values { task.cancel() }
-        for task in tasks.values { await task.value }
-        await withDiscardingTaskGroup { group in
-            for (path, entry) in ledger[pod] {
-                group.addTask {
-                    await self.host.persist(for: pod, reason: "FailedUnmount") {
-                        try await self.unmount(entry, at: path, of: pod)
-                    }
-                }
+            _ = try await abandonable {
+                try await onOwnThread { (Files.resolved(target), FileSystemUsage(at: target)) }
             }
         }
-    }
-
-    private func unmount(_ entry: Publication, at path: String, of pod: String) async throws {
-        try await turns.take(entry.volume?.uniqueName ?? path) {
-            guard ledger[pod][path] != nil else { return }
-            if let volume: CSIVolume = entry.volume {
-                // From here on, no other pod may take the volume for staged.
-                if var leaving: Publication = ledger[pod][path], !leaving.bootID.isEmpty {
-                    leaving.bootID = ""
-                    // A full disk must not keep a volume mounted.
-                    try? await save(leaving, path, pod)
-                }
-                try await unpublish(volume, entry, at: path, of: pod)
-            } else {
-                try await unmountNFS(at: path)
-            }
-            try await host.runtime.blocking { self.removeFolders(of: path) }
-            try await save(nil, path, pod)
-        }
-        usages.withLock { $0[local(path)] = nil }
-        if entry.isAttached { drivers.changes.update { $0 += 1 } }
     }
 
     /// Removes a mount's place, and the folders above it that are then empty. It never descends,
     /// so it cannot reach a volume's data. Blocking.
-    func removeFolders(of path: String) {
+    private func removeFolders(of path: String) {
         var place: String = local(path)
         unsafe unlink(Files.folder(of: place) + "/vol_data.json")
         unsafe unlink(place)

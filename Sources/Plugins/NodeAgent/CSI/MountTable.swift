@@ -1,6 +1,4 @@
-import Dispatch
 import Host
-import PodRuntime
 
 /// The mount points of this process. Reading them never touches a file system, which could hang.
 enum MountTable {
@@ -17,17 +15,4 @@ enum MountTable {
                 .elementsEqual(escaped.utf8) == true
         }
     }
-}
-
-/// Works on a mounted volume outside the agent's few threads, because the volume may be huge or
-/// its server gone. If the task is cancelled, the work is abandoned.
-func onOwnThread<Value: Sendable>(_ body: @escaping @Sendable () -> Value) async throws -> Value {
-    let result = Watched<[Value]>([])
-    DispatchQueue.global().async {
-        let value: Value = body()
-        result.update { $0 = [value] }
-    }
-    await result.wait { !$0.isEmpty }
-    guard let value: Value = result.value.first else { throw CancellationError() }
-    return value
 }

@@ -16,7 +16,8 @@ struct StorageReporter: Sendable {
     private let host: DriverHost
     private let drivers: CSIDrivers
     private let ledger: Ledger<Publication>
-    private let turns: Turns = Turns()
+    /// One write at a time, so that an older list cannot replace a newer one.
+    private let isReporting: Watched<Bool> = Watched(false)
 
     init(_ host: DriverHost, _ drivers: CSIDrivers, _ ledger: Ledger<Publication>) {
         (self.host, self.drivers, self.ledger) = (host, drivers, ledger)
@@ -53,12 +54,13 @@ struct StorageReporter: Sendable {
 
     /// Writes `volumesInUse`, which keeps the volumes from being detached.
     func reportVolumes() async throws {
-        _ = try await turns.take("node") {
-            try await host.access.edit(.node, name: host.nodeName) { node in
-                let entries: [Publication] = ledger.all.values.flatMap(\.values)
-                let names = Set(entries.filter(\.isAttached).compactMap { $0.volume?.uniqueName })
-                node.status["volumesInUse"] = names.isEmpty ? nil : JSON(strings: names.sorted())
-            }
+        while isReporting.update({ exchange(&$0, with: true) }) {
+            await isReporting.wait { !$0 }
+            try Task.checkCancellation()
+        }
+        defer { isReporting.update { $0 = false } }
+        try await host.access.edit(.node, name: host.nodeName) { node in
+            node.status["volumesInUse"] = Publication.volumesInUse(ledger.all)
         }
     }
 

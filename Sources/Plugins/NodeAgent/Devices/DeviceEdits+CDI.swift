@@ -10,14 +10,6 @@ extension DeviceEdits {
     /// A later folder overrides an earlier one.
     package static let cdiFolders: [String] = ["/etc/cdi", "/var/run/cdi"]
 
-    /// Whether a runtime resolves CDI names by default, judging by its `NAME://VERSION`.
-    package static func isCDINative(runtime: String) -> Bool {
-        if runtime.hasPrefix("cri-o://") { return true }
-        guard runtime.hasPrefix("containerd://") else { return false }
-        let version: Substring = runtime.dropFirst("containerd://".count).drop { $0 == "v" }
-        return Int(version.prefix { $0.isNumber }) ?? 0 >= 2
-    }
-
     /// Replaces the CDI names by the edits in their specifications. Blocking.
     package mutating func resolveCDI(folders: [String] = cdiFolders) throws {
         guard !cdiDevices.isEmpty else { return }
@@ -53,7 +45,7 @@ extension DeviceEdits {
     private mutating func add(_ edits: JSON?, of name: String) throws {
         guard let edits else { return }
         func unsupported(_ what: String) -> DriverError {
-            DriverError("the CDI device \(name) has \(what), which needs containerd 2 or CRI-O")
+            DriverError("the CDI device \(name) has \(what), which needs containerd 1.7 or CRI-O")
         }
         for member in edits.objectValue ?? JSONObject()
         where !["env", "deviceNodes", "mounts", "additionalGids"].contains(member.key)

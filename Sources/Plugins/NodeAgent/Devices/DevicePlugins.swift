@@ -16,6 +16,9 @@ package final class DevicePlugins: DriverHandler {
         /// Nil until the plugin has registered with this agent.
         package let capacity: Int?
         package let allocatable: Int
+
+        /// Of a resource whose plugin has not registered with this agent.
+        package static let unregistered: Count = Count(capacity: nil, allocatable: 0)
     }
 
     struct Details: Sendable {
@@ -37,7 +40,6 @@ package final class DevicePlugins: DriverHandler {
     /// The plugins that have listed their devices.
     let table: DriverTable<Details> = DriverTable(kind: "device plugin")
     let ledger: Ledger<DeviceGrant>
-    let turns: Turns = Turns()
     /// The plugins that registered on `kubelet.sock`, by resource.
     private let direct: Locked<[String: Task<Void, Never>]> = Locked([:])
     private let resourcesPath: String
@@ -52,8 +54,7 @@ package final class DevicePlugins: DriverHandler {
             try? JSON.parse(Bytes($0.utf8))
         }
         let names: [String] = saved?["format"] == 1 ? saved?.stringList("resources") ?? [] : []
-        counts = Watched(
-            Dictionary(names.map { ($0, Count(capacity: nil, allocatable: 0)) }) { $1 })
+        counts = Watched(Dictionary(names.map { ($0, Count.unregistered) }) { $1 })
     }
 
     /// Takes registrations until the task is cancelled.
@@ -124,7 +125,7 @@ package final class DevicePlugins: DriverHandler {
         while !Task.isCancelled {
             do throws(DriverError) {
                 let options: DriverOptions = try await driver.call(
-                    Self.service + "GetDevicePluginOptions", seconds: 10)
+                    Self.service + "GetDevicePluginOptions", within: .seconds(10))
                 try await driver.watch(Self.service + "ListAndWatch") {
                     (list: DriverDeviceList) async throws(DriverError) in
                     guard list.devices.count <= Self.devicesMax else {

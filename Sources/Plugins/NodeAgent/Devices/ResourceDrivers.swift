@@ -1,5 +1,5 @@
-import AgentCore
-import Basics
+package import AgentCore
+package import Basics
 import Documents
 package import DriverClient
 import HTTP
@@ -22,8 +22,9 @@ package final class ResourceDrivers: DriverHandler {
     /// The details are the path of the driver's service.
     let table: DriverTable<String> = DriverTable(kind: "DRA driver")
     let health: Watched<DeviceHealth> = Watched(DeviceHealth())
-    private let turns: Turns = Turns()
-    /// Drivers that have gone, and since when.
+    /// The serial numbers of the registered drivers whose sockets accept no connection.
+    private let dead: Locked<Set<Int>> = Locked([])
+    /// Drivers that have gone or died, and since when.
     private let absent: Watched<[String: MonotonicTime]> = Watched([:])
 
     /// Blocking.
@@ -43,15 +44,48 @@ package final class ResourceDrivers: DriverHandler {
     }
 
     package func serve(_ driver: Driver) async {
-        if driver.versions.contains(Self.healthService) { await followHealth(of: driver) }
-        await Watched(false).wait { $0 }
+        await withDiscardingTaskGroup { group in
+            if driver.versions.contains(Self.healthService) {
+                group.addTask { await self.followHealth(of: driver) }
+            }
+            while (try? await Task.sleep(for: .seconds(3))) != nil {
+                let isDead: Bool = await !driver.isListening()
+                let hasDied: Bool = dead.withLock { dead in
+                    if !isDead { dead.remove(driver.serial) }
+                    return isDead && dead.insert(driver.serial).inserted
+                }
+                if hasDied { absent.update { $0[driver.name] = .now() } }
+            }
+        }
         table.set(driver, nil)
+        dead.withLock { _ = $0.remove(driver.serial) }
         absent.update { $0[driver.name] = .now() }
+    }
+
+    private func isPresent(_ name: String) -> Bool {
+        let dead: Set<Int> = dead.withLock { $0 }
+        return table.all.contains { $0.driver.name == name && !dead.contains($0.driver.serial) }
+    }
+
+    /// The node's own slices; nil if no server answers.
+    private func slices() async -> [Object]? {
+        let request = RangeRequest(ResourceKind.resourceSlice.prefix())
+        return try? await host.access.store.range(request).keyValues
+            .compactMap { try? Object.decode($0) }
+            .filter { $0.spec.string("nodeName") == host.nodeName }
     }
 
     /// Deletes the node's slices of drivers that stay away, so that no more pods are sent to them.
     /// Runs until the task is cancelled.
     package func run() async {
+        // A driver may have died while no agent ran.
+        var found: [Object]? = await slices()
+        while found == nil, (try? await Task.sleep(for: .seconds(10))) != nil {
+            found = await slices()
+        }
+        for name in (found ?? []).map({ $0.spec.string("driver") }) {
+            absent.update { $0[name] = $0[name] ?? .now() }
+        }
         while !Task.isCancelled {
             await absent.wait { !$0.isEmpty }
             guard (try? await Task.sleep(for: .seconds(2))) != nil else { return }
@@ -59,14 +93,11 @@ package final class ResourceDrivers: DriverHandler {
                 MonotonicTime.now().milliseconds(since: $0.value) >= Self.absenceMilliseconds
             }
             guard !gone.isEmpty else { continue }
-            let request = RangeRequest(ResourceKind.resourceSlice.prefix())
-            guard let stored = try? await host.access.store.range(request) else { continue }
+            guard let stored: [Object] = await slices() else { continue }
             var done: [String: MonotonicTime] = gone.filter { absent.value[$0.key] == $0.value }
-            for slice in stored.keyValues.compactMap({ try? Object.decode($0) }) {
+            for slice in stored {
                 let name: String = slice.spec.string("driver")
-                guard done[name] != nil, table.current[name] == nil,
-                    slice.spec.string("nodeName") == host.nodeName
-                else { continue }
+                guard done[name] != nil, !isPresent(name) else { continue }
                 if case .written = await host.access.delete(slice) { continue }
                 done[name] = nil
             }
@@ -77,10 +108,18 @@ package final class ResourceDrivers: DriverHandler {
     // MARK: Pods
 
     /// The pods that hold claims, by uid.
-    package var pods: Set<String> { Set(ledger.all.keys) }
+    var pods: Set<String> { Set(ledger.all.keys) }
 
-    /// Has the drivers prepare a pod's claims. What an earlier agent has prepared needs no driver.
-    package func prepare(_ pod: Object, access: ObjectAccess) async throws {
+    /// What is on the disk, by pod uid and key.
+    package var records: [String: [String: PreparedClaim]] { ledger.all }
+
+    package func save(_ claim: PreparedClaim?, key: String, pod: String) async throws {
+        try await ledger.set(claim, key: key, pod: pod, on: host.runtime)
+    }
+
+    /// Reads a pod's claims, and returns each driver's part of each.
+    package func wanted(by pod: Object, access: ObjectAccess) async throws -> [PreparedClaim] {
+        var parts: [PreparedClaim] = []
         var claims: [(name: String, isOwn: Bool)] = try DeviceClaims.uses(of: pod).map { use in
             guard let name: String = use.claim else {
                 throw DriverError("the ResourceClaim for \"\(use.name)\" is not created yet")
@@ -96,64 +135,34 @@ package final class ResourceDrivers: DriverHandler {
             else { throw DriverError("the ResourceClaim \(name) is not reserved for the pod") }
             for driver in Set(DeviceClaims.results(of: claim).map { $0.string("driver") }).sorted()
             {
-                let entry = PreparedClaim(claim, driver: driver)
-                try await turns.take(entry.key) { try await prepare(entry, for: pod.uid) }
+                parts.append(PreparedClaim(claim, driver: driver))
             }
         }
+        return parts
     }
 
-    private func prepare(_ wanted: PreparedClaim, for pod: String) async throws {
-        if ledger[pod][wanted.key]?.bootID == host.bootID { return }
-        // A claim is freed when its pod has ended, which can be before the driver has let go.
-        let others: [PreparedClaim] = ledger.others(than: pod)
-        if let old = others.first(where: {
-            $0.namespace == wanted.namespace && $0.name == wanted.name && $0.uid != wanted.uid
-        }) {
-            throw DriverError(
-                "old ResourceClaim with same name \(old.name) and different UID \(old.uid) still "
-                    + "exists: DRA driver \(old.driver) has not yet released it")
-        }
-        if let holder: PreparedClaim = others.first(where: wanted.conflicts) {
-            throw DriverError(
-                "DRA driver \(wanted.driver) has not yet released the claim \(holder.name)")
-        }
-        if let shared = others.first(where: { $0.key == wanted.key && $0.bootID == host.bootID }) {
-            return try await ledger.set(shared, key: wanted.key, pod: pod, on: host.runtime)
-        }
+    /// Returns the prepared devices, encoded.
+    package func prepare(_ wanted: PreparedClaim, for pod: String, within deadline: Duration?)
+        async throws -> Bytes
+    {
         let (driver, service) = try await table.require(wanted.driver, for: pod)
-        try await ledger.set(wanted, key: wanted.key, pod: pod, on: host.runtime)
         let method: String = service + "NodePrepareResources"
         let answer: DriverPreparedClaims = try await driver.call(
-            method, wanted.request, seconds: 45)
+            method, wanted.request, within: deadline)
         guard let result = answer.claims[wanted.uid], result.error.isEmpty else {
             let problem: String = answer.claims[wanted.uid]?.error ?? "the answer lacks it"
             throw driver.failure(method, .aborted, "claim \(wanted.name): \(problem)")
         }
-        var prepared: PreparedClaim = wanted
-        (prepared.answer, prepared.bootID) = (result, host.bootID)
-        try await ledger.set(prepared, key: wanted.key, pod: pod, on: host.runtime)
+        return result.protobufBytes
     }
 
-    /// Unprepares the claims that no other pod uses. Returns when that is done, or the task is
-    /// cancelled.
-    package func release(_ pod: String) async {
-        for (key, entry) in ledger[pod] {
-            await host.persist(for: pod, reason: "FailedUnprepareDynamicResources") {
-                try await turns.take(key) {
-                    if !ledger.others(than: pod).contains(where: { $0.key == key }) {
-                        try await unprepare(entry, for: pod)
-                    }
-                    try await ledger.set(nil, key: key, pod: pod, on: host.runtime)
-                }
-            }
-        }
-    }
-
-    private func unprepare(_ entry: PreparedClaim, for pod: String) async throws {
+    package func unprepare(_ entry: PreparedClaim, for pod: String, within deadline: Duration?)
+        async throws
+    {
         let (driver, service) = try await table.require(entry.driver, for: pod)
         let method: String = service + "NodeUnprepareResources"
         let answer: DriverUnpreparedClaims = try await driver.call(
-            method, entry.request, seconds: 45)
+            method, entry.request, within: deadline)
         let problem: String = answer.claims[entry.uid]?.name ?? "the answer lacks it"
         guard !problem.isEmpty else { return }
         throw driver.failure(method, .aborted, "claim \(entry.name): \(problem)")

@@ -1,9 +1,12 @@
+package import AgentCore
 import Basics
 import CNode
 import Documents
 import Glibc
 package import HTTP
 import Host
+import NIOCore
+import NIOPosix
 import PodRuntime
 package import WireMessages
 
@@ -20,6 +23,19 @@ package struct DriverError: Error, Sendable, CustomStringConvertible {
     /// Whether the call is known to be over, and not perhaps still at work in the driver.
     package var isFinal: Bool {
         ![.cancelled, .deadlineExceeded, .unavailable, .resourceExhausted, .aborted].contains(code)
+    }
+}
+
+extension DriverFailure {
+    /// What an error of a call says about its outcome.
+    package init(_ error: any Error) {
+        self.init(RuntimeError("Error", error).message)
+        if let error = error as? DriverError, error.isFinal {
+            kind = error.code == .notFound ? .notFound : .refused
+        } else if let reason: String = (error as? RuntimeError)?.reason {
+            if reason == RuntimeError.attachmentLimit { kind = .attachmentLimit }
+            if reason == RuntimeError.interrupted { kind = .interrupted }
+        }
     }
 }
 
@@ -61,7 +77,8 @@ package struct Driver: Sendable {
 
     /// Calls a method with one message each way. Cancelling the task cancels the call.
     package func call<Response: WireMessage>(
-        _ method: String, _ request: any WireMessage = DriverEmpty(), seconds: Int64 = 120
+        _ method: String, _ request: any WireMessage = DriverEmpty(),
+        within deadline: Duration? = nil
     ) async throws(DriverError) -> Response {
         let (channel, descriptor): (GRPCChannel, Int32) = try await connect(method)
         defer {
@@ -70,7 +87,8 @@ package struct Driver: Sendable {
         }
         let answer = Watched<Result<Bytes, GRPCStatus>?>(nil)
         let bytes: Bytes = request.protobufBytes
-        channel.unary(method, bytes, timeoutMilliseconds: seconds * 1_000) { result in
+        let limit: Int64 = (deadline ?? DriverCall.driverDeadline).wholeMilliseconds
+        channel.unary(method, bytes, timeoutMilliseconds: limit) { result in
             answer.update { $0 = result }
         }
         await answer.wait(milliseconds: Self.slowMilliseconds) { $0 != nil }
@@ -128,13 +146,27 @@ package struct Driver: Sendable {
         return response
     }
 
+    /// Whether its socket accepts a connection. A driver that has crashed leaves the file behind.
+    package func isListening() async -> Bool {
+        guard let descriptor: Int32 = await openSocket() else { return false }
+        defer { close(descriptor) }
+        let channel: (any Channel)? = try? await ClientBootstrap(group: host.runtime.group)
+            .connect(unixDomainSocketPath: "/proc/self/fd/\(descriptor)").get()
+        channel?.close(promise: nil)
+        return channel != nil
+    }
+
     /// A socket's address holds 107 bytes, so the socket is named by a descriptor.
-    private func connect(_ method: String) async throws(DriverError) -> (GRPCChannel, Int32) {
+    private func openSocket() async -> Int32? {
         let opened: Int32? = try? await host.runtime.blocking { [socket, root = host.root] in
             guard let path = Files.resolved(socket), path.hasPrefix(root + "/") else { return -1 }
             return unsafe martlet_open_entry(AT_FDCWD, path)
         }
-        guard let descriptor = opened, descriptor >= 0 else {
+        return opened.flatMap { $0 >= 0 ? $0 : nil }
+    }
+
+    private func connect(_ method: String) async throws(DriverError) -> (GRPCChannel, Int32) {
+        guard let descriptor: Int32 = await openSocket() else {
             throw failure(method, .unavailable, "\(socket) is not a socket in \(host.root)")
         }
         let channel = GRPCChannel(

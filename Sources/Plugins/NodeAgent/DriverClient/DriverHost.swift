@@ -29,28 +29,17 @@ package struct DriverHost: Sendable {
         (self.nodeName, self.bootID, self.access) = (nodeName, bootID, access)
         (self.runtime, self.warn) = (runtime, warn)
     }
-
-    /// Repeats a step of a pod's clean-up until it succeeds or the task is cancelled.
-    package func persist(for pod: String, reason: String, _ step: () async throws -> Void) async {
-        var pause: Int = 250
-        while !Task.isCancelled {
-            do {
-                return try await step()
-            } catch {
-                if !Task.isCancelled { warn(pod, reason, RuntimeError(reason, error).message) }
-            }
-            try? await Task.sleep(for: .milliseconds(pause))
-            pause = min(pause * 2, 10_000)
-        }
-    }
 }
 
 extension RuntimeError {
-    /// The reason with which a pod fails if its node cannot attach another volume.
-    package static let attachmentLimit: String = "VolumeAttachmentLimitExceeded"
-
     /// Any error's text under another reason.
     package init(_ reason: String, _ error: any Error) {
         self.init(reason, (error as? RuntimeError)?.message ?? "\(error)")
+    }
+
+    /// The same, but an interruption keeps its reason.
+    package init(unlessInterrupted reason: String, _ error: any Error) {
+        let isInterrupted: Bool = (error as? RuntimeError)?.reason == Self.interrupted
+        self.init(isInterrupted ? Self.interrupted : reason, error)
     }
 }

@@ -133,9 +133,10 @@ package struct DriverRegistry: Sendable {
             var status = DriverRegistrationStatus()
             (status.registered, status.error) = (problem == nil, problem ?? "")
             let _: DriverEmpty? = try? await registrar.call(
-                Self.service + "NotifyRegistrationStatus", status, seconds: 10)
+                Self.service + "NotifyRegistrationStatus", status, within: .seconds(10))
         }
-        let info: DriverInfo = try await registrar.call(Self.service + "GetInfo", seconds: 10)
+        let info: DriverInfo = try await registrar.call(
+            Self.service + "GetInfo", within: .seconds(10))
         do throws(DriverError) {
             guard let handler: any DriverHandler = handlers[info.type] else {
                 throw registrar.failure("GetInfo", .unimplemented, "unknown type \"\(info.type)\"")

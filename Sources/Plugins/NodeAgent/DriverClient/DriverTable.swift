@@ -10,10 +10,12 @@ package final class DriverTable<Details: Sendable>: Sendable {
 
     package init(kind: String) { self.kind = kind }
 
+    /// The oldest first.
+    package var all: [Entry] { entries.value.sorted { $0.key < $1.key }.map(\.value) }
+
     /// The newest driver of each name.
     package var current: [String: Entry] {
-        let all: [Entry] = entries.value.sorted { $0.key < $1.key }.map(\.value)
-        return Dictionary(all.map { ($0.driver.name, $0) }) { _, newer in newer }
+        Dictionary(all.map { ($0.driver.name, $0) }) { _, newer in newer }
     }
 
     /// Adds or changes a registration. Nil removes it.

@@ -1,17 +1,10 @@
 package import AgentCore
 import Basics
-package import Documents
+import Documents
 import Host
 package import PodRuntime
 
-/// A value that a `Ledger` keeps.
-package protocol LedgerEntry: Sendable {
-    init(_ json: JSON)
-    var json: JSON { get }
-}
-
-/// What each pod holds of a driver, in one file for each pod. An entry is on the disk before the
-/// driver is called, so that a later agent can undo the call. See
+/// The records of `Holdings` on the disk, in one file for each pod. See
 /// docs/internals/formats/pod-state.md.
 package final class Ledger<Entry: LedgerEntry>: Sendable {
     private let directory: String
@@ -43,11 +36,6 @@ package final class Ledger<Entry: LedgerEntry>: Sendable {
 
     package subscript(pod: String) -> [String: Entry] { pods.withLock { $0[pod] } ?? [:] }
 
-    /// The entries of all pods but one.
-    package func others(than pod: String) -> [Entry] {
-        all.filter { $0.key != pod }.flatMap(\.value.values)
-    }
-
     /// Sets an entry, or with nil removes it, and syncs the pod's file. A failure changes nothing.
     package func set(_ entry: Entry?, key: String, pod: String, on host: RuntimeHost)
         async throws(RuntimeError)
@@ -71,16 +59,4 @@ package final class Ledger<Entry: LedgerEntry>: Sendable {
         try Files.makeDirectories(directory)
         try Files.replace(path, with: json.bytes(), syncs: true)
     }
-}
-
-extension JSON {
-    /// A string member, or the empty string.
-    package func string(_ key: String) -> String { self[key]?.stringValue ?? "" }
-
-    /// A member that is a list of strings.
-    package func stringList(_ key: String) -> [String] {
-        self[key]?.elements.compactMap(\.stringValue) ?? []
-    }
-
-    package init(strings: [String]) { self = .array(strings.map(JSON.string)) }
 }

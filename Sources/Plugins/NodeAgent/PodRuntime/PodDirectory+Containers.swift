@@ -49,6 +49,18 @@ extension PodDirectory {
         return (own + container.mounts).sorted { $0.components.count < $1.components.count }
     }
 
+    /// Records that a container which must not run twice is about to start. The record outlives
+    /// whatever the runtime keeps of it.
+    package func markBegun(_ container: String) throws(FileError) {
+        try Files.makeDirectories(path + "/begun")
+        try Files.write([], to: path + "/begun/" + container)
+    }
+
+    /// The containers that `markBegun` has recorded.
+    package func begun() throws(FileError) -> Set<String> {
+        Set(try Files.entriesIfPresent(path + "/begun"))
+    }
+
     /// Records that the whole node stops, so that the container's exit code is not its result.
     package func markStopped(_ container: RuntimeContainer) throws(FileError) {
         try Files.write([], to: folder(container.name, container.attempt) + "/stopped")

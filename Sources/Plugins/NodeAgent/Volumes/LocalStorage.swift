@@ -8,20 +8,6 @@ import PodRules
 package import PodRuntime
 import Views
 
-/// The directory behind a PersistentVolumeClaim.
-package struct ClaimedVolume: Sendable {
-    enum Origin: Sendable {
-        case provisioned
-        case local
-        case hostPath(type: String)
-        /// Another program has mounted it, and its ownership is settled.
-        case mounted
-    }
-
-    package var path: String
-    var origin: Origin
-}
-
 /// Finds the directories of a pod's claims, and creates those of new, provisioned volumes.
 package struct LocalStorage: Sendable {
     /// On the Node: where the provisioner places its volumes.
@@ -43,18 +29,19 @@ package struct LocalStorage: Sendable {
 
     var folder: StorageFolder { StorageFolder(path: directory) }
 
-    /// Mounts a CSI or NFS volume, and returns its path.
-    package typealias Mounter = (VolumeUse) async throws(RuntimeError) -> String
-
-    /// The pod's claims and its inline CSI and NFS volumes, by their names in the pod.
-    package func claims(of pod: Object, mount: Mounter) async throws(RuntimeError)
-        -> [String: ClaimedVolume]
+    /// Follows the pod's claims and its inline CSI and NFS volumes. It mounts nothing.
+    package func resolve(_ pod: Object, kubeletRoot: String) async throws(RuntimeError)
+        -> ResolvedVolumes
     {
-        var result: [String: ClaimedVolume] = [:]
+        var result = ResolvedVolumes()
+        func mount(_ use: VolumeUse) -> ClaimedVolume {
+            result.mounts.append(use)
+            return ClaimedVolume(path: kubeletRoot + "/" + use.path, origin: .mounted)
+        }
         for volume in CoreV1.Pod(pod).spec.volumes {
             if volume.csi.exists || volume.nfs.exists {
-                let path: String = try await mount(VolumeUse(volume, of: pod))
-                result[volume.name] = ClaimedVolume(path: path, origin: .mounted)
+                let mounted: ClaimedVolume = mount(VolumeUse(volume, of: pod))
+                result.claims[volume.name] = mounted
             }
             let isEphemeral: Bool = volume.ephemeral.exists
             guard isEphemeral || volume.persistentVolumeClaim.exists else { continue }
@@ -65,7 +52,8 @@ package struct LocalStorage: Sendable {
             guard !isEphemeral || claim.controllerOwner?.uid == pod.uid else {
                 throw failure(claim, "was not created for this pod")
             }
-            result[volume.name] = try await locate(claim, as: volume, for: pod, mount)
+            let located: ClaimedVolume = try await locate(claim, as: volume, for: pod, mount)
+            result.claims[volume.name] = located
         }
         return result
     }
@@ -75,7 +63,8 @@ package struct LocalStorage: Sendable {
     }
 
     private func locate(
-        _ claim: Object, as use: CoreV1.Volume, for pod: Object, _ mount: Mounter
+        _ claim: Object, as use: CoreV1.Volume, for pod: Object,
+        _ mount: (VolumeUse) -> ClaimedVolume
     ) async throws(RuntimeError) -> ClaimedVolume {
         let name: String = CoreV1.PersistentVolumeClaim(claim).spec.volumeName
         guard !name.isEmpty else { throw failure(claim, "is not bound") }
@@ -97,8 +86,7 @@ package struct LocalStorage: Sendable {
             throw failure(volume, "has a nodeAffinity that does not match the node \(nodeName)")
         }
         if spec.csi.exists || (spec.nfs.exists && !isBlock) {
-            let path = try await mount(VolumeUse(use, of: pod, claim: claim, bound: volume))
-            return ClaimedVolume(path: path, origin: .mounted)
+            return mount(VolumeUse(use, of: pod, claim: claim, bound: volume))
         }
         guard !isBlock || spec.local.exists, spec.mountOptions.isEmpty else {
             throw failure(volume, "has volumeMode Block or mountOptions, which its source lacks")

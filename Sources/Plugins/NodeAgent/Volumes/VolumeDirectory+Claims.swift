@@ -5,7 +5,7 @@ import Host
 /// A claim is a symbolic link in the pod's directory, so that its data outlives the pod.
 extension VolumeDirectory {
     /// Pods that start together take turns with a volume, so that only the first one changes it.
-    private static let turns: [Locked<Void>] = (0..<64).map { _ in Locked(()) }
+    private static let turns: Locked<[String: (turn: Locked<Void>, users: Int)]> = Locked([:])
 
     /// Ends the pod's use of its claims.
     package func unlinkClaims() throws {
@@ -20,12 +20,20 @@ extension VolumeDirectory {
         throws(FileError)
     {
         guard Files.linkTarget(root + "/" + name) != target else { return }
-        let turn: Locked<Void> = Self.turns[Int(target.hashValue.magnitude % 64)]
+        let turn: Locked<Void> = Self.turns.withLock { turns in
+            let entry: (turn: Locked<Void>, users: Int) = turns[target] ?? (Locked(()), 0)
+            turns[target] = (entry.turn, entry.users + 1)
+            return entry.turn
+        }
+        defer {
+            Self.turns.withLock { turns in
+                turns[target]?.users -= 1
+                if turns[target]?.users == 0 { turns[target] = nil }
+            }
+        }
         try turn.withLock { _ throws(FileError) in
-            let isShared: Bool =
-                policy == "OnRootMismatch" && VolumeTree.Entry(target)?.status.st_gid == group
-            if let group, !isShared, try !isLinked(target) {
-                try VolumeTree.share(target, with: group, isReadOnly: false)
+            if let group, try !isLinked(target) {
+                try VolumeTree.share(target, with: group, policy: policy)
             }
             try Files.makeDirectories(root, mode: 0o755)
             unsafe unlink(root + "/" + name)

@@ -51,7 +51,7 @@ struct SharedFlags<Scope: FlagScope>: ParsableArguments {
         options.volumeTrashSeconds = retention.trashSeconds
         options.arguments = arguments
         options.network = network.options
-        options.kubeletArguments = node.kubeletArg
+        options.kubeletArguments = node.settings
         options.schedulerMetricsPort = metrics.schedulerMetricsPort
         options.proxyMetricsPort = metrics.proxyMetricsPort
         options.logsIngressRequests = metrics.ingressAccessLog

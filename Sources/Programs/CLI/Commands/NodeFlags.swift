@@ -9,7 +9,19 @@ struct NodeFlags: ParsableArguments {
             valueName: "name=value"))
     var kubeletArg: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Which pods start after a reboot while no server answers. By default safe: those whose"
+                + " twin on another node could do no harm.", valueName: "safe|all|none"))
+    var offlineStart: String?
+
+    /// Each is `NAME=VALUE`.
+    var settings: [String] { kubeletArg + (offlineStart.map { ["offline-start=\($0)"] } ?? []) }
+
     func validate() throws {
+        if let offlineStart, OfflineStart(rawValue: offlineStart) == nil {
+            throw ValidationError("--offline-start is safe, all or none, not \(offlineStart)")
+        }
         do {
             _ = try NodeSettings(arguments: kubeletArg)
         } catch {
@@ -17,5 +29,5 @@ struct NodeFlags: ParsableArguments {
         }
     }
 
-    var arguments: [String] { kubeletArg.map { "--kubelet-arg=\($0)" } }
+    var arguments: [String] { settings.map { "--kubelet-arg=\($0)" } }
 }

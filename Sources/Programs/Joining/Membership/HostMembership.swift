@@ -25,6 +25,8 @@ package actor HostMembership {
     /// Whether a server knows that all processes of this host work with them.
     private var isRotationReported: Bool = false
     private var lastFailure: String = ""
+    private var onRemoval: (@Sendable () async -> Void)?
+    private var leaving: Task<Void, Never>?
 
     package init(
         _ directory: DataDirectory, _ host: HostSettings, _ servers: KnownServers,
@@ -36,6 +38,9 @@ package actor HostMembership {
         self.link = link
         rotation = (try? Authorities.installed(in: directory))?.serial ?? 0
     }
+
+    /// `body` runs once, before the process ends because the host was removed from its cluster.
+    package func whenRemoved(_ body: @escaping @Sendable () async -> Void) { onRemoval = body }
 
     /// Replaces certificates with which the agent could not start.
     package func repair(until stop: StopLatch) async {
@@ -70,6 +75,8 @@ package actor HostMembership {
             lastFailure = ""
             return true
         } catch let error as APIError where error.code == 410 {
+            leaving = leaving ?? Task { [onRemoval] in await onRemoval?() }
+            await leaving?.value
             // A server of 0.3 would advise deleting the volumes.
             let (name, advice): (String, String) = (
                 host.identity.name, host.identity.role.rejoinAdvice

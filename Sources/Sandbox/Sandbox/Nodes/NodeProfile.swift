@@ -21,6 +21,11 @@ package struct NodeProfile {
     var spreadsRenewals: Bool = false
     /// Whether a network process runs, for whose rules containers wait.
     package var awaitsPolicies: Bool = false
+    /// Whether it has a CSI driver and a device plugin. Without them, pods start without their
+    /// volumes and devices.
+    package var hasDrivers: Bool = false
+    /// Changes of a pod's status within this time share one write.
+    package var statusDelay: Duration = .milliseconds(40)
     /// Asked whenever a container is started or probed.
     package var behavior: (Object, ContainerDescription) -> ContainerBehavior = {
         ContainerBehavior(ideal: $1, of: $0)

@@ -79,7 +79,7 @@ package final class SandboxHost {
         stopAgent()
         network?.stop()
         network?.clearRules()
-        for pod in node.runtime.sorted { node.runtime.loseSandbox(pod.sandbox.id) }
+        node.losePower()
     }
 }
 

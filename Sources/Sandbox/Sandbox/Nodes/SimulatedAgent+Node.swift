@@ -1,3 +1,4 @@
+import AgentCore
 import Basics
 import ClusterView
 import Documents
@@ -23,11 +24,15 @@ extension SimulatedAgent {
 
     /// Takes the size and the pod range that others have given the Node.
     func see(node stored: Object) {
-        let view = CoreV1.Node(completed(stored))
-        if view.json.path("status", "allocatable") != nil {
-            allocatable = amounts(view.status.allocatable)
+        var seen: NodeView = view
+        let object: Object = completed(stored)
+        let fields = CoreV1.Node(object)
+        seen.object = object
+        if object.status["allocatable"] != nil {
+            seen.allocatable = amounts(fields.status.allocatable)
         }
-        node.runtime.range = IPNetwork(view.spec.podCIDR) ?? node.runtime.range
+        node.runtime.range = IPNetwork(fields.spec.podCIDR) ?? node.runtime.range
+        view = seen
     }
 
     private func fresh(_ kind: ResourceKind, namespace: String, metadata: JSON) -> Object {
@@ -95,7 +100,7 @@ extension SimulatedAgent {
     }
 
     /// Returns whether the Node is current and its Lease renewed.
-    private func reportNode() async throws(StoreError) -> Bool {
+    func reportNode() async throws(StoreError) -> Bool {
         let name: String = node.profile.name
         let stored = try await node.link.get(ResourceKind.node.key(namespace: "", name: name))
         // A stand-in for a stored Node ends with that Node.
@@ -111,7 +116,16 @@ extension SimulatedAgent {
                 object.status["allocatable"] = .object(capacity)
             }
         }
-        allocatable = amounts(CoreV1.Node(object).status.allocatable)
+        if node.drivers != nil {
+            for list in ["capacity", "allocatable"] {
+                let count: JSON = .string("\(SimulatedDrivers.deviceCount)")
+                object.status.set(count, at: list, SimulatedDrivers.resource)
+            }
+            object.status["volumesInUse"] = Publication.volumesInUse(node.disk.holdings.mounts)
+        }
+        var seen = NodeView(allocatable: amounts(CoreV1.Node(object).status.allocatable))
+        seen.object = object
+        view = seen
         var conditions: [JSON] = object.status["conditions"]?.elements ?? []
         for type in ["MemoryPressure", "DiskPressure", "PIDPressure", "Ready"] {
             let old: JSON? = conditions.first { $0["type"]?.stringValue == type }?["status"]

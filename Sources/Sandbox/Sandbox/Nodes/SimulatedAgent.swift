@@ -7,46 +7,37 @@ import Resources
 import Store
 import Views
 
-/// One run of a node's agent: a shell around the real `PodRoster`, `PodLifecycle`, `NodeFit` and
-/// `AddressLedger`, whose work takes simulated time. It follows the real agent's loop.
+/// One run of a node's agent: the real `NodeCore` in a shell whose work takes simulated time.
 final class SimulatedAgent {
-    typealias Input = (inout PodLifecycle, MonotonicTime, WallTime) -> [PodAction]
-
-    struct Entry {
-        /// As last seen in the store.
-        var object: Object
-        var lifecycle: PodLifecycle
-        var footprint: PodFootprint
-        var timer: MonotonicTime?
-        var isWriting: Bool = false
-        var isLeaving: Bool = false
-        var isForgetting: Bool = false
-    }
-
-    enum WriteResult {
-        case written(Object)
-        case conflict(Object?)
-        case failed
-    }
-
     unowned let node: SimulatedNode
     let timeline: Timeline
     var isAlive: Bool = true
-    var pods: [String: Entry] = [:]
     var ledger: AddressLedger
-    var allocatable: ResourceAmounts = [:]
-    private var uidOfKey: [Bytes: String] = [:]
-    private var roster: PodRoster = PodRoster()
+    private(set) var core: NodeCore
+    /// How often each pod's waits have been interrupted, by its uid.
+    private(set) var interruptions: [String: Int] = [:]
+    private var timers: [AgentTimer: MonotonicTime] = [:]
+
+    var view: NodeView { didSet { feed(.node(view)) } }
 
     init(_ node: SimulatedNode) {
         self.node = node
         timeline = node.clock.timeline
         ledger = AddressLedger(node.disk.records, using: &timeline.random)
-        allocatable = node.profile.capacity.map(amounts) ?? [:]
+        view = NodeView(allocatable: node.profile.capacity.map(amounts) ?? [:])
+        var settings = NodeCore.Settings(
+            isolation: nil, runtimeName: "simulated", bootID: node.bootID,
+            hostIP: node.profile.address.description)
+        settings.givesDevices = node.drivers != nil
+        settings.statusDelay = node.profile.statusDelay
+        var saved = NodeCore.SavedState()
+        saved.pods = node.disk.pods.values.sorted { $0.uid < $1.uid }
+        (saved.begun, saved.holdings) = (node.disk.begun, node.disk.holdings)
+        core = NodeCore(settings, node: view, saved: saved, now: timeline.now)
         node.runtime.onEvent = { [unowned self] event in later(1) { self.handle(event) } }
         later(timeline.jitter(20)) { await self.heartbeat(isFirst: true) }
         later(1) { self.publishAddresses() }
-        later(PodRoster.firstListMilliseconds) { self.resume() }
+        showDevices()
     }
 
     /// Work that ends with this run of the agent.
@@ -54,22 +45,20 @@ final class SimulatedAgent {
         timeline.after(milliseconds) { if self.isAlive { await work() } }
     }
 
-    // MARK: Lists and changes
+    // MARK: Inputs
 
     func list(_ stored: [Object]) {
-        roster.beginList(known: Array(pods.keys))
+        if !exchange(&node.hasListed, with: true) {
+            for pod in stored where node.inherited[pod.uid] == nil {
+                node.runtime.resume(pod) { node.profile.behavior(pod, $0) }
+            }
+        }
+        feed(.listing)
         // New pods must fit beside those that were admitted before.
         for isAdmitted in [true, false] {
             for pod in stored where (pod.status["startTime"] != nil) == isAdmitted { see(pod) }
         }
-        let (uids, isFirst) = (Set(stored.map(\.uid)), !roster.hasListed)
-        for uid in roster.endList(stored: uids, known: Array(pods.keys)) { remove(uid) }
-        guard isFirst else { return }
-        for uid in Set(node.runtime.pods.keys).union(node.disk.pods.keys).sorted()
-        where !uids.contains(uid) && pods[uid] == nil {
-            forgetOnDisk(uid)
-            whenRuntimeAnswers { self.discard(uid) }
-        }
+        feed(.listed(uids: Set(stored.map(\.uid))))
     }
 
     func see(_ pod: Object) {
@@ -82,175 +71,102 @@ final class SimulatedAgent {
             node.inherited[pod.uid] = nil
             node.runtime.inherit(before)
         }
-        switch roster.sight(pod, known: pods[pod.uid]?.lifecycle) {
-        case .deferred: return
-        case .listed: pods[pod.uid]?.object.revision = 0
-        case .watched: break
-        }
-        take(pod)
+        feed(.pod(pod))
     }
 
-    func seeDeletion(of key: Bytes) {
-        roster.deleted(key: key)
-        if let uid: String = uidOfKey[key] { remove(uid) }
-    }
+    func seeDeletion(of key: Bytes) { feed(.podGone(key: key)) }
 
-    private func resume() {
-        let saved: [Object] = node.disk.pods.values.filter { uidOfKey[$0.key] == nil }
-        for pod in roster.resume(saved.sorted { $0.uid < $1.uid }) { take(pod) }
+    func showDevices() {
+        let known: Set<String> = node.drivers == nil ? [] : [SimulatedDrivers.resource]
+        feed(.devices(known: known, offers: node.drivers?.offers ?? [:]))
     }
 
     private func handle(_ event: SimulatedRuntime.Event) {
         switch event {
-        case .exited(let container):
-            apply(container.sandbox) { $0.containerExited(container, now: $1, wall: $2) }
+        case .exited(let container): report(container.sandbox, .containerExited(container))
         case .sandboxLost(let uid):
-            apply(uid) { $0.sandboxLost(now: $1, wall: $2) }
+            report(uid, .sandboxLost)
             publishAddresses()
         }
     }
 
-    private func take(_ object: Object) {
-        let uid: String = object.uid
-        guard let known: Entry = pods[uid] else {
-            if let other: String = uidOfKey[object.key] { remove(other) }
-            uidOfKey[object.key] = uid
-            return admit(object)
-        }
-        if object.revision == known.object.revision {
-            pods[uid]?.object = object
-            pods[uid]?.object.status = known.object.status
-        }
-        guard object.revision > known.object.revision else { return }
-        switch roster.succession(of: known.object, known.lifecycle, to: object) {
-        case .removesFirst: return remove(uid)
-        case .startsOver:
-            forget(uid)
-            return take(object)
-        case .continues: break
-        }
-        pods[uid]?.object = object
-        let description = PodDescription(object)
-        guard description != known.lifecycle.pod else { return write(uid) }
-        apply(uid) { lifecycle, now, _ in lifecycle.podChanged(description, now: now) }
-    }
+    func report(_ uid: String, _ report: PodReport) { feed(.report(uid: uid, report)) }
 
-    private func fit(without uid: String) -> NodeFit {
-        let others: [Entry] = pods.values.filter {
-            $0.object.uid != uid && $0.lifecycle.endingSince == nil && $0.lifecycle.rejection == nil
-        }
-        return NodeFit(allocatable: allocatable, others: others.map(\.footprint))
-    }
-
-    private func admit(_ object: Object) {
-        let found: SimulatedRuntime.Pod? = node.runtime.pods[object.uid]
-        var lifecycle = PodLifecycle(
-            PodDescription(object), sandbox: found?.sandbox, containers: found?.containers ?? [],
-            status: object.status, now: timeline.now, wall: node.clock.wall)
-        lifecycle.runtimeName = "simulated"
-        if found == nil, object.status["startTime"] == nil,
-            let misfit: NodeFit.Misfit = fit(without: object.uid).misfit(object)
-        {
-            let due: MonotonicTime = timeline.now.advanced(milliseconds: 1_000)
-            lifecycle.rejection = (RuntimeError(misfit.reason, misfit.message), due)
-        }
-        pods[object.uid] = Entry(
-            object: object, lifecycle: lifecycle, footprint: PodFootprint(object))
-        if lifecycle.rejection == nil, node.disk.reads[object.uid] == nil {
-            node.disk.reads[object.uid] = [:]
-        }
-        apply(object.uid) { lifecycle, now, _ in lifecycle.advance(now: now) }
-    }
-
-    private func remove(_ uid: String) {
-        forgetOnDisk(uid)
-        apply(uid) { lifecycle, now, _ in lifecycle.objectRemoved(now: now) }
-    }
-
-    private func forgetOnDisk(_ uid: String) {
-        node.disk.pods[uid] = nil
-        node.disk.reads[uid] = nil
-    }
-
-    private func forget(_ uid: String) {
-        guard let key: Bytes = pods.removeValue(forKey: uid)?.object.key else { return }
-        if uidOfKey[key] == uid { uidOfKey[key] = nil }
-    }
-
-    private func discard(_ uid: String) {
-        node.runtime.stopSandbox(uid)
-        node.runtime.removeSandbox(uid)
-        publishAddresses()
-    }
-
-    // MARK: The lifecycle's inputs and what follows from them
-
-    func apply(_ uid: String, _ input: Input) {
-        guard var entry: Entry = pods[uid] else { return }
-        var actions: [PodAction] = input(&entry.lifecycle, timeline.now, node.clock.wall)
-        if entry.lifecycle.wantsResize, roster.hasListed {
-            let misfit = fit(without: uid).resizeMisfit(entry.object, from: entry.footprint)
-            if misfit == nil { entry.footprint = PodFootprint(entry.object) }
-            actions += entry.lifecycle.resizeDecided(misfit: misfit, now: timeline.now)
-        }
-        if let wake: MonotonicTime = entry.lifecycle.wake(), entry.timer.map({ wake < $0 }) ?? true
-        {
-            entry.timer = wake
-            later(wake.milliseconds(since: timeline.now) + 1) {
-                guard self.pods[uid]?.timer == wake else { return }
-                self.pods[uid]?.timer = nil
-                self.apply(uid) { lifecycle, now, _ in lifecycle.advance(now: now) }
+    func feed(_ first: AgentInput) {
+        var inputs: ArraySlice<AgentInput> = [first]
+        while isAlive, let input: AgentInput = inputs.popFirst() {
+            for effect in core.step(input, now: timeline.now, wall: node.clock.wall) {
+                switch effect {
+                case .inspect(let pod):
+                    let found: SimulatedRuntime.Pod? = node.runtime.pods[pod.uid]
+                    inputs.append(
+                        .inspected(pod, found?.sandbox, found?.containers ?? [], health: [:]))
+                case .findLeftovers:
+                    inputs.append(
+                        .leftovers(Set(node.runtime.pods.keys).union(node.disk.begun.keys)))
+                default: perform(effect)
+                }
             }
         }
-        if actions.contains(.remove) { entry.isLeaving = true }
-        let isForgotten = entry.isLeaving && entry.lifecycle.isObjectGone && !entry.isForgetting
-        if isForgotten { entry.isForgetting = true }
-        pods[uid] = entry
-        for action in actions { perform(action, entry) }
-        write(uid)
-        guard isForgotten else { return }
-        whenRuntimeAnswers {
-            self.discard(uid)
-            self.forget(uid)
-            if let pod: Object = self.roster.takeRevived(uid) { self.take(pod) }
+    }
+
+    // MARK: Effects
+
+    private func perform(_ effect: AgentEffect) {
+        switch effect {
+        case .inspect, .findLeftovers: preconditionFailure("`feed` answers these")
+        case .readNode:
+            later(1) {
+                _ = try? await self.reportNode()
+                self.feed(.nodeRead(self.view.object))
+            }
+        case .writeStatus(let pod): write(pod, deletes: false)
+        case .deletePod(let pod): write(pod, deletes: true)
+        case .setTimer(let timer, let due):
+            timers[timer] = due
+            later(due.milliseconds(since: timeline.now) + 1) {
+                guard self.timers[timer] == due else { return }
+                self.timers[timer] = nil
+                self.feed(.timer(timer))
+            }
+        case .work(let work, let pod): perform(work, for: pod)
+        case .call(let request): perform(request)
+        case .interrupt(let uid): interruptions[uid, default: 0] += 1
+        case .stopSandbox(let uid):
+            node.unstarted[uid] = nil
+            whenRuntimeAnswers {
+                self.node.runtime.stopSandbox(uid)
+                self.publishAddresses()
+                self.report(uid, .sandboxStopped)
+            }
+        case .removeSandbox(let uid):
+            whenRuntimeAnswers {
+                self.node.runtime.removeSandbox(uid)
+                self.node.disk.begun[uid] = nil
+                self.report(uid, .sandboxRemoved)
+                self.publishAddresses()
+            }
+        case .event(let event, let pod): if let pod { node.link.report(event, about: pod) }
+        case .admitted(let pod, let isNew, let isSaved):
+            if isSaved, node.disk.reads[pod.uid] == nil { node.disk.reads[pod.uid] = [:] }
+            if isSaved, isNew { node.unstarted[pod.uid] = timeline.now }
+        case .show(let pod): if node.disk.reads[pod.uid] != nil { node.disk.pods[pod.uid] = pod }
+        case .dropSaved(let uid):
+            node.disk.pods[uid] = nil
+            node.disk.reads[uid] = nil
+        case .forget(let pod): (interruptions[pod.uid], node.unstarted[pod.uid]) = (nil, nil)
+        case .mirror, .volumesTimed, .log, .shutdownDone: break
         }
     }
 
-    /// Changes that follow each other closely share one write.
-    private func write(_ uid: String, after delay: UInt64 = 40) {
-        guard pods[uid]?.isWriting == false else { return }
-        pods[uid]?.isWriting = true
-        later(delay + timeline.jitter(20)) { await self.flush(uid) }
-    }
-
-    private func flush(_ uid: String) async {
-        pods[uid]?.isWriting = false
-        guard let entry: Entry = pods[uid], !entry.lifecycle.isObjectGone else { return }
-        var object: Object = entry.object
-        object.status = entry.lifecycle.status(
-            stored: object.status, hostIP: node.profile.address.description, wall: node.clock.wall)
-        if node.disk.reads[uid] != nil { node.disk.pods[uid] = object }
-        let isChanged: Bool = object.status != entry.object.status
-        let isDone: Bool = entry.isLeaving && object.finalizers.isEmpty
-        guard isChanged || isDone else { return }
-        switch await send(object, deletes: !isChanged) {
-        case .written(let written) where isChanged:
-            roster.confirm(uid)
-            if written.revision >= entry.object.revision { pods[uid]?.object = written }
-            if isDone { write(uid, after: 0) }
-        case .conflict(let other?) where other.uid == uid:
-            if other.revision > entry.object.revision {
-                roster.confirm(uid)
-                take(other)
-            }
-            write(uid, after: other.revision > entry.object.revision ? 0 : 2_000)
-        case .written, .conflict: remove(uid)
-        case .failed: write(uid, after: 2_000)
+    private func write(_ pod: Object, deletes: Bool) {
+        later(timeline.jitter(20)) {
+            self.feed(.written(uid: pod.uid, await self.send(pod, deletes: deletes)))
         }
     }
 
     /// Writes or deletes the object if it still is the one that was read.
-    func send(_ object: Object, deletes: Bool = false) async -> WriteResult {
+    func send(_ object: Object, deletes: Bool = false) async -> WriteOutcome {
         let key: Bytes = object.key
         let request = CommitRequest(
             guards: [.modRevision(key: key, equals: object.revision)],

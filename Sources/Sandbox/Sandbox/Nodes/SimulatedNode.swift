@@ -1,4 +1,4 @@
-import AgentCore
+package import AgentCore
 package import Basics
 package import HostState
 package import Objects
@@ -13,12 +13,20 @@ package final class SimulatedNode {
         var reads: [String: [Bytes: Object?]] = [:]
         package var records: [PodRecord] = []
         var clearances: [String: Clearance] = [:]
+        /// The run-once containers that were started, by their pod's uid.
+        var begun: [String: Set<String>] = [:]
+        package var holdings: HoldingRecords = HoldingRecords()
     }
 
     package var profile: NodeProfile
     package let clock: HostClock
     package let runtime: SimulatedRuntime
+    package let drivers: SimulatedDrivers?
     package internal(set) var disk: Disk = Disk()
+    /// Asked for each record that the agent saves before it calls a driver or starts a container.
+    package var isDiskFailing: (() -> Bool)?
+    /// When the running agent admitted the new pods that have yet to ask for a sandbox, by uid.
+    package internal(set) var unstarted: [String: MonotonicTime] = [:]
     /// Called when the agent moves a volume's data to the trash.
     package var onReclaim: ((Object) -> Void)?
     /// The first and the last of the renewals of its Lease that have followed without a gap.
@@ -29,6 +37,9 @@ package final class SimulatedNode {
     var onRecords: (() -> Void)?
     /// Pods from before the simulation, by uid. They are left as they are until they change.
     var inherited: [String: Object] = [:]
+    /// Whether any agent of this node has had a list of its pods.
+    var hasListed: Bool = false
+    private var boots: Int = 0
     private(set) var agent: SimulatedAgent?
 
     init(_ profile: NodeProfile, timeline: Timeline, link: any NodeLink) {
@@ -36,9 +47,17 @@ package final class SimulatedNode {
         self.link = link
         clock = HostClock(timeline)
         runtime = SimulatedRuntime(clock, range: profile.podRange)
+        drivers = profile.hasDrivers ? SimulatedDrivers(timeline) : nil
     }
 
     package var hasAgent: Bool { agent != nil }
+
+    package var bootID: String { "boot-\(boots)" }
+
+    package func setDevicePlugin(isUp: Bool) {
+        drivers?.isPluginUp = isUp
+        agent?.showDevices()
+    }
 
     /// Leaves these pods as their statuses show them, until they are changed or deleted.
     package func inherit(_ pods: [Object]) {
@@ -54,5 +73,14 @@ package final class SimulatedNode {
     func stopAgent() {
         agent?.isAlive = false
         (agent, runtime.onEvent) = (nil, nil)
+        unstarted = [:]
+        drivers?.loseCaller()
+    }
+
+    /// Containers and mounts are gone. The agent must have stopped.
+    func losePower() {
+        boots += 1
+        drivers?.reboot()
+        for pod in runtime.sorted { runtime.loseSandbox(pod.sandbox.id) }
     }
 }

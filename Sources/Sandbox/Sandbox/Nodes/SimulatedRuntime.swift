@@ -45,8 +45,8 @@ package final class SimulatedRuntime {
 
     // MARK: The agent's calls
 
-    /// Returns the pod's address, the lowest that is free.
-    func runSandbox(_ pod: Object, hostAddress: IPAddress) throws(RuntimeError) -> String {
+    /// The sandbox gets the lowest address that is free.
+    func runSandbox(_ pod: Object, hostAddress: IPAddress) throws(RuntimeError) -> PodSandbox {
         try requireUp()
         stopSandbox(pod.uid)
         let taken: Set<String> = Set(pods.values.filter(\.sandbox.isReady).map(\.sandbox.ip))
@@ -64,7 +64,7 @@ package final class SimulatedRuntime {
         pods[pod.uid] = Pod(
             object: pod, sandbox: sandbox, containers: old?.containers ?? [],
             lastExit: old?.lastExit)
-        return sandbox.ip
+        return sandbox
     }
 
     func start(
@@ -126,6 +126,22 @@ package final class SimulatedRuntime {
         pods[object.uid] = pod
     }
 
+    /// Takes over a pod that was under way when the simulation began. Its containers then end as if
+    /// they had just been started.
+    func resume(_ object: Object, behavior: (ContainerDescription) -> ContainerBehavior) {
+        guard pods[object.uid] == nil, !PodLifecycle.isFinal(CoreV1.Pod(object).status.phase) else {
+            return
+        }
+        inherit(object)
+        for container in pods[object.uid]?.containers ?? [] where container.state == .running {
+            guard
+                let wanted = PodDescription(object).all.first(where: { $0.name == container.name }),
+                let (code, delay) = behavior(wanted).exit
+            else { continue }
+            clock.timeline.after(delay) { self.end(container.id, in: object.uid, code: code) }
+        }
+    }
+
     private func requireUp() throws(RuntimeError) {
         guard isUp else { throw RuntimeError("Unavailable", "the runtime does not answer") }
     }
@@ -141,6 +157,18 @@ package final class SimulatedRuntime {
         pods[uid]?.containers[index] = container
         pods[uid]?.lastExit = clock.timeline.now
         emit(.exited(container))
+    }
+
+    /// Removes the records of a pod's containers, as `crictl rm` does. One that runs is killed.
+    package func prune(_ uid: String, includesRunning: Bool) {
+        for var container in pods[uid]?.containers ?? [] where includesRunning || container.hasEnded
+        {
+            pods[uid]?.containers.removeAll { $0.id == container.id }
+            guard !container.hasEnded else { continue }
+            container.state = .lost
+            pods[uid]?.lastExit = clock.timeline.now
+            emit(.exited(container))
+        }
     }
 
     /// The sandbox dies with all that is in it, and its address is free.

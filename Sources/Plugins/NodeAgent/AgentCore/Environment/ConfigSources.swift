@@ -50,6 +50,13 @@ public struct ConfigSources: Sendable {
         return data
     }
 
+    /// The keys that can become variables. A ConfigMap's `binaryData` is only for volumes.
+    func variables(_ reference: Reference) -> [(key: String, value: Bytes)]? {
+        let binary: JSON? =
+            reference.kind == .configMap ? objects[reference]?.json["binaryData"] : nil
+        return data(reference)?.filter { binary?[$0.key] == nil }
+    }
+
     /// Everything the pod's containers and volumes name.
     public static func references(of pod: Object) -> [Reference] {
         var found: [Reference] = []

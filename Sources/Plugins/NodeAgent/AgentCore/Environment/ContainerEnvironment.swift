@@ -60,7 +60,7 @@ public struct ContainerEnvironment: Sendable {
         ] {
             guard let reference = source[member], !reference.isNull else { continue }
             let name = reference["name"]?.stringValue ?? ""
-            guard let data = sources.data(.init(kind, name)) else {
+            guard let data = sources.variables(.init(kind, name)) else {
                 if reference["optional"]?.boolValue == true { continue }
                 throw Self.missing("\(kind.word) \"\(name)\" not found")
             }
@@ -95,7 +95,7 @@ public struct ContainerEnvironment: Sendable {
             let name = reference["name"]?.stringValue ?? ""
             let key = reference["key"]?.stringValue ?? ""
             let isOptional = reference["optional"]?.boolValue == true
-            guard let data = sources.data(.init(kind, name)) else {
+            guard let data = sources.variables(.init(kind, name)) else {
                 if isOptional { return nil }
                 throw missing("\(kind.word) \"\(name)\" not found")
             }

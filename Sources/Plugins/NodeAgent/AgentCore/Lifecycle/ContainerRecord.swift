@@ -31,6 +31,18 @@ public struct ContainerRecord: Sendable, Hashable {
         case terminated(Termination)
     }
 
+    /// A stop that is under way: the preStop hook, the wait for the container's turn, the signal.
+    struct Stop: Sendable, Hashable {
+        enum Phase: Sendable, Hashable { case inHook, waiting, signalled }
+
+        var phase: Phase
+        var graceSeconds: Int64
+        /// When the grace period began.
+        var since: MonotonicTime
+        /// What is left after the signal, however long the hook or the wait has taken.
+        var secondsMin: Int64
+    }
+
     public var description: ContainerDescription
     public var state: State = .waiting(reason: "ContainerCreating", message: "")
     public var lastTermination: Termination?
@@ -44,9 +56,7 @@ public struct ContainerRecord: Sendable, Hashable {
     /// Restarts in a row, for the back-off.
     public var backoffStep = 0
     public var startedAt: MonotonicTime?
-    public var isStopping = false
-    /// The grace period of the stop that is under way.
-    var stopGraceSeconds: Int64 = 0
+    var stop: Stop?
     /// Stopped for a failed probe or hook.
     var isUnhealthy: Bool = false
     /// Stopped for a new image or size; it restarts whatever the policy.
@@ -69,6 +79,8 @@ public struct ContainerRecord: Sendable, Hashable {
     }
 
     public var name: String { description.name }
+
+    public var isStopping: Bool { stop != nil }
 
     public var runningID: String? {
         if case .running(let id, _) = state { return id }
@@ -106,7 +118,7 @@ public struct ContainerRecord: Sendable, Hashable {
         hasRun = true
         retryAt = nil
         startedAt = now
-        isStopping = false
+        stop = nil
         isUnhealthy = false
         pullFailures = 0
         isStarted = wasStarted || description.startupProbe == nil

@@ -1,14 +1,14 @@
-public import Documents
-import Objects
 public import PodRules
 
-/// What the shell is to do for a pod. Each but `event` and `remove` is answered by an input.
+/// What is to be done for a pod. Each but `event` and `remove` is answered by an input.
 public enum PodAction: Sendable, Hashable {
     case prepareVolumes
     case runSandbox
     case startContainer(name: String, attempt: Int)
-    /// Runs the preStop hook, if there is one, then stops within the grace.
-    case stopContainer(id: String, graceSeconds: Int64, preStop: JSON?)
+    /// Ends with the container, or after the given time.
+    case runHook(container: String, id: String, hook: Hook, seconds: Int64)
+    /// Sends the stop signal, and kills the container after the grace period.
+    case stopContainer(id: String, graceSeconds: Int64)
     /// The sandbox is to go with everything in it.
     case stopSandbox
     case probe(container: String, id: String, kind: Probe.Kind, probe: Probe)
@@ -18,6 +18,11 @@ public enum PodAction: Sendable, Hashable {
     /// Nothing of the pod runs any more: write its last status, remove the object if it is still
     /// there, and forget the pod.
     case remove
+}
+
+/// A container's lifecycle hooks, named as in its spec.
+public enum Hook: String, Sendable, Hashable {
+    case postStart, preStop
 }
 
 /// An event about a pod or one of its containers.

@@ -33,7 +33,9 @@ public enum PodAdmission {
         let fields: [String] = UnsupportedFields.of(pod, isolation: isolation, features: features)
         guard !fields.isEmpty else { return nil }
         var message: String = "\(fields.joined(separator: ", ")): not supported by this node"
-        if UnsupportedFields.of(pod, isolation: isolation, features: .all).count < fields.count {
+        var newest: RuntimeFeatures = .all
+        newest.ignoresSELinux = features.ignoresSELinux
+        if UnsupportedFields.of(pod, isolation: isolation, features: newest).count < fields.count {
             message += "; its container runtime lacks the feature (containerd has it from 2.0)"
         }
         let isForeign: Bool = fields.contains("spec.os.name")
@@ -74,6 +76,11 @@ public enum PodAdmission {
     public static func enforcedLevel(of namespace: Object) -> String? {
         let level: String? = namespace.label("pod-security.kubernetes.io/enforce")
         return level == "privileged" ? nil : level
+    }
+
+    /// Whether somebody has chosen to let the Namespace's pods do everything.
+    public static func isLabelledPrivileged(_ namespace: Object) -> Bool {
+        namespace.label("pod-security.kubernetes.io/enforce") == "privileged"
     }
 }
 

@@ -32,6 +32,8 @@ public struct PodDescription: Sendable, Hashable {
     public var metadata: JSON
     /// Whether volumes are made of API data, which may change while the pod runs.
     public var hasAPIVolumes: Bool
+    /// The volumes that a container mounts, or reads variables from.
+    package var usedVolumes: Set<String> = []
 
     public init(_ pod: Object) {
         let spec = pod.spec
@@ -68,6 +70,27 @@ public struct PodDescription: Sendable, Hashable {
             container.isEphemeral = true
             return container
         }
+        for container in all.map({ CoreV1.Container($0.json) }) {
+            usedVolumes.formUnion(container.volumeMounts.map(\.name))
+            usedVolumes.formUnion(container.volumeDevices.map(\.name))
+            usedVolumes.formUnion(
+                container.env.compactMap { $0.valueFrom.fileKeyRef.ifPresent?.volumeName })
+        }
+    }
+
+    /// The container's own restart policy, or else the pod's.
+    func restartPolicy(of container: ContainerDescription) -> RestartPolicy {
+        RestartPolicy(rawValue: container.json["restartPolicy"]?.stringValue ?? "") ?? restartPolicy
+    }
+
+    /// Whether no exit of the container, or of another one, makes it start again.
+    package func runsOnce(_ container: ContainerDescription) -> Bool {
+        if container.isEphemeral { return true }
+        func rules(_ one: ContainerDescription) -> [CoreV1.ContainerRestartRule] {
+            CoreV1.Container(one.json).restartPolicyRules
+        }
+        return restartPolicy(of: container) == .never && rules(container).isEmpty
+            && !all.flatMap(rules).contains { $0.action == "RestartAllContainers" }
     }
 
     public var all: [ContainerDescription] { initContainers + containers + ephemeralContainers }
@@ -79,12 +102,13 @@ public struct ContainerDescription: Sendable, Hashable {
     public var isInit = false
     public internal(set) var isEphemeral: Bool = false
     var isMain: Bool { !isInit && !isEphemeral }
+    /// An init container that has to complete before the next one starts.
+    var isRegularInit: Bool { isInit && !isSidecar }
     /// An init container with `restartPolicy: Always`: it runs beside the others.
     public var isSidecar: Bool
     public var startupProbe: Probe?
     public var livenessProbe: Probe?
     public var readinessProbe: Probe?
-    public var preStop: JSON?
     /// The container of the spec as it stands.
     public var json: JSON
 
@@ -96,6 +120,10 @@ public struct ContainerDescription: Sendable, Hashable {
         startupProbe = json["startupProbe"].flatMap(Probe.init)
         livenessProbe = json["livenessProbe"].flatMap(Probe.init)
         readinessProbe = json["readinessProbe"].flatMap(Probe.init)
-        preStop = json.path("lifecycle", "preStop")
+    }
+
+    /// The hook's handler, if the container has one.
+    public func handler(of hook: Hook) -> JSON? {
+        json.path("lifecycle", hook.rawValue).flatMap { $0.isNull ? nil : $0 }
     }
 }

@@ -26,28 +26,6 @@ extension PodLifecycle {
             }
     }
 
-    /// The action of the first restart rule that matches.
-    static func ruleAction(_ record: ContainerRecord, after termination: Termination) -> String? {
-        CoreV1.Container(record.description.json).restartPolicyRules.first { rule in
-            let isListed: Bool = rule.exitCodes.values.contains(Int64(termination.code))
-            return isListed == (rule.exitCodes.operator == "In")
-        }?.action
-    }
-
-    func restarts(_ record: ContainerRecord, after termination: Termination) -> Bool {
-        if record.description.isEphemeral { return false }
-        if record.description.isSidecar || record.isOutdated { return true }
-        if Self.ruleAction(record, after: termination) != nil { return true }
-        let spec = CoreV1.Container(record.description.json)
-        switch PodDescription.RestartPolicy(rawValue: spec.restartPolicy ?? "") ?? pod.restartPolicy
-        {
-        case .never: return false
-        // A container that is stopped for a failed probe may well exit with 0.
-        case .onFailure: return termination.code != 0 || record.isUnhealthy
-        case .always: return !record.description.isInit || termination.code != 0
-        }
-    }
-
     /// Does what is due now. Called after every input and at `wake()`.
     public mutating func advance(now: MonotonicTime) -> [PodAction] {
         advancedAt = now
@@ -66,74 +44,27 @@ extension PodLifecycle {
             let message = failure?.message ?? ""
             actions.append(.event(PodEvent("DeadlineExceeded", message)))
         }
-        actions += isEnding ? end(now) : run(now)
-        return actions
-    }
-
-    // MARK: Ending
-
-    private mutating func end(_ now: MonotonicTime) -> [PodAction] {
-        var actions: [PodAction] = []
-        let spent = Int64(now.milliseconds(since: endingSince ?? now) / 1000)
-        endingSince = endingSince ?? now
-        for index in records.indices where !records[index].description.isInit {
-            actions += stop(index)
-        }
-        let mainEnded = records.allSatisfy { $0.description.isInit || !$0.isActive }
-        if mainEnded {
-            // The last sidecar started is the first to stop.
-            if let index = records.indices.last(where: {
-                records[$0].description.isInit && records[$0].isActive
-            }) {
-                // All containers share one grace period.
-                let left: Int64 = max(pod.graceSeconds - spent, min(pod.graceSeconds, 2))
-                actions += stop(index, graceSeconds: records[index].isStopping ? nil : left)
-            }
-        }
-        for index in records.indices { actions += probes(index, now) }
-        guard records.allSatisfy({ !$0.isActive }), volumes != .underWay, sandbox != .underWay,
-            !isRefreshingVolumes, resizing != .underWay
-        else { return actions }
-        switch sandboxStop {
-        case .idle:
-            sandboxStop = .underWay
-            actions.append(.stopSandbox)
-        case .done where pod.isBeingDeleted:
-            hasFinished = true
-            actions.append(.remove)
-        case .underWay, .done, .failed: break
-        }
-        return actions
-    }
-
-    mutating func stop(_ index: Int, graceSeconds: Int64? = nil, announced: Bool = true)
-        -> [PodAction]
-    {
-        guard let id = records[index].runningID else { return [] }
-        let grace: Int64 = min(graceSeconds ?? pod.graceSeconds, graceSecondsMax)
-        if records[index].isStopping, grace >= records[index].stopGraceSeconds { return [] }
-        records[index].stopGraceSeconds = grace
-        // A later deletion may shorten the grace period; the hook does not run again.
-        if records[index].isStopping {
-            return [.stopContainer(id: id, graceSeconds: grace, preStop: nil)]
-        }
-        records[index].isStopping = true
-        let name = records[index].name
-        let stop = PodAction.stopContainer(
-            id: id, graceSeconds: grace, preStop: records[index].description.preStop)
-        guard announced else { return [stop] }
-        return [.event(PodEvent("Killing", "Stopping container \(name)", container: name)), stop]
+        guard !isEnding else { return actions + end(now) }
+        for index in records.indices { actions += signal(index, now) }
+        return actions + run(now)
     }
 
     // MARK: Running
 
     private mutating func run(_ now: MonotonicTime) -> [PodAction] {
-        guard begin(&volumes, now) == false else { return [.prepareVolumes] }
-        guard volumes == .done else { return [] }
+        if needsMoreVolumes, volumes != .underWay, !isRefreshingVolumes {
+            (needsMoreVolumes, volumes) = (false, .idle)
+        }
+        let isPreparing: Bool = begin(&volumes, now)
+        guard volumes == .done else {
+            // What runs already, such as an adopted container, still has its readiness checked.
+            return (isPreparing ? [.prepareVolumes] : [])
+                + records.indices.flatMap { probes($0, now) }
+        }
         guard begin(&sandbox, now) == false else { return [.runSandbox] }
         guard sandbox == .done else { return [] }
         var actions = refreshVolumes(now)
-        if isRestartingAll { actions += restartAll() }
+        if isRestartingAll { actions += restartAll(now) }
         guard !isRestartingAll else { return actions }
         actions += resize(now)
         var isInitialized = true
@@ -154,7 +85,7 @@ extension PodLifecycle {
                 }
             }
             // The next container starts after this one's postStart hook.
-            let hasHook: Bool = CoreV1.Container(record.description.json).lifecycle.postStart.exists
+            let hasHook: Bool = record.description.handler(of: .postStart) != nil
             if record.isAwaitingHook || (hasHook && records[index].state == .starting) {
                 isInitialized = false
             }
@@ -167,10 +98,10 @@ extension PodLifecycle {
     var hasInitialized: Bool { records.contains { $0.description.isMain && $0.isActive } }
 
     /// Kills all containers, then starts over with the init containers in the same sandbox.
-    private mutating func restartAll() -> [PodAction] {
+    private mutating func restartAll(_ now: MonotonicTime) -> [PodAction] {
         let indices: [Int] = records.indices.filter { !records[$0].description.isEphemeral }
         guard !indices.contains(where: { records[$0].isActive }) else {
-            return indices.flatMap { stop($0, graceSeconds: 0) }
+            return indices.flatMap { stop($0, graceSeconds: 0, now: now) }
         }
         for index in indices {
             guard let termination = records[index].termination else { continue }
@@ -181,8 +112,15 @@ extension PodLifecycle {
         return []
     }
 
-    private mutating func refreshVolumes(_ now: MonotonicTime) -> [PodAction] {
-        guard let due = volumesDue, due <= now, !isRefreshingVolumes else { return [] }
+    /// A pod in its grace period still runs, and needs its tokens renewed.
+    var keepsVolumesCurrent: Bool {
+        !isEnding || (!isRemoved && records.contains { $0.runningID != nil })
+    }
+
+    mutating func refreshVolumes(_ now: MonotonicTime) -> [PodAction] {
+        guard let due = volumesDue, due <= now, volumes == .done, !isRefreshingVolumes,
+            keepsVolumesCurrent
+        else { return [] }
         isRefreshingVolumes = true
         volumesDue = nil
         return [.prepareVolumes]
@@ -202,6 +140,7 @@ extension PodLifecycle {
         let record = records[index]
         var actions: [PodAction] = []
         if !record.isActive, isResizing || restartsForResize(record) { return [] }
+        if record.description.isEphemeral, needsMoreVolumes { return [] }
         if let termination = record.termination {
             guard restarts(record, after: termination) else { return [] }
             records[index].lastTermination = termination
@@ -219,7 +158,7 @@ extension PodLifecycle {
                 ]
             }
         } else if record.isActive {
-            return replaceIfOutdated(index)
+            return replaceIfOutdated(index, now)
         } else if let retryAt = record.retryAt, retryAt > now {
             return showPullBackOff(index, now)
         }
@@ -238,20 +177,21 @@ extension PodLifecycle {
         return actions
     }
 
-    private mutating func replaceIfOutdated(_ index: Int) -> [PodAction] {
+    private mutating func replaceIfOutdated(_ index: Int, _ now: MonotonicTime) -> [PodAction] {
         let record: ContainerRecord = records[index]
         guard record.runningID != nil, !record.isStopping, record.image != record.description.image
         else { return [] }
-        return replace(index, because: "has a new image")
+        return replace(index, because: "has a new image", now)
     }
 
-    mutating func replace(_ index: Int, because cause: String) -> [PodAction] {
+    mutating func replace(_ index: Int, because cause: String, _ now: MonotonicTime) -> [PodAction]
+    {
         let record: ContainerRecord = records[index]
         records[index].isOutdated = true
         records[index].backoffStep = 0
         let text: String = "Container \(record.name) \(cause) and will be restarted"
         let event: PodAction = .event(PodEvent("Killing", text, container: record.name))
-        return [event] + stop(index, announced: false)
+        return [event] + stop(index, announced: false, now: now)
     }
 
     private mutating func showPullBackOff(_ index: Int, _ now: MonotonicTime) -> [PodAction] {
@@ -269,11 +209,11 @@ extension PodLifecycle {
         seconds < 60 ? "\(seconds)s" : "\(seconds / 60)m\(seconds % 60)s"
     }
 
-    private mutating func probes(_ index: Int, _ now: MonotonicTime) -> [PodAction] {
+    mutating func probes(_ index: Int, _ now: MonotonicTime) -> [PodAction] {
         guard let id = records[index].runningID, !records[index].isAwaitingHook else { return [] }
         var actions: [PodAction] = []
-        let isLeaving: Bool = records[index].isStopping || endingSince != nil
-        for kind in Probe.Kind.allCases where kind == .readiness || !isLeaving {
+        let mayRestart: Bool = !records[index].isStopping && endingSince == nil && volumes == .done
+        for kind in Probe.Kind.allCases where kind == .readiness || mayRestart {
             guard let state = records[index].probes[kind],
                 records[index].probes[kind]?.begin(now: now) == true
             else { continue }

@@ -6,6 +6,8 @@ extension PodLifecycle {
     static let retryMilliseconds: UInt64 = 10_000
     /// The kubelet's sync period.
     static let volumeRefreshMilliseconds: UInt64 = 60_000
+    /// Upstream lets a hook take as long as it likes; one that hangs would hold a task for ever.
+    private static let postStartSecondsMax: Int64 = 3_600
 
     public mutating func podChanged(_ changed: PodDescription, now: MonotonicTime) -> [PodAction] {
         for container in changed.all {
@@ -24,6 +26,7 @@ extension PodLifecycle {
         if changed.metadata != pod.metadata, volumes == .done, pod.hasAPIVolumes {
             volumesDue = now
         }
+        if changed.usedVolumes != pod.usedVolumes, volumes != .idle { needsMoreVolumes = true }
         // A final phase that someone else wrote stands, and the containers stop.
         if changed.hasFinalPhase, !Self.isFinal(phase) { wasOver = true }
         pod = changed
@@ -57,8 +60,16 @@ extension PodLifecycle {
         _ message: String, isUrgent: Bool, isForPressure: Bool, now: MonotonicTime
     ) -> [PodAction] {
         if isUrgent { graceSecondsMax = 2 }
-        if !isEnding { isEvictedForPressure = isForPressure }
+        if !isEnding { isDisrupted = isForPressure }
         return fail(RuntimeError("Evicted", message), now: now)
+    }
+
+    /// The host is shutting down. The containers get this long at most, also if they are stopping.
+    public mutating func shutDown(withinSeconds seconds: Int64, now: MonotonicTime) -> [PodAction] {
+        graceSecondsMax = min(graceSecondsMax, seconds)
+        if !isEnding { isDisrupted = true }
+        let message: String = "Pod was terminated in response to imminent node shutdown."
+        return fail(RuntimeError("Terminated", message), now: now)
     }
 
     /// The step includes the pod's devices. `reason` is that of the failure's event.
@@ -76,8 +87,8 @@ extension PodLifecycle {
             // A change of the pod may have made it due already.
             volumesDue = volumesDue ?? now.advanced(milliseconds: Self.volumeRefreshMilliseconds)
         }
-        let events = failure.map { [PodAction.event(PodEvent(reason, $0, isWarning: true))] }
-        return (events ?? []) + advance(now: now)
+        guard let failure, reason != RuntimeError.interrupted else { return advance(now: now) }
+        return [.event(PodEvent(reason, failure, isWarning: true))] + advance(now: now)
     }
 
     public mutating func sandboxStarted(ip: String, ipv6: String = "", now: MonotonicTime)
@@ -114,15 +125,12 @@ extension PodLifecycle {
                     code: 137, reason: "Error", message: "The pod's sandbox died.",
                     startedAt: Self.seconds(begun), finishedAt: wall.rfc3339, containerID: id)
                 end(index, lost, now)
-            } else if records[index].state == .starting {
+            } else if records[index].state == .starting, !pod.runsOnce(records[index].description) {
+                // A start that must not be repeated is left to its answer.
                 records[index].state = .waiting(reason: "ContainerCreating", message: "")
             }
-            let isInit = records[index].description.isInit
-            if isInit, let termination = records[index].termination {
-                records[index].lastTermination = termination
-                records[index].state = .waiting(reason: "PodInitializing", message: "")
-            }
         }
+        prepareForNewSandbox()
         if !pod.isBeingDeleted {
             let text = "Pod sandbox changed, it will be killed and re-created."
             actions.append(.event(PodEvent("SandboxChanged", text)))
@@ -136,12 +144,16 @@ extension PodLifecycle {
         guard let index = index(name), records[index].state == .starting else { return [] }
         records[index].run(id: id, startedAt: Self.seconds(startedAt), now: now)
         records[index].imageID = imageID
-        records[index].isAwaitingHook =
-            CoreV1.Container(records[index].description.json).lifecycle.postStart.exists
-        return [
+        var actions: [PodAction] = [
             .event(PodEvent("Created", "Container created", container: name)),
             .event(PodEvent("Started", "Container started", container: name)),
-        ] + advance(now: now)
+        ]
+        records[index].isAwaitingHook = records[index].description.handler(of: .postStart) != nil
+        if records[index].isAwaitingHook {
+            let seconds: Int64 = Self.postStartSecondsMax
+            actions.append(.runHook(container: name, id: id, hook: .postStart, seconds: seconds))
+        }
+        return actions + advance(now: now)
     }
 
     /// A container whose hook fails is stopped; the restart policy says what follows.
@@ -155,7 +167,7 @@ extension PodLifecycle {
         let event = PodEvent(
             "FailedPostStartHook", "PostStartHook failed: \(failure)", container: name,
             isWarning: true)
-        let stopping: [PodAction] = stop(index, graceSeconds: min(pod.graceSeconds, 2))
+        let stopping: [PodAction] = stop(index, graceSeconds: min(pod.graceSeconds, 2), now: now)
         return [.event(event)] + stopping + advance(now: now)
     }
 
@@ -221,7 +233,7 @@ extension PodLifecycle {
     private mutating func end(_ index: Int, _ termination: Termination, _ now: MonotonicTime) {
         records[index].state = .terminated(termination)
         records[index].isStarted = false
-        records[index].isStopping = false
+        records[index].stop = nil
         records[index].isAwaitingHook = false
         records[index].probes = [:]
         let delay = records[index].nextBackoffMilliseconds(now: now)
@@ -283,7 +295,7 @@ extension PodLifecycle {
             let word = kind == .startup ? "startup" : "liveness"
             let text = "Container \(name) failed \(word) probe, will be restarted"
             return [.event(PodEvent("Killing", text, container: name))]
-                + stop(index, graceSeconds: grace, announced: false)
+                + stop(index, graceSeconds: grace, announced: false, now: now)
         }
     }
 

@@ -83,7 +83,7 @@ extension PodLifecycle {
         for (index, record) in records.enumerated()
         where record.runningID != nil && restartsForResize(record) {
             isWaiting = true
-            if !record.isStopping { actions += replace(index, because: "is resized") }
+            if !record.isStopping { actions += replace(index, because: "is resized", now) }
         }
         guard !isWaiting else { return actions }
         resizing = .underWay

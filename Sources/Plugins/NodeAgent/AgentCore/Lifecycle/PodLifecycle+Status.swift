@@ -210,7 +210,7 @@ extension PodLifecycle {
             result.append(
                 Condition(type: type, isTrue: true, reason: reason, message: message ?? ""))
         }
-        if isEvictedForPressure {
+        if isDisrupted {
             add("DisruptionTarget", "TerminationByKubelet", failure?.message)
         }
         guard !isEnding else { return result }

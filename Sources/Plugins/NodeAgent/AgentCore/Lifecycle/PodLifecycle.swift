@@ -26,6 +26,8 @@ public struct PodLifecycle: Sendable {
     /// When volumes made of API data are next compared with it; nil without such volumes.
     var volumesDue: MonotonicTime?
     public var isRefreshingVolumes = false
+    /// A new ephemeral container uses a volume that no other container does.
+    var needsMoreVolumes: Bool = false
     var sandbox = Step.idle
     /// Whether the sandbox, once up, is being or has been taken down.
     var sandboxStop = Step.idle
@@ -41,7 +43,8 @@ public struct PodLifecycle: Sendable {
     public var rejection: (error: RuntimeError, due: MonotonicTime)?
     /// Set by an eviction.
     var graceSecondsMax: Int64 = .max
-    var isEvictedForPressure: Bool = false
+    /// The node ends the pod for a reason of its own: pressure, or its shutdown.
+    var isDisrupted: Bool = false
     /// A `RestartAllContainers` rule has matched, and containers are being stopped.
     var isRestartingAll: Bool = false
     /// Containers that are being restarted, by index. As with a kubelet, the status shows
@@ -64,10 +67,11 @@ public struct PodLifecycle: Sendable {
     /// How long the pod had been active before this agent saw it.
     private var earlierSeconds: Int64 = 0
 
-    /// `observed` is what the runtime still has of the pod, `status` what the store shows.
+    /// `observed` and `containers` are what the runtime still has of the pod, and `status` is what
+    /// the store shows. `begun` names the run-once containers that an earlier agent began to start.
     public init(
         _ pod: PodDescription, sandbox observed: PodSandbox?, containers: [RuntimeContainer],
-        status: JSON, now: MonotonicTime, wall: WallTime
+        status: JSON, begun: Set<String> = [], now: MonotonicTime, wall: WallTime
     ) {
         self.pod = pod
         startedAt = now
@@ -88,66 +92,11 @@ public struct PodLifecycle: Sendable {
             podIPv6 = observed.ipv6
             if observed.isReady { sandbox = .done }
         }
-        for index in records.indices {
-            let name = records[index].name
-            let own = containers.filter { $0.name == name }
-            adopt(
-                own, at: index, stored: Self.stored(name, in: status),
-                isSandboxReady: observed?.isReady ?? false, now: now, wall: wall)
-        }
+        adopt(containers, stored: CoreV1.PodStatus(status), begun: begun, now: now, wall: wall)
     }
 
     public static func isFinal(_ phase: String) -> Bool {
         phase == "Succeeded" || phase == "Failed"
-    }
-
-    private static func stored(_ name: String, in status: JSON) -> JSON? {
-        let view = CoreV1.PodStatus(status)
-        let all: [CoreV1.ContainerStatus] =
-            view.initContainerStatuses + view.containerStatuses + view.ephemeralContainerStatuses
-        return all.first { $0.name == name }?.json
-    }
-
-    private mutating func adopt(
-        _ attempts: [RuntimeContainer], at index: Int, stored: JSON?, isSandboxReady: Bool,
-        now: MonotonicTime, wall: WallTime
-    ) {
-        records[index].restartCount = Int(
-            max(0, Int32(clamping: stored?["restartCount"]?.intValue ?? 0)))
-        records[index].hasRun = stored?["containerID"]?.stringValue.map { !$0.isEmpty } ?? false
-        guard let last = attempts.last else { return }
-        if let previous = attempts.dropLast().last {
-            records[index].lastTermination = Self.termination(of: previous, wall: wall)
-        }
-        records[index].restartCount = max(records[index].restartCount, last.attempt)
-        records[index].containerID = last.id
-        records[index].image = last.image
-        records[index].imageID = last.imageID
-        switch last.state {
-        case .created: break
-        case .running where !isSandboxReady:
-            // Starting the next sandbox kills it.
-            records[index].hasRun = true
-            records[index].state = .terminated(
-                Termination(
-                    code: 137, reason: "Error", finishedAt: wall.rfc3339, containerID: last.id))
-        case .running:
-            let wasStarted = stored?["started"]?.boolValue ?? false
-            records[index].run(
-                id: last.id, startedAt: Self.seconds(last.startedAt), now: now,
-                wasStarted: wasStarted)
-            if stored?["ready"]?.boolValue == true { records[index].probes[.readiness]?.assume() }
-        case .exited, .lost:
-            records[index].hasRun = true
-            guard let termination = Self.termination(of: last, wall: wall) else { return }
-            records[index].state = .terminated(termination)
-            // A new sandbox runs the init containers again.
-            let isInit = records[index].description.isInit
-            if isInit, !isSandboxReady {
-                records[index].lastTermination = termination
-                records[index].state = .waiting(reason: "PodInitializing", message: "")
-            }
-        }
     }
 
     static func termination(of container: RuntimeContainer, wall: WallTime) -> Termination? {
@@ -192,8 +141,9 @@ public struct PodLifecycle: Sendable {
                 times += [record.retryAt, record.pullBackOffAt]
             }
             if case .failed(_, let retryAt) = resizing { times.append(retryAt) }
-            times += [volumesDue, deadline, rejection?.due]
+            times += [deadline, rejection?.due]
         }
+        if keepsVolumesCurrent { times.append(volumesDue) }
         // What was already due at the last `advance` waits for an input, not for the clock.
         let last: MonotonicTime = advancedAt ?? MonotonicTime(nanoseconds: 0)
         return times.compactMap { $0 }.filter { $0 > last }.min()

@@ -57,6 +57,14 @@ public struct Probe: Sendable, Hashable {
 }
 
 extension Probe.Check {
+    /// Whether it goes to a host of its own choice, and not to its pod.
+    public var namesHost: Bool {
+        switch self {
+        case .http(_, let host, _, _, _), .tcp(let host, _): !host.isEmpty
+        case .exec, .grpc: false
+        }
+    }
+
     /// Also reads the actions of lifecycle hooks, which are written the same way.
     public init?(_ json: JSON) {
         if let exec = json["exec"] {

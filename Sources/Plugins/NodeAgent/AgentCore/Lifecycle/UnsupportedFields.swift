@@ -64,6 +64,14 @@ public enum UnsupportedFields {
                 found.append("spec.volumes[\(index)].emptyDir.medium")
             }
         }
+        if features.ignoresSELinux {
+            // A container without a label is as unconfined as this type asks for.
+            let rules: [String] = ["securityContext", "containers.securityContext"].map {
+                $0 + ".seLinuxOptions"
+            }
+            let unconfined: [String] = matches(rules.map { $0 + ".type=spc_t" }, in: spec)
+            found += matches(rules, in: spec).filter { !unconfined.contains($0 + ".type") }
+        }
         return found + matches(rules, in: spec)
     }
 

@@ -35,9 +35,7 @@ extension NodeAgent {
         guard let level = namespace.flatMap(PodAdmission.enforcedLevel) else { return }
         let message = "\(problem), and the namespace enforces the Pod Security level \(level)"
         if !CoreV1.Pod(pod).spec.ephemeralContainers.contains(where: { $0.name == container }) {
-            report(pod.uid) { lifecycle, now, _ in
-                lifecycle.fail(RuntimeError("UnsupportedField", message), now: now)
-            }
+            report(pod.uid, .failed(RuntimeError("UnsupportedField", message)))
         }
         throw RuntimeError("CreateContainerConfigError", message)
     }

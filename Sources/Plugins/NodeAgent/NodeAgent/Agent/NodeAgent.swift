@@ -79,11 +79,15 @@ public final class NodeAgent: Sendable {
     /// The uids of the pods that mount the kubelet's `pods` folder.
     let volumeReaders: Locked<Set<String>> = Locked([])
     let lastKnown: LastKnown
+    /// The run-once containers that earlier agents began to start, by their pod's uid.
+    let begun: [String: Set<String>]
+    let isShutDown: Watched<Bool> = Watched(false)
+    let privateImages: PrivateImages
     /// The loop's pods by uid, for monitoring and housekeeping.
     let knownPods: Locked<[String: Object]> = Locked([:])
     let sandboxOfPod = Locked<[String: String]>([:])
 
-    /// Throws if the records of the node's volumes and devices cannot be read.
+    /// Throws if the records of the node's pods, volumes and devices cannot be read.
     public init(_ configuration: Configuration, store: any Store, runtime: any ContainerRuntime)
         throws
     {
@@ -95,6 +99,13 @@ public final class NodeAgent: Sendable {
         probes = ProbeRunner(runtime: runtime, group: runtime.host.group)
         try? Files.makeDirectories(configuration.directory)
         lastKnown = LastKnown(directory: configuration.directory + "/last-known")
+        var begun: [String: Set<String>] = [:]
+        for uid in try Files.directories(in: runtime.host.directory + "/pods") {
+            let names: Set<String> = try runtime.host.pod(uid).begun()
+            if !names.isEmpty { begun[uid] = names }
+        }
+        self.begun = begun
+        privateImages = PrivateImages(directory: runtime.host.directory + "/private-images")
         var facts = HostFacts.read(directory: configuration.directory)
         facts.hostIP = runtime.host.address
         facts.hostIPv6 = runtime.host.ipv6?.address.description ?? ""
@@ -117,7 +128,9 @@ public final class NodeAgent: Sendable {
             }
             events.record(PodEvent(reason, message, isWarning: true), pod: pod)
         }
-        drivers = try NodeDrivers(host, tokens: tokens)
+        drivers = try NodeDrivers(host, tokens: tokens) { [mailbox] in
+            mailbox.post(.input(.upkeepDue($0)))
+        }
         sampler = UsageSampler(
             runtime: runtime, nodeName: configuration.nodeName, external: drivers.volumes)
         storage = LocalStorage(access: access, host: runtime.host, nodeName: configuration.nodeName)
@@ -129,13 +142,20 @@ public final class NodeAgent: Sendable {
 
     /// Runs until the task is cancelled; pods run on after it.
     public func run() async {
-        runtime.setEventHandler { [mailbox] in mailbox.post(.runtime($0)) }
+        runtime.setEventHandler { [mailbox, events] event in
+            switch event {
+            case .containerExited(let container):
+                mailbox.post(.input(.report(uid: container.sandbox, .containerExited(container))))
+            case .sandboxLost(let uid): mailbox.post(.input(.report(uid: uid, .sandboxLost)))
+            case .warning(let reason, let message): events.warnAboutNode(reason, message)
+            }
+        }
         let reporter = NodeReporter(
             access: access, nodeName: configuration.nodeName, facts: facts, state: nodeState,
             runtime: runtime, storageDirectory: storage.directory, labels: configuration.labels,
             register: configuration.register, annotations: portAnnotations, events: events)
         let watcher = PodWatcher(
-            store: store, nodeName: configuration.nodeName, mailbox: mailbox,
+            store: store, nodeName: configuration.nodeName, mailbox: mailbox, mirrors: mirrors,
             isServerAway: lastKnown.isServerAway)
         await withTaskCancellationHandler {
             await withDiscardingTaskGroup { group in
@@ -152,7 +172,10 @@ public final class NodeAgent: Sendable {
                     await self.periodically { self.readStaticPods(&manifests) }
                 }
                 group.addTask { await watcher.run() }
-                group.addTask { await self.keepLastKnown() }
+                group.addTask { await self.followNode() }
+                group.addTask {
+                    await self.lastKnown.run(on: self.runtime.host, log: self.configuration.log)
+                }
                 group.addTask { await self.mirrors.run() }
                 group.addTask { await self.addresses.run { self.knownPods.withLock { $0 } } }
                 group.addTask { await self.relievePressure() }
@@ -179,7 +202,7 @@ public final class NodeAgent: Sendable {
             configuration.log.warning(problem)
             events.warnAboutNode("InvalidStaticPod", problem)
         }
-        mailbox.post(.housekeeping(staticPods: pods, isComplete: manifests.isComplete))
+        post(.staticPods(pods, isComplete: manifests.isComplete))
     }
 
     /// Ends every pod of this node, with a short grace, and forgets none: they start again with
@@ -192,7 +215,31 @@ public final class NodeAgent: Sendable {
         }
     }
 
-    func report(_ uid: String, _ input: @escaping AgentMessage.Input) {
-        mailbox.post(.input(uid: uid, input))
+    /// If systemd is shutting the host down and the node has a `shutdown-grace-period`, ends the
+    /// pods within that time, and has them marked as failed. Call while `run()` runs.
+    public func stopPodsIfHostShutsDown() async {
+        let settings: NodeSettings = configuration.settings
+        guard settings.shutdownGrace > .zero else { return }
+        let state: Subprocess.Result? = try? await onOwnThread {
+            try Subprocess.runBlocking("timeout", ["3", "systemctl", "is-system-running"])
+        }
+        guard state?.outputText.hasPrefix("stopping") == true else { return }
+        configuration.log.info("the host is shutting down; stopping the pods")
+        nodeState.update { $0.isShuttingDown = true }
+        post(
+            .hostShuttingDown(
+                grace: settings.shutdownGrace, critical: settings.criticalShutdownGrace))
+        // A little more, for the last statuses.
+        let limit = UInt64(clamping: settings.shutdownGrace.wholeMilliseconds) + 3_000
+        await isShutDown.wait(milliseconds: limit) { $0 }
+    }
+
+    /// Ends every pod of a node that has been removed from its cluster, and forgets them, so that
+    /// none starts again without a server. Call while `run()` runs. It gives up after a minute.
+    public func leaveCluster() async {
+        post(.stopping)
+        for pod in lastKnown.pods { lastKnown.forget(pod.uid) }
+        try? await abandonable(after: .seconds(60)) { await self.stopPods() }
+        try? await runtime.host.blocking { [lastKnown] in try lastKnown.flush() }
     }
 }

@@ -22,6 +22,7 @@ struct NodeReporter: Sendable {
         var devices: [String: DevicePlugins.Count] = [:]
         /// 0 while it is not served; nil until the first attempt.
         var kubeletPort: Int?
+        var isShuttingDown: Bool = false
     }
 
     /// An unchanged status is written this often, as upstream.
@@ -66,7 +67,7 @@ struct NodeReporter: Sendable {
             let pause: UInt64 = isReported && isRenewed ? calm : 500
             await state.wait(milliseconds: pause) {
                 $0.pressures != seen.pressures || $0.kubeletPort != seen.kubeletPort
-                    || $0.devices != seen.devices
+                    || $0.devices != seen.devices || $0.isShuttingDown != seen.isShuttingDown
             }
         }
     }
@@ -84,7 +85,9 @@ struct NodeReporter: Sendable {
         }
         state.update { [found] in $0.object = found }
         let images: [CoreV1.ContainerImage]? = await images()
-        let annotations: [String: String] = annotations()
+        var annotations: [String: String] = annotations()
+        let resources: String = devices.keys.sorted().joined(separator: ",")
+        if !resources.isEmpty { annotations[NodeCore.deviceResourcesAnnotation] = resources }
         for _ in 0..<5 {
             let wall = WallTime.now()
             var node: Object
@@ -155,6 +158,16 @@ struct NodeReporter: Sendable {
         }
     }
 
+    /// The Node remembers the plugins' resources, so that a node that has lost its own records
+    /// offers none of them before the plugin is back.
+    private var devices: [String: DevicePlugins.Count] {
+        let seen: State = state.value
+        let earlier = NodeCore.deviceResources(of: seen.object).map {
+            ($0, DevicePlugins.Count.unregistered)
+        }
+        return seen.devices.merging(earlier) { own, _ in own }
+    }
+
     private var allLabels: [(String, String)] {
         [
             ("kubernetes.io/hostname", nodeName), ("kubernetes.io/os", "linux"),
@@ -191,7 +204,7 @@ struct NodeReporter: Sendable {
         for member in CoreV1.NodeStatus(stored).capacity where member.key.contains("/") {
             resources[member.key] = member.value
         }
-        let devices = state.value.devices.sorted { $0.key < $1.key }
+        let devices = devices.sorted { $0.key < $1.key }
         for (name, count) in devices {
             resources[name] = count.capacity.map { .string(String($0)) } ?? resources[name]
         }
@@ -251,7 +264,9 @@ struct NodeReporter: Sendable {
                 own[index].type, "True", lack.reason, "the node is low on \(lack.resource)"
             )
         }
-        if let problem = runtime.problem { own[3] = ("Ready", "False", "KubeletNotReady", problem) }
+        if let problem = state.value.isShuttingDown ? "node is shutting down" : runtime.problem {
+            own[3] = ("Ready", "False", "KubeletNotReady", problem)
+        }
         var result = old.filter { condition in
             !own.contains { $0.type == condition["type"]?.stringValue }
         }

@@ -1,8 +1,10 @@
+import AgentCore
 import Basics
 import Documents
 import Host
 import Kinds
 import Objects
+import PodRules
 import Store
 
 /// Lists and watches the pods bound to this node. The gate on the API port may show no others;
@@ -11,6 +13,7 @@ struct PodWatcher: Sendable {
     let store: any Store
     let nodeName: String
     let mailbox: Mailbox<AgentMessage>
+    let mirrors: MirrorPods
     let isServerAway: Locked<Bool>
 
     func run() async {
@@ -24,7 +27,7 @@ struct PodWatcher: Sendable {
     }
 
     private func list() async throws(StoreError) -> Int64 {
-        mailbox.post(.listing)
+        mailbox.post(.input(.listing))
         let response: RangeResponse
         do {
             response = try await store.range(RangeRequest(ResourceKind.pod.prefix(namespace: nil)))
@@ -39,9 +42,10 @@ struct PodWatcher: Sendable {
         // New pods must fit beside those that were admitted before.
         for pod in pods.filter(isAdmitted) + pods.filter({ !isAdmitted($0) }) {
             uids.insert(pod.uid)
-            mailbox.post(.pod(pod))
+            post(pod)
         }
-        mailbox.post(.listed(uids: uids))
+        mirrors.checkAll()
+        mailbox.post(.input(.listed(uids: uids)))
         return response.revision
     }
 
@@ -59,11 +63,18 @@ struct PodWatcher: Sendable {
             }.get()
             for event in batch.events {
                 switch event.kind {
-                case .put: if let pod = own(event.keyValue) { mailbox.post(.pod(pod)) }
-                case .delete: mailbox.post(.podGone(key: event.keyValue.key))
+                case .put: if let pod = own(event.keyValue) { post(pod) }
+                case .delete:
+                    mirrors.storeChanged(event.keyValue.key, isMirror: false)
+                    mailbox.post(.input(.podGone(key: event.keyValue.key)))
                 }
             }
         }
+    }
+
+    private func post(_ pod: Object) {
+        guard StaticPod.mirrored(by: pod) != nil else { return mailbox.post(.input(.pod(pod))) }
+        mirrors.storeChanged(pod.key, isMirror: true)
     }
 
     private func own(_ keyValue: KeyValue) -> Object? {

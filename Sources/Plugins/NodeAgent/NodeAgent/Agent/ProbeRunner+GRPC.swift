@@ -1,9 +1,10 @@
+import AgentCore
 import Basics
 import HTTP
 
 extension ProbeRunner {
     /// Calls the standard gRPC health service, whose request and response have one field each.
-    func grpc(_ host: String, _ port: Int, service: String, timeout: Int64) async -> Outcome {
+    func grpc(_ host: String, _ port: Int, service: String, timeout: Int64) async -> ProbeOutcome {
         var request: Bytes = [0x0a]
         var length: Int = service.utf8.count
         while length > 0x7f {
@@ -28,9 +29,9 @@ extension ProbeRunner {
         switch result {
         case .success(let response):
             let isServing: Bool = response.starts(with: [0x08, 0x01])
-            return Outcome(
+            return ProbeOutcome(
                 succeeded: isServing, output: isServing ? "" : "the service is not SERVING")
-        case .failure(let status): return Outcome(succeeded: false, output: status.description)
+        case .failure(let status): return ProbeOutcome(succeeded: false, output: status.description)
         }
     }
 }

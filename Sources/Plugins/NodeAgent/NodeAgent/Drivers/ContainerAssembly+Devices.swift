@@ -9,16 +9,16 @@ import Views
 import Volumes
 
 extension ContainerAssembly {
-    /// Adds the container's block volumes and what its devices need. `runtime` is `NAME://VERSION`.
+    /// Adds the container's block volumes and what its devices need.
     /// Returns a warning if the container runs without a part of that.
-    func add(_ given: DeviceEdits, runtime: String, to container: inout ContainerConfiguration)
+    func add(_ given: DeviceEdits, to container: inout ContainerConfiguration)
         throws -> PodEvent?
     {
         var edits: DeviceEdits = given
         // The pod's own variables win over a device plugin's, and those of CDI over both.
         let own: Set<String> = Set(container.environment.map(\.name))
         edits.environment.removeAll { own.contains($0.name) }
-        if !DeviceEdits.isCDINative(runtime: runtime) { try edits.resolveCDI() }
+        if !features.resolvesCDI { try edits.resolveCDI() }
         if !edits.environment.isEmpty {
             var seen: Set<String> = []
             let all = container.environment + edits.environment

@@ -1,3 +1,5 @@
+import AgentCore
+import Basics
 import CSI
 import Devices
 import DriverClient
@@ -21,7 +23,7 @@ extension NodeAgent {
             group.addTask { await self.drivers.plugins.run() }
             group.addTask { await self.drivers.claims.run() }
             group.addTask {
-                await self.drivers.claims.reportHealth { self.mailbox.post(.wake(uid: $0)) }
+                await self.drivers.claims.reportHealth { self.reportHealth(ofPod: $0) }
             }
             group.addTask { await self.drivers.volumes.run { self.nodeState.value.object } }
             await reportDevices()
@@ -33,10 +35,22 @@ extension NodeAgent {
         let plugins: DevicePlugins = drivers.plugins
         while !Task.isCancelled {
             let seen: Int = plugins.changes.value
+            // The core learns of a device before the scheduler does.
+            post(.devices(known: drivers.deviceResources, offers: plugins.offers))
             nodeState.update { $0.devices = plugins.counts.value }
-            for uid in plugins.pods { mailbox.post(.wake(uid: uid)) }
+            for uid in plugins.records.keys { reportHealth(ofPod: uid) }
             await plugins.changes.wait { $0 != seen }
         }
+    }
+
+    private func reportHealth(ofPod uid: String) {
+        if let pod: Object = knownPods.withLock({ $0[uid] }) { reportHealth(of: pod) }
+    }
+
+    /// Does nothing for a pod without devices.
+    func reportHealth(of pod: Object) {
+        let health: PodHealth = drivers.health(of: pod)
+        if !health.isEmpty { report(pod.uid, .health(health)) }
     }
 
     /// Detaches the CSI and NFS mounts of a node whose pods have all stopped. Blocking.

@@ -17,53 +17,87 @@ struct NodeDrivers: Sendable {
     let host: DriverHost
 
     /// Blocking.
-    init(_ host: DriverHost, tokens: ServiceAccountTokens) throws {
+    init(
+        _ host: DriverHost, tokens: ServiceAccountTokens,
+        onUpkeepDue: @escaping @Sendable (CSIMount) -> Void
+    ) throws {
         self.host = host
         volumes = try ExternalVolumes(host) { pod, audience, seconds in
             var source = CoreV1.ServiceAccountTokenProjection()
             (source.audience, source.expirationSeconds) = (audience, seconds)
             return try await tokens.token(source, for: pod, now: .now(), clock: .now())
+        } onUpkeepDue: {
+            onUpkeepDue($0)
         }
         plugins = try DevicePlugins(host)
         claims = try ResourceDrivers(host)
     }
 
-    /// The pods that hold something of a driver, by uid.
-    var pods: Set<String> { volumes.pods.union(plugins.pods).union(claims.pods) }
-
-    /// Mounts a CSI or NFS volume, unless the pod changes or ends first.
-    func mount(_ use: VolumeUse, _ access: ObjectAccess, isObsolete: Watched<Bool>)
-        async throws(RuntimeError) -> String
-    {
-        let result: Result<String, RuntimeError> = try await Self.run(
-            "FailedMount", until: isObsolete
-        ) {
-            await volumes.mount(use, access: access)
-        }
-        return try result.get()
+    /// What is on the disk.
+    var records: HoldingRecords {
+        var records = HoldingRecords()
+        (records.mounts, records.grants) = (volumes.records, plugins.records)
+        records.claims = claims.records
+        return records
     }
 
-    /// Allocates and prepares the pod's devices, unless the pod changes or ends first.
-    func prepareDevices(of pod: Object, _ access: ObjectAccess, isObsolete: Watched<Bool>)
-        async throws(RuntimeError)
+    /// The resources that device plugins have registered, with this agent or an earlier one.
+    var deviceResources: Set<String> { Set(plugins.counts.value.keys) }
+
+    /// Makes a call for the core. `access` reads for the pod.
+    func perform(_ request: DriverRequest, access: ObjectAccess, isObsolete: Watched<Bool>) async
+        -> Result<DriverAnswer, DriverFailure>
     {
-        if !plugins.counts.value.isEmpty {
-            try await Self.run("FailedAllocateDevices", until: isObsolete) {
-                try await plugins.allocate(pod)
+        let (pod, deadline): (String, Duration?) = (request.pod, request.call.deadline)
+        do {
+            switch request.call {
+            case .saveGrant(let grant, let key): try await plugins.save(grant, key: key, pod: pod)
+            case .saveClaim(let claim, let key): try await claims.save(claim, key: key, pod: pod)
+            case .preferDevices(let resource, let available, let required, let count):
+                // A plugin keeps no state for these two, so a pod that ends need not wait.
+                let ids: [String] = try await abandonable(when: isObsolete) {
+                    try await plugins.prefer(
+                        count, of: resource, available: available, required: required, for: pod)
+                }
+                return .success(.preferred(ids))
+            case .allocate(let resource, let ids):
+                let answer: Bytes = try await abandonable(when: isObsolete) {
+                    try await plugins.allocate(ids, of: resource, for: pod)
+                }
+                return .success(.encoded(answer))
+            case .prepareClaim(let claim):
+                return .success(
+                    .encoded(try await claims.prepare(claim, for: pod, within: deadline)))
+            case .unprepareClaim(let claim):
+                try await claims.unprepare(claim, for: pod, within: deadline)
+            default: return await volumes.perform(request, access: access, isObsolete: isObsolete)
             }
+            return .success(.done)
+        } catch {
+            return .failure(DriverFailure(error))
         }
-        guard pod.spec["resourceClaims"] != nil || pod.status["extendedResourceClaimStatus"] != nil
-        else { return }
-        try await Self.run("FailedPrepareDynamicResources", until: isObsolete) {
-            try await claims.prepare(pod, access: access)
+    }
+
+    /// Reads the pod's ResourceClaims, unless the pod changes or ends first.
+    func claims(of pod: Object, _ access: ObjectAccess, _ isObsolete: Watched<Bool>) async
+        -> Result<[PreparedClaim], RuntimeError>
+    {
+        do {
+            let parts = try await abandonable(after: PodWork.readDeadline, when: isObsolete) {
+                try await claims.wanted(by: pod, access: access)
+            }
+            return .success(parts)
+        } catch {
+            return .failure(RuntimeError(unlessInterrupted: "FailedPrepareDynamicResources", error))
         }
     }
 
     /// Waits until the pod's CSI and NFS mounts answer, unless the pod changes or ends first.
     func awaitMounts(of uid: String, isObsolete: Watched<Bool>) async throws(RuntimeError) {
-        guard volumes.pods.contains(uid) else { return }
-        try await Self.run(RuntimeError.interrupted, until: isObsolete) {
-            try await volumes.awaitMounts(of: uid)
+        do {
+            try await abandonable(when: isObsolete) { try await volumes.awaitMounts(of: uid) }
+        } catch {
+            throw RuntimeError(unlessInterrupted: "CreateContainerError", error)
         }
     }
 
@@ -80,35 +114,23 @@ struct NodeDrivers: Sendable {
         }
     }
 
-    /// Shows the health of the pod's devices in its status.
-    func showHealth(in pod: inout Object) {
-        plugins.showHealth(in: &pod)
-        claims.showHealth(in: &pod)
-    }
-
-    /// Gives back what a pod holds. Returns when that is done, or the task is cancelled.
-    func release(_ uid: String) async {
-        guard pods.contains(uid) else { return }
-        async let unmounted: Void = volumes.release(uid)
-        await plugins.release(uid)
-        await claims.release(uid)
-        await unmounted
-    }
-
-    private static func run<Value: Sendable>(
-        _ reason: String, until isObsolete: Watched<Bool>,
-        _ body: @escaping @Sendable () async throws -> Value
-    ) async throws(RuntimeError) -> Value {
-        let result: Result<Value, RuntimeError>? = await interruptible {
-            do {
-                return .success(try await body())
-            } catch {
-                return .failure(RuntimeError(reason, error))
-            }
-        } by: {
-            await isObsolete.wait { $0 }
+    /// Empty for a pod without devices.
+    func health(of pod: Object) -> PodHealth {
+        guard plugins.records[pod.uid] != nil || claims.records[pod.uid] != nil else { return [:] }
+        let spec: CoreV1.PodSpec = CoreV1.Pod(pod).spec
+        let lists = [
+            ("containerStatuses", spec.containers), ("initContainerStatuses", spec.initContainers),
+        ]
+        var shown: Object = pod
+        for (list, containers) in lists {
+            shown.status[list] = .array(containers.map { ["name": .string($0.name)] })
         }
-        guard let result else { throw RuntimeError(reason, "the pod changed or ended meanwhile") }
-        return try result.get()
+        plugins.showHealth(in: &shown)
+        claims.showHealth(in: &shown)
+        var health: PodHealth = [:]
+        for status in lists.flatMap({ shown.status[$0.0]?.elements ?? [] }) {
+            health[status.string("name")] = status["allocatedResourcesStatus"]
+        }
+        return health
     }
 }

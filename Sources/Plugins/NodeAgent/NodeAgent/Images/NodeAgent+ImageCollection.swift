@@ -42,6 +42,7 @@ extension NodeAgent {
                     continue
                 }
                 Files.remove(record(of: id))
+                privateImages.forget(id)
                 configuration.log.info("removed the unused image \(id)")
                 hasRemoved = true
             }

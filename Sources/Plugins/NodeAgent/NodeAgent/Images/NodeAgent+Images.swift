@@ -37,35 +37,75 @@ extension NodeAgent {
         guard let reference = ImageReference(name) else {
             throw RuntimeError("InvalidImageName", "\"\(name)\" is not a valid image name")
         }
-        if container.imagePullPolicy != "Always", let image = try await images.find(name) {
-            note("Pulled", "Container image \"\(name)\" already present on machine")
-            await noteUse(of: image, wasPulled: false)
-            return image
-        }
-        guard container.imagePullPolicy != "Never" else {
-            throw RuntimeError(
-                "ErrImageNeverPull",
-                "image \"\(name)\" is not on the node, and imagePullPolicy is Never")
-        }
-        let matching: [RegistryLogin] = RegistryLogin.matching(reference, in: await logins(pod))
-        let candidates: [RegistryLogin?] = matching.isEmpty ? [nil] : matching
-        note("Pulling", "Pulling image \"\(name)\"")
-        let began = MonotonicTime.now()
-        var failure: String?
-        let guarded = PullGuard(runtime: runtime, log: configuration.log)
-        for login in candidates {
-            do {
-                let image: RuntimeImage = try await guarded.run {
-                    try await images.pull(name, login: login)
-                }
-                let elapsed: UInt64 = MonotonicTime.now().milliseconds(since: began)
-                note("Pulled", "Successfully pulled image \"\(name)\" in \(elapsed)ms")
-                await noteUse(of: image, wasPulled: true)
-                return image
-            } catch {
-                failure = failure ?? "\(error)"
+        let present: RuntimeImage? = try await images.find(name)
+        // Nil if the image is open to every pod, or absent.
+        var holders: [String]?
+        if let present {
+            holders = try await runtime.host.blocking {
+                try self.privateImages.holders(of: present)
             }
         }
+        let mayUsePresent: Bool = present != nil && container.imagePullPolicy != "Always"
+        let matching: [RegistryLogin] =
+            mayUsePresent && holders == nil
+            ? [] : RegistryLogin.matching(reference, in: await logins(pod))
+        if let present, mayUsePresent,
+            holders?.contains(where: matching.map(\.fingerprint).contains) != false
+        {
+            note("Pulled", "Container image \"\(name)\" already present on machine")
+            await noteUse(of: present, wasPulled: false)
+            return present
+        }
+        guard container.imagePullPolicy != "Never" else {
+            let problem: String =
+                present == nil
+                ? "is not on the node" : "was pulled with credentials that the pod lacks"
+            throw RuntimeError(
+                "ErrImageNeverPull", "image \"\(name)\" \(problem), and imagePullPolicy is Never")
+        }
+        note("Pulling", "Pulling image \"\(name)\"")
+        let began = MonotonicTime.now()
+        let image: RuntimeImage = try await pull(
+            name, matching, images, open: holders == nil ? present?.id : nil)
+        let elapsed: UInt64 = MonotonicTime.now().milliseconds(since: began)
+        note("Pulled", "Successfully pulled image \"\(name)\" in \(elapsed)ms")
+        await noteUse(of: image, wasPulled: true)
+        return image
+    }
+
+    /// Tries the logins in turn, and records the one that the registry has accepted. The image with
+    /// the id `open` is on the node already, and stays open to every pod.
+    private func pull(
+        _ name: String, _ logins: [RegistryLogin], _ images: ImageStore, open: String?
+    )
+        async throws -> RuntimeImage
+    {
+        let records: PrivateImages = privateImages
+        let isMarked: Bool = !logins.isEmpty && open == nil
+        if isMarked { try await runtime.host.blocking { try records.beginPull(of: name) } }
+        var isAbandoned: Bool = true
+        defer { if isMarked { records.endPull(of: name, isAbandoned: isAbandoned) } }
+        var failure: String?
+        for login: RegistryLogin? in logins.isEmpty ? [nil] : logins {
+            let image: RuntimeImage
+            do {
+                image = try await PullGuard(runtime: runtime).run {
+                    try await images.pull(name, login: login)
+                }
+            } catch {
+                failure = failure ?? "\(error)"
+                continue
+            }
+            try await runtime.host.blocking {
+                guard image.id != open, try login != nil || records.holders(of: image) != nil else {
+                    return
+                }
+                try records.allow(login, toUse: image.id)
+            }
+            isAbandoned = false
+            return image
+        }
+        isAbandoned = Task.isCancelled
         throw RuntimeError("ErrImagePull", "Failed to pull image \"\(name)\": \(failure ?? "")")
     }
 

@@ -31,9 +31,7 @@ extension NodeAgent {
         guard !limited.isEmpty, runtime.host.isolation == .containers else { return }
         for usage in try await sampler.withDisks(sampler.sample(limited, includesIdle: true)).pods {
             guard let message = Eviction.storageExcess(usage) else { continue }
-            report(usage.pod.uid) { lifecycle, now, _ in
-                lifecycle.evict(message, isUrgent: true, isForPressure: false, now: now)
-            }
+            report(usage.pod.uid, .evicted(message: message, isUrgent: true, isForPressure: false))
         }
     }
 
@@ -85,10 +83,9 @@ extension NodeAgent {
             guard monitor.observe(latest, now: .now())?.signal == shortage.signal,
                 let uid = Eviction.victim(for: shortage.signal, among: usage.pods)?.uid
             else { return }
-            report(uid) { lifecycle, now, _ in
-                lifecycle.evict(
-                    shortage.message, isUrgent: shortage.isHard, isForPressure: true, now: now)
-            }
+            report(
+                uid,
+                .evicted(message: shortage.message, isUrgent: shortage.isHard, isForPressure: true))
             await releasedPods.wait(milliseconds: 30_000) { $0.contains(uid) }
         }
     }
@@ -108,11 +105,8 @@ extension NodeAgent {
     }
 
     /// Frees the volumes of a pod that has ended, and of an evicted pod also the containers.
-    func release(_ uid: String, isEvicted: Bool) async {
+    func cleanUp(_ uid: String, isEvicted: Bool) async {
         defer { releasedPods.update { _ = $0.insert(uid) } }
-        let volumes: VolumeDirectory = volumeDirectory(uid)
-        try? await runtime.host.blocking { try volumes.unlinkClaims() }
-        await drivers.release(uid)
         guard isEvicted || runtime.host.isolation == .containers, !Task.isCancelled else { return }
         for container in await runtime.listContainers(sandbox: uid) where isEvicted {
             await runtime.removeContainer(container.id)

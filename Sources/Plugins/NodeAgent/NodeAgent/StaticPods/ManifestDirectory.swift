@@ -21,11 +21,6 @@ struct ManifestDirectory: Sendable {
         self.nodeName = nodeName
     }
 
-    /// A static pod's uid is a hash. That of any other is a UUID, with dashes.
-    static func isStatic(uid: String) -> Bool {
-        uid.utf8.count == 32 && uid.allSatisfy(\.isHexDigit)
-    }
-
     /// Returns the pods, and reports each change that is not valid. What cannot be read keeps its
     /// last pod. Blocking.
     mutating func read(warn: (String) -> Void) -> [Object] {

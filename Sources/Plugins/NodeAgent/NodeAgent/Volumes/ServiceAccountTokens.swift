@@ -54,6 +54,35 @@ public final class ServiceAccountTokens: Sendable {
         }
     }
 
+    /// The name of the pod's ServiceAccount.
+    static func account(of pod: Object) -> String {
+        let named: String = CoreV1.Pod(pod).spec.serviceAccountName
+        return named.isEmpty ? "default" : named
+    }
+
+    func holdsAny(for uid: String) -> Bool { tokens.withLock { $0[uid] != nil } }
+
+    /// A token dies with its ServiceAccount, also if one with the same name follows. This has those
+    /// of the pod's tokens renewed that name another account than the one with this uid.
+    public func renew(for uid: String, unlessIssuedTo account: String) {
+        tokens.withLock { tokens in
+            for (source, token) in tokens[uid] ?? [:]
+            where Self.accountUID(in: token.text) ?? account != account {
+                tokens[uid]?[source]?.renewAt = WallTime(seconds: 0)
+            }
+        }
+    }
+
+    private static func accountUID(in token: String) -> String? {
+        guard let payload: Substring = token.split(separator: ".").dropFirst().first else {
+            return nil
+        }
+        let padding = String(repeating: "=", count: (4 - payload.utf8.count % 4) % 4)
+        let text: String = String(payload).replacing("-", with: "+").replacing("_", with: "/")
+        guard let bytes = try? Base64.decode(text + padding).get() else { return nil }
+        return (try? JSON.parse(bytes))?.path("kubernetes.io", "serviceaccount", "uid")?.stringValue
+    }
+
     func forget(pod uid: String) { tokens.withLock { $0[uid] = nil } }
 
     private func request(
@@ -67,8 +96,7 @@ public final class ServiceAccountTokens: Sendable {
         request.spec.boundObjectRef.json = [
             "apiVersion": "v1", "kind": "Pod", "name": .string(pod.name), "uid": .string(pod.uid),
         ]
-        let named: String = CoreV1.Pod(pod).spec.serviceAccountName
-        let account: String = named.isEmpty ? "default" : named
+        let account: String = Self.account(of: pod)
         let path: String = "/api/v1/namespaces/\(pod.namespace)/serviceaccounts/\(account)/token"
         let response = AuthenticationV1.TokenRequest(try await post(path, request.json))
         guard !response.status.token.isEmpty, let expiry = response.status.expirationTimestamp

@@ -59,6 +59,24 @@ package struct ContainerdFiles: Sendable {
         try Files.symbolicLink(socketLink, to: socket)
     }
 
+    /// The handlers for RuntimeClasses besides `runc`: those whose programs the host has.
+    private var otherHandlers: String {
+        let prefix: String = "[plugins.\"io.containerd.grpc.v1.cri\".containerd.runtimes."
+        var lines: [String] = []
+        if let program: String = Subprocess.find("crun") {
+            lines += [
+                prefix + "crun]", "runtime_type = \"io.containerd.runc.v2\"",
+                prefix + "crun.options]",
+                "BinaryName = \(JSON.string(program))", "Root = \"\(run)/crun\"",
+            ]
+        }
+        for (name, version) in [("runsc", "v1"), ("kata", "v2")]
+        where Subprocess.find("containerd-shim-\(name)-\(version)") != nil {
+            lines += [prefix + name + "]", "runtime_type = \"io.containerd.\(name).\(version)\""]
+        }
+        return lines.joined(separator: "\n")
+    }
+
     /// A JSON string is also a TOML string.
     private func toml(plugins: String, networks: String) -> String {
         """
@@ -82,12 +100,14 @@ package struct ContainerdFiles: Sendable {
         netns_mounts_under_state_dir = true
         enable_unprivileged_ports = true
         enable_unprivileged_icmp = true
+        enable_cdi = true
         [plugins."io.containerd.grpc.v1.cri".containerd]
         snapshotter = "\(snapshotter)"
         [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc]
         runtime_type = "io.containerd.runc.v2"
         [plugins."io.containerd.grpc.v1.cri".containerd.runtimes.runc.options]
         Root = "\(run)/runc"
+        \(otherHandlers)
         [plugins."io.containerd.grpc.v1.cri".cni]
         bin_dir = \(JSON.string(plugins))
         conf_dir = \(JSON.string(networks))

@@ -172,7 +172,9 @@ public struct ImageStore: Sendable {
             "-c", "gzip -dcf <\"$0\" | \"$@\"", input, program, "--address", client.socketPath,
             "--namespace", "k8s.io", "images",
         ]
-        let result: Subprocess.Result = try await Subprocess.run("sh", command + arguments)
+        let result: Subprocess.Result = try await onOwnThread {
+            try Subprocess.runBlocking("sh", command + arguments)
+        }
         guard result.status == 0 else { throw RuntimeError("Failed", result.errorText) }
         return result.output
     }

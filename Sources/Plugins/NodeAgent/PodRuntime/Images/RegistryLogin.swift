@@ -1,4 +1,5 @@
 import Basics
+import Crypto
 import Documents
 import Glibc
 public import Objects
@@ -29,6 +30,11 @@ public struct RegistryLogin: Sendable, Hashable {
         _ image: ImageReference, in logins: [RegistryLogin]
     ) -> [RegistryLogin] {
         logins.filter { $0.covers(image) }.sorted { $0.path.count > $1.path.count }
+    }
+
+    /// Tells credentials apart without holding them.
+    package var fingerprint: String {
+        Bytes(SHA256.hash(data: Bytes("\(host)\0\(user)\0\(password)\0\(identityToken)".utf8))).hex
     }
 
     private init(server: String, _ entry: JSON) {

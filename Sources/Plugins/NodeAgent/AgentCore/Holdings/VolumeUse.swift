@@ -12,16 +12,21 @@ package struct VolumeUse: Sendable {
     /// The name of the PersistentVolume, or else of the volume.
     package private(set) var sourceName: String
 
-    init(_ volume: CoreV1.Volume, of pod: Object) {
+    package init(_ volume: CoreV1.Volume, of pod: Object) {
         (self.volume, self.pod, sourceName) = (volume, pod, volume.name)
     }
 
-    init(_ volume: CoreV1.Volume, of pod: Object, claim: Object, bound: Object) {
+    package init(_ volume: CoreV1.Volume, of pod: Object, claim: Object, bound: Object) {
         self.init(volume, of: pod)
         (self.claim, spec, sourceName) = (claim, CoreV1.PersistentVolume(bound).spec, bound.name)
     }
 
     package var name: String { volume.name }
+
+    /// Where it is mounted, below the kubelet root.
+    package var path: String {
+        CSIMount(self)?.target ?? "pods/\(pod.uid)/volumes/kubernetes.io~nfs/\(sourceName)"
+    }
 
     /// A claim that the pod names twice is mounted once, for writing if either use needs that.
     package var isReadOnly: Bool {

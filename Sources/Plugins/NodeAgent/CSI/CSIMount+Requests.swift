@@ -1,53 +1,12 @@
+import AgentCore
 import Documents
 import DriverClient
 import Kinds
 import Objects
 import Views
-import Volumes
 
-/// A pod's CSI volume: its paths, which are a kubelet's, and what its driver is told. Pure.
-struct CSIMount: Sendable {
-    let use: VolumeUse
-    let identity: CSIVolume
-    /// For an inline volume, what a PersistentVolume would have.
-    let source: CoreV1.CSIPersistentVolumeSource
-
-    /// Nil for a volume of another type.
-    init?(_ use: VolumeUse) {
-        var source: CoreV1.CSIPersistentVolumeSource = use.spec.csi
-        if use.volume.csi.exists {
-            source = CoreV1.CSIPersistentVolumeSource(use.volume.csi.json)
-            source.volumeHandle = "csi-" + CSIVolume.digest(use.pod.uid + use.volume.name)
-            if source.nodePublishSecretRef.exists {
-                source.nodePublishSecretRef.namespace = use.pod.namespace
-            }
-        }
-        guard source.exists else { return nil }
-        (self.use, self.source) = (use, source)
-        identity = CSIVolume(driver: source.driver, handle: source.volumeHandle)
-    }
-
-    var pod: Object { use.pod }
-    var isInline: Bool { use.claim == nil }
-    var isBlock: Bool { use.spec.volumeMode == "Block" }
-    var isReadOnly: Bool { use.isReadOnly || source.readOnly }
-    var mode: String { isInline ? "Ephemeral" : "Persistent" }
-
-    /// Below the kubelet root.
-    var target: String {
-        isBlock
-            ? "plugins/kubernetes.io/csi/volumeDevices/publish/\(use.sourceName)/\(pod.uid)"
-            : "pods/\(pod.uid)/volumes/kubernetes.io~csi/\(use.sourceName)/mount"
-    }
-
-    /// Below the kubelet root.
-    var staging: String {
-        let digest: String = CSIVolume.digest(identity.handle)
-        return isBlock
-            ? "plugins/kubernetes.io/csi/volumeDevices/staging/\(use.sourceName)"
-            : "plugins/kubernetes.io/csi/\(identity.driver)/\(digest)/globalmount"
-    }
-
+/// What a volume's driver is told. Pure.
+extension CSIMount {
     /// The file `vol_data.json` beside the mount, which some drivers read.
     func description(node: String) -> JSON {
         var json: JSON = ["specVolID": .string(use.sourceName), "nodeName": .string(node)]

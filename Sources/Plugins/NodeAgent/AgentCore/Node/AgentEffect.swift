@@ -1,0 +1,102 @@
+package import Basics
+import Documents
+package import Objects
+package import PodRules
+
+/// What a shell is to do for `NodeCore`. It begins the effects in their order, and waits for none.
+package enum AgentEffect: Sendable {
+    /// These two only read what the shell has at hand. Their answers come before any other input,
+    /// so that no event of the runtime is missed.
+    case inspect(Object)
+    case findLeftovers
+
+    case readNode
+    /// These two apply only if the stored pod still has this revision. `written` answers them.
+    case writeStatus(Object)
+    case deletePod(Object)
+    /// Replaces an earlier time for the same timer.
+    case setTimer(AgentTimer, MonotonicTime)
+    case work(PodWork, PodSnapshot)
+    case call(DriverRequest)
+    /// Ends the pod's pulls and its other waits that are under way. Each is still answered.
+    case interrupt(uid: String)
+    /// Kills what runs in the sandbox, and ends the pod's use of its local claims.
+    case stopSandbox(uid: String)
+    /// Removes the sandbox and the pod's directory.
+    case removeSandbox(uid: String)
+
+    // These have no answer.
+
+    /// Without a pod, it is about the node.
+    case event(PodEvent, about: Object?)
+    /// `isSaved` is whether the pod and its reads are to be kept for a start without a server.
+    case admitted(Object, isNew: Bool, isSaved: Bool)
+    /// The pod with its present status, which the store may not have yet.
+    case show(Object)
+    /// A static pod's status has changed.
+    case mirror(Object)
+    /// The pod must not start again from the node's disk.
+    case dropSaved(uid: String)
+    case forget(Object)
+    case volumesTimed(since: MonotonicTime, succeeded: Bool)
+    case log(warning: String)
+    /// After `hostShuttingDown`: every pod has ended, and the store knows it.
+    case shutdownDone
+}
+
+package enum AgentTimer: Sendable, Hashable {
+    case firstList
+    case shutdown
+    case pod(uid: String)
+    case status(uid: String)
+    case holding(subject: String)
+}
+
+/// Work for one pod. A pod has one piece under way for its volumes and its sandbox, and for each
+/// container one start or stop, one hook, and one probe of each kind.
+package enum PodWork: Sendable {
+    /// Follows the pod's claims to their volumes.
+    case resolveVolumes
+    /// Makes the pod's volume directory. Without `claims`, it only updates the API data in it.
+    case layOutVolumes(claims: [String: ClaimedVolume]?)
+    /// Reads the pod's ResourceClaims.
+    case readClaims
+    case runSandbox
+    /// With `runsOnce`, the start is recorded on the disk first, for `SavedState.begun`.
+    case startContainer(ContainerDescription, attempt: Int, runsOnce: Bool)
+    case runHook(ContainerDescription, id: String, hook: Hook, seconds: Int64)
+    /// The container's exit answers it.
+    case stopContainer(ContainerDescription, id: String, graceSeconds: Int64)
+    case probe(ContainerDescription, id: String, kind: Probe.Kind, Probe)
+    case resize(PodSize)
+    /// Frees the pod's own volumes, and those of an evicted pod also its containers.
+    case cleanUp(isEvicted: Bool)
+
+    /// How long a shell waits for the reads of `resolveVolumes`, `readClaims` and `readNode`.
+    package static let readDeadline: Duration = .seconds(30)
+}
+
+/// A pod at the moment at which work for it was asked for.
+package struct PodSnapshot: Sendable {
+    /// As last seen in the store.
+    package let object: Object
+    package let lifecycle: PodLifecycle
+    /// Without root, containers reach all volumes without a mount.
+    let usesAllVolumes: Bool
+
+    package var uid: String { object.uid }
+
+    /// The pod with the size that is in effect, which a pending resize has not changed.
+    package var sized: Object { lifecycle.actuated.applied(to: object) }
+
+    /// The sized pod with only the volumes that are set up: those that a container uses.
+    package var withUsedVolumes: Object {
+        var pod: Object = sized
+        guard !usesAllVolumes, let volumes: [JSON] = pod.spec["volumes"]?.arrayValue else {
+            return pod
+        }
+        pod.spec["volumes"] = .array(
+            volumes.filter { lifecycle.pod.usedVolumes.contains($0.string("name")) })
+        return pod
+    }
+}

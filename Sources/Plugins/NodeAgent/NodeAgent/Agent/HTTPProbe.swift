@@ -1,0 +1,109 @@
+package import AgentCore
+import Basics
+import HTTP
+import NIOCore
+package import Streams
+
+/// The request of an `httpGet` probe or hook.
+package struct HTTPProbe: Sendable {
+    /// As much of a body is read as a kubelet does, so that a handler can finish its work.
+    private static let bodyBytesMax: Int = 10 << 10
+    private static let redirectsMax: Int = 10
+
+    private let host: String
+    private var port: Int
+    private var target: String
+    private var isTLS: Bool
+    private let headers: [Probe.Header]
+
+    package init(host: String, port: Int, path: String, isTLS: Bool, headers: [Probe.Header]) {
+        (self.host, self.port, target) = (host, port, Self.target(path))
+        (self.isTLS, self.headers) = (isTLS, headers)
+    }
+
+    /// A path as a request target: absolute, with spaces and control characters escaped.
+    private static func target(_ path: String) -> String {
+        (path.hasPrefix("/") ? "" : "/")
+            + PercentCoding.encode(path.utf8) { $0 > 0x20 && $0 < 0x7f }
+    }
+
+    /// A probe succeeds with a status from 200 to 399. A hook succeeds with any, even if its body
+    /// breaks off.
+    package func run(
+        on client: BackendClient, rule: DialRule, within deadline: Duration, isHook: Bool
+    ) async -> ProbeOutcome {
+        let url: String = "Get \"\(isTLS ? "https" : "http")://\(host):\(port)\(target)\": "
+        guard !headers.contains(where: { ($0.name + $0.value).contains(where: \.isNewline) }) else {
+            return ProbeOutcome(succeeded: false, output: url + "a header contains a line break")
+        }
+        let isAnswered = Locked(false)
+        do {
+            let limit = UInt64(clamping: deadline.wholeMilliseconds)
+            let (status, body): (Int, Bytes) = try await withTimeout(milliseconds: limit) {
+                let response: BackendResponse = try await follow(client, rule, isHook: isHook)
+                defer { response.body.close() }
+                isAnswered.withLock { $0 = true }
+                var body: Bytes = []
+                while body.count < Self.bodyBytesMax, let part = try await response.body.read() {
+                    body += part.readableBytesView
+                }
+                return (response.status, body)
+            }
+            if isHook || (200..<300).contains(status) {
+                return ProbeOutcome(succeeded: true, output: "")
+            }
+            guard (300..<400).contains(status) else {
+                let text: String = "HTTP probe failed with statuscode: \(status)"
+                return ProbeOutcome(succeeded: false, output: text)
+            }
+            let text = String(decoding: body.prefix(1_024), as: UTF8.self)
+            let warning: String = "Probe terminated redirects, Response body: " + text
+            return ProbeOutcome(succeeded: true, output: "", warning: warning)
+        } catch {
+            let hasHead: Bool = isAnswered.withLock { $0 }
+            if isHook, hasHead { return ProbeOutcome(succeeded: true, output: "") }
+            var text: String = url + "\(error)"
+            if (error as? HTTPError)?.code == .timeout {
+                text += " (Client.Timeout exceeded while "
+                text += hasHead ? "reading body)" : "awaiting headers)"
+            }
+            return ProbeOutcome(succeeded: false, output: text)
+        }
+    }
+
+    /// Follows redirects on the same host, and returns the head of the last response.
+    private func follow(_ client: BackendClient, _ rule: DialRule, isHook: Bool) async throws
+        -> BackendResponse
+    {
+        var next: HTTPProbe = self
+        for _ in 0...Self.redirectsMax {
+            // As upstream, HTTPS takes any certificate: the pod is known by its address.
+            var tls: BackendTLS? = next.isTLS ? .unverified : nil
+            tls?.allowsOldVersions = true
+            let response: BackendResponse = try await client.open(
+                next.request(isHook: isHook), to: .address(host: host, port: next.port), tls: tls,
+                rule: rule, closes: true)
+            guard [301, 302, 303, 307, 308].contains(response.status),
+                let redirect = ProbeRedirect(
+                    response.headers.first("location") ?? "", host: host, port: next.port,
+                    path: next.target, isTLS: next.isTLS)
+            else { return response }
+            response.body.close()
+            (next.port, next.isTLS) = (redirect.port, redirect.isTLS)
+            next.target = Self.target(redirect.path)
+        }
+        throw HTTPError(.protocolViolation, "too many redirects")
+    }
+
+    private func request(isHook: Bool) -> HTTPClientRequest {
+        var request = HTTPClientRequest(target: target)
+        let agent: String = isHook ? "kube-lifecycle/1.36" : "kube-probe/1.36"
+        for (name, value) in [("user-agent", agent), ("accept", "*/*")]
+        where !headers.contains(where: { $0.name.lowercased() == name }) {
+            request.headers.add(name, value)
+        }
+        for header in headers { request.headers.add(header.name.lowercased(), header.value) }
+        request.authority = request.headers.first("host")
+        return request
+    }
+}

@@ -1,0 +1,315 @@
+import AgentCore
+import Basics
+import Devices
+import Documents
+import DriverClient
+import Glibc
+import Host
+import Kinds
+import Objects
+import PodRules
+import PodRuntime
+import Reconciling
+import Store
+import Streams
+import Views
+import Volumes
+
+/// The work that the core asks for. Each piece runs in a task of its own, and ends with a report.
+extension NodeAgent {
+    /// Setting `isObsolete` ends the pulls and other waits.
+    func perform(_ work: PodWork, for pod: PodSnapshot, isObsolete: Watched<Bool>) async {
+        let uid: String = pod.uid
+        switch work {
+        case .resolveVolumes: report(uid, .volumesResolved(await resolveVolumes(pod, isObsolete)))
+        case .layOutVolumes(let claims): await layOutVolumes(pod, claims: claims, isObsolete)
+        case .readClaims:
+            let result = await drivers.claims(of: pod.object, access(for: pod.object), isObsolete)
+            report(uid, .claimsRead(result))
+        case .runSandbox: await runSandbox(pod.sized)
+        case .startContainer(let container, let attempt, let runsOnce):
+            await startContainer(container, attempt, of: pod, runsOnce: runsOnce, isObsolete)
+        case .runHook(let container, let id, let hook, let seconds):
+            let failure: String? = await run(hook, container, id: id, of: pod, seconds: seconds)
+            report(
+                uid, .hookFinished(container: container.name, id: id, hook: hook, failure: failure))
+        case .stopContainer(_, let id, let graceSeconds):
+            await runtime.stopContainer(id, graceMilliseconds: graceSeconds.secondsAsMilliseconds)
+        case .probe(let container, let id, let kind, let probe):
+            let check: Probe.Check = ProbeRunner.expanded(probe.check, container)
+            let target: ProbeRunner.Target = await target(container, id: id, of: pod, check)
+            let outcome: ProbeOutcome = await PodPauses.process.outlasting(
+                uid, failed: { !$0.succeeded },
+                { await self.probes.run(check, on: target, seconds: probe.timeoutSeconds) })
+            let result: String = outcome.succeeded ? "successful" : "failed"
+            metrics.probed(
+                container.name, of: pod.object, kind, result: outcome.isError ? "unknown" : result)
+            report(uid, .probed(container: container.name, id: id, kind: kind, outcome))
+        case .resize(let size):
+            var failure: String?
+            do {
+                try await runtime.resize(pod.sized.json, to: size.applied(to: pod.object).json)
+            } catch {
+                failure = RuntimeError("Error", error).message
+            }
+            report(uid, .resized(size, failure: failure))
+        case .cleanUp(let isEvicted):
+            await cleanUp(uid, isEvicted: isEvicted)
+            report(uid, .cleanedUp)
+        }
+    }
+
+    /// The reads for a pod's start, which do not depend on a server once they have succeeded.
+    func access(for pod: Object) -> ObjectAccess { access(forPod: pod.uid) }
+
+    func access(forPod uid: String) -> ObjectAccess { access.remembering(in: lastKnown, for: uid) }
+
+    func podFacts(_ object: Object, _ lifecycle: PodLifecycle) -> PodFacts {
+        var result = PodFacts(
+            pod: object, podIP: lifecycle.podIP, hostIP: facts.hostIP,
+            nodeName: configuration.nodeName, allocatable: facts.allocatable)
+        (result.podIPv6, result.hostIPv6) = (lifecycle.podIPv6, facts.hostIPv6)
+        return result
+    }
+
+    func volumeDirectory(_ uid: String) -> VolumeDirectory {
+        VolumeDirectory(
+            root: runtime.volumeDirectory(sandbox: uid), isolation: runtime.host.isolation,
+            hiddenPaths: runtime.host.hiddenPaths, aliases: hostPathAliases)
+    }
+
+    /// Reads what the pod's volumes need, or with `container` what its environment needs.
+    func sources(_ object: Object, for container: CoreV1.Container? = nil)
+        async throws(RuntimeError) -> ConfigSources
+    {
+        // A static pod starts without the store.
+        if StaticPod.isStatic(object) { return ConfigSources() }
+        var part = CoreV1.Pod()
+        if let container {
+            part.spec.containers = [container]
+        } else {
+            part.spec.volumes = CoreV1.Pod(object).spec.volumes
+        }
+        let access: ObjectAccess = access(for: object)
+        do {
+            var sources: ConfigSources = try await access.sources(
+                ConfigSources.references(of: Object(kind: .pod, json: part.json)),
+                namespace: object.namespace)
+            if container != nil { sources.services = try await access.services(for: object) }
+            return sources
+        } catch {
+            throw RuntimeError("CreateContainerConfigError", error.message)
+        }
+    }
+
+    /// Runs blocking work on a pod's values; a crash in it counts against the pod. Work that
+    /// `mayBeSlow` gets a thread of its own, so that it holds up no other pod.
+    func guarded<Value: Sendable>(
+        _ pod: Object, mayBeSlow: Bool = false, _ body: @escaping @Sendable () throws -> Value
+    ) async throws(RuntimeError) -> Value {
+        let work: @Sendable () throws -> Value = { [crashGuard] in
+            guard let result = crashGuard.run(pod, { Result(catching: body) }) else {
+                throw RuntimeError(CrashGuard.eventReason, "the pod crashed the agent twice")
+            }
+            return try result.get()
+        }
+        guard mayBeSlow else {
+            return try await runtime.host.blocking("CreateContainerError", work)
+        }
+        do {
+            return try await onOwnThread(work)
+        } catch {
+            throw error as? RuntimeError ?? RuntimeError("CreateContainerError", error)
+        }
+    }
+
+    // MARK: Sandboxes
+
+    /// Blocking.
+    private func sandbox(_ object: Object) throws(FileError) -> SandboxConfiguration {
+        let names = PodNames(object, domain: configuration.clusterDomain)
+        var sandbox = SandboxConfiguration(
+            uid: object.uid, namespace: object.namespace, name: object.name,
+            usesHostNetwork: CoreV1.Pod(object).spec.hostNetwork)
+        var host = ResolverConfiguration(try Files.readTextIfPresent("/etc/resolv.conf") ?? "")
+        // A pod cannot reach systemd's stub resolver, only the servers behind it.
+        if !sandbox.usesHostNetwork, host.nameservers == ["127.0.0.53"],
+            let text = try Files.readTextIfPresent("/run/systemd/resolve/resolv.conf")
+        {
+            host = ResolverConfiguration(text)
+        }
+        sandbox.pod = object.json
+        sandbox.hostname = names.hostname
+        sandbox.resolver = names.resolver(host: host, clusterDNS: configuration.clusterDNS)
+        return sandbox
+    }
+
+    /// Writes `hosts` and `resolv.conf` once for each sandbox. Blocking.
+    private func writeNameFiles(_ object: Object, podIP: String, ipv6: String) throws(FileError) {
+        let directory: PodDirectory = runtime.host.pod(object.uid)
+        // A killed agent may have left the file empty.
+        guard try Files.readTextIfPresent(directory.resolver)?.isEmpty ?? true else { return }
+        let hosts: String = PodNames(object, domain: configuration.clusterDomain)
+            .hosts(
+                podIP: podIP, podIPv6: ipv6,
+                hostFile: try Files.readTextIfPresent("/etc/hosts") ?? "")
+        try Files.write(Bytes(hosts.utf8), to: directory.hosts, mode: 0o644)
+        try Files.write(
+            Bytes(try sandbox(object).resolver.text.utf8), to: directory.resolver, mode: 0o644)
+    }
+
+    private func runSandbox(_ object: Object) async {
+        let begin = MonotonicTime.now()
+        defer { metrics.sandboxStart.observe(from: begin, to: .now()) }
+        do throws(RuntimeError) {
+            try checkHostPorts(of: object)
+            var sandbox: SandboxConfiguration = try await guarded(object) {
+                Files.remove(self.runtime.host.pod(object.uid).resolver)
+                self.makeLogFolder(of: object)
+                return try self.sandbox(object)
+            }
+            if runtime.images != nil, let name = CoreV1.Pod(object).spec.runtimeClassName,
+                !name.isEmpty
+            {
+                let found: Object = try await access(for: object).require(
+                    .runtimeClass, namespace: "", name: name)
+                sandbox.handler = NodeV1.RuntimeClass(found).handler
+            }
+            let started = try await runtime.runPodSandbox(sandbox)
+            if let warning = runtime.podWarning { events.record(warning, pod: object) }
+            try await guarded(object) {
+                try self.writeNameFiles(object, podIP: started.ip, ipv6: started.ipv6)
+            }
+            report(object.uid, .sandboxStarted(.success(started)))
+        } catch {
+            report(object.uid, .sandboxStarted(.failure(error)))
+        }
+    }
+
+    func stopSandbox(_ uid: String) async {
+        await runtime.stopPodSandbox(uid)
+        lastKnown.release(uid)
+        let volumes: VolumeDirectory = volumeDirectory(uid)
+        try? await runtime.host.blocking { try volumes.unlinkClaims() }
+        report(uid, .sandboxStopped)
+    }
+
+    // MARK: Containers
+
+    private func startContainer(
+        _ container: ContainerDescription, _ attempt: Int, of pod: PodSnapshot, runsOnce: Bool,
+        _ isObsolete: Watched<Bool>
+    ) async {
+        let (uid, name) = (pod.uid, container.name)
+        var spec = CoreV1.Container(container.json)
+        spec.json["resources"] = pod.lifecycle.actuated.containers[name]
+        reportHealth(of: pod.object)
+        let started: RuntimeContainer
+        do {
+            let begin = MonotonicTime.now()
+            defer { metrics.containerStart.observe(from: begin, to: .now()) }
+            started = try await launch(spec, attempt, of: pod, runsOnce: runsOnce, isObsolete)
+            metrics.started(name, of: pod.object)
+        } catch {
+            return report(uid, .containerStarted(name: name, .failure(error)))
+        }
+        report(uid, .containerStarted(name: name, .success(started)))
+        // It may have ended before the agent's loop knew that it runs.
+        if let current = await runtime.containerStatus(started.id), current.state != .running {
+            report(uid, .containerExited(current))
+        }
+    }
+
+    private func launch(
+        _ container: CoreV1.Container, _ attempt: Int, of pod: PodSnapshot, runsOnce: Bool,
+        _ isObsolete: Watched<Bool>
+    ) async throws(RuntimeError) -> RuntimeContainer {
+        let (object, lifecycle) = (pod.sized, pod.lifecycle)
+        try await requireConfinement(of: container.name, in: object)
+        let image: RuntimeImage? = try await ensureImage(
+            container, of: object, isObsolete: isObsolete)
+        if self.configuration.awaitsPolicies() {
+            try await addresses.waitForRules(of: object, isObsolete: isObsolete)
+        }
+        let sources: ConfigSources = try await sources(object, for: container)
+        let hasMounts: Bool = drivers.volumes.hasMounts(object.uid)
+        if hasMounts { try await drivers.awaitMounts(of: object.uid, isObsolete: isObsolete) }
+        let edits: DeviceEdits = try await drivers.edits(for: container, of: object)
+        // Outside the data directory, so that removing that never reaches into a volume.
+        let pins: String = "/run/martlet/subpaths/\(object.uid)_\(container.name)"
+        defer { try? VolumeTree.unpinAll(in: pins) }
+        let configuration: ContainerConfiguration = try await guarded(object, mayBeSlow: hasMounts)
+        {
+            // An agent without root pins nothing, and may not read what root's agents pinned.
+            if geteuid() == 0 { try VolumeTree.unpinAll(in: pins) }
+            try self.writeNameFiles(object, podIP: lifecycle.podIP, ipv6: lifecycle.podIPv6)
+            self.makeLogFolder(of: object)
+            var assembly = ContainerAssembly(
+                facts: self.podFacts(object, lifecycle), sources: sources,
+                volumes: self.volumeDirectory(object.uid), sandbox: try self.sandbox(object),
+                image: image, pins: pins, features: self.runtime.features)
+            if self.runtime.features.mountsImages {
+                assembly.runtimeImages = try self.runtime.host.pod(object.uid).mountedImages()
+            }
+            var result = try assembly.configuration(container.json, attempt: attempt)
+            if let warning = try assembly.add(edits, to: &result) {
+                self.events.record(warning, pod: object)
+            }
+            return result
+        }
+        // The current attempt and the one before keep their logs.
+        for old in await runtime.listContainers(sandbox: object.uid)
+        where old.name == container.name && old.attempt < attempt - 1 {
+            await runtime.removeContainer(old.id)
+        }
+        let id = try await runtime.createContainer(sandbox: object.uid, configuration)
+        try await runtime.host.blocking("CreateContainerError") {
+            self.linkLog(of: object, container.name, attempt: attempt, id: id)
+            if runsOnce { try self.runtime.host.pod(object.uid).markBegun(container.name) }
+        }
+        return try await runtime.startContainer(id)
+    }
+
+    /// Returns the hook's failure. The container's exit ends the hook too.
+    private func run(
+        _ hook: Hook, _ container: ContainerDescription, id: String, of pod: PodSnapshot,
+        seconds: Int64
+    ) async -> String? {
+        guard let handler: JSON = container.handler(of: hook) else { return nil }
+        let failure: String?? = await interruptible { () async -> String? in
+            guard let check = Probe.Check(handler) else {
+                let asked: Int64 = CoreV1.LifecycleHandler(handler).sleep.seconds.boundedSeconds
+                try? await Task.sleep(for: .seconds(min(asked, seconds)))
+                return nil
+            }
+            var target: ProbeRunner.Target = await self.target(container, id: id, of: pod, check)
+            target.isHook = true
+            let outcome: ProbeOutcome = await self.probes.run(check, on: target, seconds: seconds)
+            return outcome.succeeded ? nil : outcome.output
+        } by: {
+            await self.runtime.waitForExit(id)
+        }
+        return failure ?? nil
+    }
+
+    /// Only a pod on the host's network may have its checks sent to the host's loopback, or one
+    /// that could be there: its namespace is labelled `privileged`.
+    private func target(
+        _ container: ContainerDescription, id: String, of pod: PodSnapshot, _ check: Probe.Check
+    ) async -> ProbeRunner.Target {
+        var target = ProbeRunner.Target(container: container, id: id, podIP: pod.lifecycle.podIP)
+        if pod.lifecycle.pod.usesHostNetwork || target.podIP == runtime.host.address {
+            target.rule = .unrestricted
+        } else if check.namesHost {
+            let key: Bytes = ResourceKind.namespace.key(namespace: "", name: pod.object.namespace)
+            let access: ObjectAccess = access(for: pod.object)
+            let namespace: Object? = try? await abandonable(after: .seconds(5)) {
+                try await access.get(key)
+            }
+            if namespace.map(PodAdmission.isLabelledPrivileged) == true {
+                target.rule = ProbeRunner.withLoopback
+            }
+        }
+        return target
+    }
+}

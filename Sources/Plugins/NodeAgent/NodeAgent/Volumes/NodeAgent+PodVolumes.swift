@@ -1,0 +1,90 @@
+import AgentCore
+import Basics
+import Documents
+import DriverClient
+import Kinds
+import Objects
+import PodRuntime
+import Views
+import Volumes
+
+/// The work on a pod's volumes that needs no driver.
+extension NodeAgent {
+    func resolveVolumes(_ pod: PodSnapshot, _ isObsolete: Watched<Bool>) async
+        -> Result<ResolvedVolumes, RuntimeError>
+    {
+        var storage = LocalStorage(
+            access: access(for: pod.object), host: runtime.host, nodeName: configuration.nodeName)
+        // A pod that has run here keeps its volumes, whatever the labels are by now.
+        if pod.lifecycle.records.allSatisfy(\.containerID.isEmpty) {
+            storage.nodeLabels = nodeState.value.object?.labels
+        }
+        let (used, root): (Object, String) = (pod.withUsedVolumes, drivers.host.root)
+        let names: [String] = CoreV1.Pod(used).spec.volumes.map(\.name)
+        do {
+            let resolved = try await abandonable(after: PodWork.readDeadline, when: isObsolete) {
+                [storage] in
+                // A local volume counts as used once its pod has started, with or without a
+                // mount. Its directory has to exist by then, or it would pass for lost.
+                for volume in CoreV1.Pod(pod.object).spec.volumes where !names.contains(volume.name)
+                {
+                    var part: Object = pod.object
+                    part.spec["volumes"] = [volume.json]
+                    _ = try? await storage.resolve(part, kubeletRoot: root)
+                }
+                return try await storage.resolve(used, kubeletRoot: root)
+            }
+            return .success(resolved)
+        } catch {
+            return .failure(RuntimeError(unlessInterrupted: "FailedMount", error))
+        }
+    }
+
+    /// Without `claims`, it only updates the volumes that are made of API data.
+    func layOutVolumes(
+        _ pod: PodSnapshot, claims: [String: ClaimedVolume]?, _ isObsolete: Watched<Bool>
+    ) async {
+        let object: Object = pod.withUsedVolumes
+        let spec: CoreV1.PodSpec = CoreV1.Pod(object).spec
+        do throws(RuntimeError) {
+            if claims != nil {
+                await publishLogs(of: object)
+                try await mountImages(of: object, isObsolete: isObsolete)
+            }
+            var sources: ConfigSources = try await sources(object)
+            sources.tokens = try await currentTokens(of: object)
+            let (facts, directory) = (podFacts(object, pod.lifecycle), volumeDirectory(object.uid))
+            // A claim may have to get the `fsGroup`, file by file, or wait while another pod does.
+            try await guarded(object, mayBeSlow: claims?.isEmpty == false) { [sources] in
+                try directory.prepare(object, facts: facts, sources: sources, claims: claims)
+            }
+        } catch {
+            let failure = RuntimeError(unlessInterrupted: "FailedMount", error)
+            return report(object.uid, .volumesLaidOut(failure: failure))
+        }
+        if claims != nil { await publishVolumes(of: object) }
+        report(object.uid, .volumesLaidOut(failure: nil))
+        // The server may be away when an adopted container restarts, or a later one starts.
+        guard claims != nil, !pod.lifecycle.podIP.isEmpty || !spec.initContainers.isEmpty else {
+            return
+        }
+        for container in spec.initContainers + spec.containers {
+            _ = try? await sources(object, for: container)
+        }
+    }
+
+    private func currentTokens(of pod: Object) async throws(RuntimeError) -> [JSON: String] {
+        if let saved: [JSON: String] = lastKnown.tokens(of: pod.uid) { return saved }
+        if tokens.holdsAny(for: pod.uid) {
+            let key: Bytes = ResourceKind.serviceAccount.key(
+                namespace: pod.namespace, name: ServiceAccountTokens.account(of: pod))
+            let account: Object? = try? await abandonable(after: .seconds(2)) {
+                try await self.access.get(key)
+            }
+            if let account { tokens.renew(for: pod.uid, unlessIssuedTo: account.uid) }
+        }
+        let current: [JSON: String] = try await tokens.current(for: pod, now: .now())
+        lastKnown.save(tokens: current, of: pod.uid)
+        return current
+    }
+}

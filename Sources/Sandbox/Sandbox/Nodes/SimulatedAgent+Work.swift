@@ -1,0 +1,232 @@
+import AgentCore
+import Basics
+import Documents
+import HostState
+import Kinds
+import Objects
+import Store
+import Views
+
+extension SimulatedAgent {
+    private struct Start {
+        let container: ContainerDescription
+        let attempt: Int
+        let runsOnce: Bool
+        let pod: PodSnapshot
+        /// For the network process's answer.
+        let deadline: MonotonicTime
+        let interruptions: Int?
+    }
+
+    private static let clearanceMilliseconds: UInt64 = 15_000
+
+    /// Begins a piece of work. Its report goes to the core a little later.
+    func perform(_ work: PodWork, for pod: PodSnapshot) {
+        let uid: String = pod.uid
+        switch work {
+        case .resolveVolumes:
+            later(timeline.jitter(3)) {
+                self.report(uid, .volumesResolved(await self.resolve(pod)))
+            }
+        case .layOutVolumes:
+            later(timeline.jitter(5)) {
+                self.report(uid, .volumesLaidOut(failure: await self.checkVolumes(of: pod)))
+            }
+        case .readClaims: answer(uid, .claimsRead(.success([])))
+        case .runSandbox: later(timeline.jitter(10)) { self.runSandbox(pod.object) }
+        case .startContainer(let container, let attempt, let runsOnce):
+            let start = Start(
+                container: container, attempt: attempt, runsOnce: runsOnce, pod: pod,
+                deadline: timeline.now.advanced(milliseconds: Self.clearanceMilliseconds),
+                interruptions: interruptions[uid])
+            later(timeline.jitter(5)) {
+                self.publishAddresses()
+                await self.attempt(start, pause: 4)
+            }
+        case .runHook(let container, let id, let hook, _):
+            answer(uid, .hookFinished(container: container.name, id: id, hook: hook, failure: nil))
+        case .stopContainer(let container, let id, let graceSeconds):
+            let needed: UInt64 = node.profile.behavior(pod.object, container).stopMilliseconds
+            let grace: UInt64 = graceSeconds.secondsAsMilliseconds
+            // A task that is told to stop has not done its work.
+            let isTask: Bool = pod.object.controllerOwner?.kind == "Job"
+            whenRuntimeAnswers(after: min(needed, grace)) {
+                self.node.runtime.end(id, in: uid, code: needed > grace ? 137 : isTask ? 143 : 0)
+            }
+        case .probe(let container, let id, let kind, _):
+            let passes: Bool =
+                kind != .readiness || node.profile.behavior(pod.object, container).passesReadiness
+            let outcome = ProbeOutcome(succeeded: passes, output: "connection refused")
+            answer(uid, .probed(container: container.name, id: id, kind: kind, outcome))
+        case .resize(let size): answer(uid, .resized(size, failure: nil))
+        case .cleanUp: later(0) { self.report(uid, .cleanedUp) }
+        }
+    }
+
+    private func answer(_ uid: String, _ report: PodReport) {
+        later(timeline.jitter(5)) { self.report(uid, report) }
+    }
+
+    func whenRuntimeAnswers(after delay: UInt64 = 1, _ work: @escaping () -> Void) {
+        later(delay) {
+            if self.node.runtime.isUp { work() } else { self.whenRuntimeAnswers(after: 500, work) }
+        }
+    }
+
+    /// Brings the records for the network process up to date.
+    func publishAddresses() {
+        guard node.profile.awaitsPolicies else { return }
+        let present: [SimulatedRuntime.Pod] = node.runtime.sorted
+        ledger.update(
+            present.map(\.sandbox), running: Set(present.filter(\.runs).map(\.sandbox.id)),
+            pods: core.objects, hostAddresses: [node.profile.address],
+            using: &timeline.random)
+        let records: [PodRecord] = ledger.sorted
+        guard records != node.disk.records else { return }
+        node.disk.records = records
+        node.onRecords?()
+    }
+
+    // MARK: Reads
+
+    /// Reads an object for a pod, from the node's disk if no server answers.
+    func read(_ kind: ResourceKind, _ namespace: String, _ name: String, for uid: String)
+        async throws(RuntimeError) -> Object?
+    {
+        let key: Bytes = kind.key(namespace: namespace, name: name)
+        do {
+            let found: Object? = try await node.link.get(key)
+            node.disk.reads[uid]?.updateValue(found, forKey: key)
+            return found
+        } catch {
+            guard PodRoster.mayRecall(after: error), let known = node.disk.reads[uid]?[key] else {
+                throw RuntimeError("CreateContainerConfigError", error.message)
+            }
+            return known
+        }
+    }
+
+    private func sources(_ spec: JSON, of pod: Object) async throws(RuntimeError) -> ConfigSources {
+        var sources = ConfigSources()
+        for reference in ConfigSources.references(of: Object(kind: .pod, json: ["spec": spec])) {
+            sources.objects[reference] = try await read(
+                reference.kind == .secret ? .secret : .configMap, pod.namespace, reference.name,
+                for: pod.uid)
+        }
+        return sources
+    }
+
+    private func facts(_ pod: PodSnapshot) -> PodFacts {
+        PodFacts(
+            pod: pod.object, podIP: pod.lifecycle.podIP,
+            hostIP: node.profile.address.description, nodeName: node.profile.name,
+            allocatable: view.allocatable)
+    }
+
+    // MARK: Starting
+
+    /// On a node without drivers, it only checks that the claims exist.
+    private func resolve(_ pod: PodSnapshot) async -> Result<ResolvedVolumes, RuntimeError> {
+        let object: Object = pod.withUsedVolumes
+        var resolved = ResolvedVolumes()
+        do throws(RuntimeError) {
+            for volume in CoreV1.Pod(object).spec.volumes where volume.persistentVolumeClaim.exists
+            {
+                let name: String = volume.persistentVolumeClaim.claimName
+                guard
+                    let claim = try await read(
+                        .persistentVolumeClaim, object.namespace, name, for: pod.uid)
+                else {
+                    throw RuntimeError("NotFound", "persistentvolumeclaim \"\(name)\" not found")
+                }
+                guard node.drivers != nil else { continue }
+                let boundName: String = CoreV1.PersistentVolumeClaim(claim).spec.volumeName
+                guard !boundName.isEmpty,
+                    let bound: Object = try await read(
+                        .persistentVolume, "", boundName, for: pod.uid)
+                else {
+                    throw RuntimeError("NotFound", "persistentvolumeclaim \"\(name)\" is not bound")
+                }
+                let use = VolumeUse(volume, of: object, claim: claim, bound: bound)
+                let isLocal: Bool = !use.spec.csi.exists
+                if !isLocal { resolved.mounts.append(use) }
+                resolved.claims[volume.name] = ClaimedVolume(
+                    path: use.path, origin: isLocal ? .provisioned : .mounted)
+            }
+        } catch {
+            return .failure(RuntimeError("FailedMount", error.message))
+        }
+        return .success(resolved)
+    }
+
+    /// Only checks that the ConfigMaps and Secrets exist.
+    private func checkVolumes(of pod: PodSnapshot) async -> RuntimeError? {
+        guard pod.lifecycle.pod.hasAPIVolumes else { return nil }
+        for volume in pod.withUsedVolumes.spec["volumes"]?.elements ?? []
+        where volume["configMap"] != nil || volume["secret"] != nil {
+            do throws(RuntimeError) {
+                let sources: ConfigSources = try await sources(
+                    ["volumes": [volume]], of: pod.object)
+                _ = try VolumeFiles.make(volume, facts: facts(pod), sources: sources)
+            } catch {
+                return RuntimeError("FailedMount", error.message)
+            }
+        }
+        return nil
+    }
+
+    private func runSandbox(_ pod: Object) {
+        node.unstarted[pod.uid] = nil
+        do {
+            let sandbox = try node.runtime.runSandbox(pod, hostAddress: node.profile.address)
+            report(pod.uid, .sandboxStarted(.success(sandbox)))
+        } catch {
+            report(pod.uid, .sandboxStarted(.failure(error)))
+        }
+    }
+
+    /// Whether the network process has confirmed the pod's rules.
+    private func isCleared(_ start: Start) throws(RuntimeError) -> Bool {
+        let uid: String = start.pod.uid
+        guard node.profile.awaitsPolicies, !start.pod.lifecycle.pod.usesHostNetwork else {
+            return true
+        }
+        guard interruptions[uid] == start.interruptions else {
+            throw RuntimeError(RuntimeError.interrupted, "the pod has changed")
+        }
+        guard let record: PodRecord = ledger.records[uid], timeline.now < start.deadline
+        else { throw RuntimeError("NetworkNotReady", "NetworkPolicies are not in effect") }
+        switch AddressLedger.verdict(on: record, node.disk.clearances) {
+        case .waiting: return false
+        case .cleared: return true
+        case .refused(let problem): throw RuntimeError("NetworkNotReady", problem)
+        }
+    }
+
+    private func attempt(_ start: Start, pause: UInt64) async {
+        let (pod, uid, container) = (start.pod.object, start.pod.uid, start.container)
+        // The sandbox may have been lost meanwhile.
+        guard let records: [ContainerRecord] = core.snapshot(of: uid)?.lifecycle.records,
+            records.contains(where: { $0.name == container.name && $0.state == .starting })
+        else { return }
+        do throws(RuntimeError) {
+            guard try isCleared(start) else {
+                return later(pause) { await self.attempt(start, pause: min(pause * 2, 500)) }
+            }
+            let sources: ConfigSources = try await sources(
+                ["containers": [container.json]], of: pod)
+            _ = try await read(.service, "default", "kubernetes", for: uid)
+            _ = try ContainerEnvironment(
+                container: container.json, facts: facts(start.pod), sources: sources)
+            if start.runsOnce, node.isDiskFailing?() == true {
+                throw RuntimeError("CreateContainerError", "the disk has failed")
+            }
+            let started: RuntimeContainer = try node.runtime.start(
+                container, attempt: start.attempt, in: uid, node.profile.behavior(pod, container))
+            if start.runsOnce { node.disk.begun[uid, default: []].insert(container.name) }
+            report(uid, .containerStarted(name: container.name, .success(started)))
+        } catch {
+            report(uid, .containerStarted(name: container.name, .failure(error)))
+        }
+    }
+}
