@@ -38,10 +38,13 @@ struct Driver {
     var now = MonotonicTime(nanoseconds: 1_000_000_000_000)
     let wall = WallTime(seconds: 1_800_000_000)
 
-    init(_ pod: Object, sandbox: PodSandbox? = nil, containers: [RuntimeContainer] = []) {
+    init(
+        _ pod: Object, sandbox: PodSandbox? = nil, containers: [RuntimeContainer] = [],
+        begun: Set<String> = []
+    ) {
         lifecycle = PodLifecycle(
             PodDescription(pod), sandbox: sandbox, containers: containers, status: pod.status,
-            now: now, wall: wall)
+            begun: begun, now: now, wall: wall)
     }
 
     /// Takes the pod to where its containers are started; answers the first start.
@@ -84,7 +87,7 @@ extension [PodAction] {
         }
     }
     var stops: [String] {
-        compactMap { if case .stopContainer(let id, _, _) = $0 { id } else { nil } }
+        compactMap { if case .stopContainer(let id, _) = $0 { id } else { nil } }
     }
     var events: [String] {
         compactMap { if case .event(let event) = $0 { event.reason } else { nil } }

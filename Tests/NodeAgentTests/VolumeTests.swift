@@ -1,0 +1,111 @@
+import AgentCore
+import Basics
+import Documents
+import Glibc
+import Host
+import Kinds
+import Objects
+import PodRuntime
+import Testing
+import Volumes
+
+@Suite(.timeLimit(.minutes(2))) struct VolumeTests {
+    private let node: DriverFixture
+    private let volumes: VolumeDirectory
+
+    init() throws {
+        node = try DriverFixture()
+        volumes = VolumeDirectory(
+            root: node.directory + "/pods/p/volumes", isolation: .unprivileged, hiddenPaths: [])
+    }
+
+    private func mode(_ path: String) -> mode_t {
+        var status = stat()
+        return unsafe stat(path, &status) == 0 ? status.st_mode & 0o7777 : 0
+    }
+
+    private func prepare(
+        _ pod: Object, _ sources: ConfigSources = ConfigSources(), claims: [String: ClaimedVolume]?
+    ) throws(RuntimeError) {
+        try volumes.prepare(pod, facts: PodBuilder.facts(pod), sources: sources, claims: claims)
+    }
+
+    private func bind(_ name: String, _ source: JSON, claimUID: String? = nil) async {
+        var spec: JSON = source
+        spec["claimRef"] = ["uid": .string(claimUID ?? name)]
+        let metadata: JSON = ["name": .string(name), "namespace": "default", "uid": .string(name)]
+        for (kind, spec): (ResourceKind, JSON) in [
+            (.persistentVolumeClaim, ["volumeName": .string(name)]), (.persistentVolume, spec),
+        ] {
+            var json: JSON = ["apiVersion": "v1", "kind": .string(kind.kind), "spec": spec]
+            json["metadata"] = kind.isNamespaced ? metadata : ["name": .string(name)]
+            _ = await node.host.access.put(Object(kind: kind, json: json))
+        }
+    }
+
+    @Test func `Claims are followed to their volumes, and nothing is mounted`() async throws {
+        await bind("disk", ["csi": ["driver": "d", "volumeHandle": "h"]])
+        await bind("host", ["hostPath": ["path": "/srv"]])
+        await bind("stolen", ["hostPath": ["path": "/srv"]], claimUID: "another")
+        let storage = LocalStorage(
+            access: node.host.access, host: node.host.runtime, nodeName: "node-1")
+        let resolved: ResolvedVolumes = try await storage.resolve(
+            CoreFixture.pod("p", claims: ["disk", "host"]), kubeletRoot: "/k")
+        #expect(resolved.mounts.map(\.name) == ["disk"] && resolved.claims["host"]?.path == "/srv")
+        #expect(resolved.claims["disk"]?.path == "/k/pods/p/volumes/kubernetes.io~csi/disk/mount")
+        for name in ["stolen", "absent"] {
+            await #expect(throws: RuntimeError.self) {
+                try await storage.resolve(CoreFixture.pod("p", claims: [name]), kubeletRoot: "/k")
+            }
+        }
+    }
+
+    /// The root has the group from the start, as it would after a change that was cut short.
+    @Test func `OnRootMismatch skips a volume only if its root shows a whole change`() throws {
+        let data: String = node.directory + "/data"
+        try Files.makeDirectories(data, mode: 0o700)
+        try Files.write([], to: data + "/file", mode: 0o600)
+        let security: JSON = [
+            "fsGroup": .integer(Int64(getgid())), "fsGroupChangePolicy": "OnRootMismatch",
+        ]
+        let pod: Object = CoreFixture.pod(
+            "p", claims: ["data"], more: ["securityContext": security])
+        let claims = ["data": ClaimedVolume(path: data, origin: .provisioned)]
+        try prepare(pod, claims: claims)
+        #expect(mode(data + "/file") == 0o660 && mode(data) == 0o2770)
+        try volumes.unlinkClaims()
+        Files.setMode(data + "/file", 0o600)
+        try prepare(pod, claims: claims)
+        #expect(mode(data + "/file") == 0o600)
+    }
+
+    @Test func `API data is replaced as a whole, and one bad volume does not freeze the next`()
+        throws
+    {
+        let list: JSON = [
+            ["name": "bad", "secret": ["secretName": "absent"]],
+            ["name": "good", "configMap": ["name": "settings"]],
+        ]
+        let pod: Object = PodBuilder.pod("p", more: ["volumes": list])
+        for data: JSON in [["a": "1"], ["b": "2"]] {
+            let sources = ConfigSources([
+                .init(.configMap, "settings"): Object(kind: .configMap, json: ["data": data])
+            ])
+            #expect(throws: RuntimeError.self) { try prepare(pod, sources, claims: nil) }
+        }
+        let good: String = volumes.root + "/good"
+        #expect(try Files.entries(good).filter { !$0.hasPrefix("..") } == ["b"])
+        #expect(try Files.readTextIfPresent(good + "/b") == "2")
+    }
+
+    @Test func `A subPath cannot leave its volume`() throws {
+        let root: String = node.host.root + "/volume"
+        try Files.makeDirectories(root)
+        try Files.symbolicLink(root + "/out", to: node.directory)
+        for path in ["out", "out/new", "../new"] {
+            #expect(throws: RuntimeError.self) { try VolumeTree.open(path, in: root) }
+        }
+        _ = try VolumeTree.open("a/b", in: root)
+        #expect(Files.isDirectory(root + "/a/b") && !Files.exists(node.directory + "/new"))
+    }
+}
