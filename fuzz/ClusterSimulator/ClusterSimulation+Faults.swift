@@ -66,7 +66,7 @@ extension ClusterSimulation {
     }
 
     /// Undoes a fault later. Healing does not begin before that.
-    private func undo(after milliseconds: UInt64, _ text: String, _ work: @escaping () -> Void) {
+    func undo(after milliseconds: UInt64, _ text: String, _ work: @escaping () -> Void) {
         memory.faultsEnd = max(memory.faultsEnd, timeline.now.advanced(milliseconds: milliseconds))
         timeline.after(milliseconds) { [unowned self] in
             note(text)
@@ -82,7 +82,7 @@ extension ClusterSimulation {
         return random.pick(active.isEmpty ? all : active)
     }
 
-    func inflict(_ fault: Fault, _ random: inout SeededRandom) {
+    func inflict(_ fault: Fault, _ random: inout SeededRandom) async {
         let component: Component = random.pick(fault.targets)
         let host: SandboxHost = random.pick(sandbox.hosts)
         // Over 50 seconds, a silent node counts as lost.
@@ -135,6 +135,13 @@ extension ClusterSimulation {
             link.interference = { [timeline] in timeline.random.chance(1, in: 2) ? mishap : nil }
             undo(after: length % 30_000, "writes work again") { link.interference = nil }
         case .outage: outage(host, &random)
+        case .fence: await fence(host, for: length, &random)
+        case .prune: await prune(host, &random)
+        case .diskError: await breakDisk(of: host, for: length)
+        case .slowCall: await troubleCalls(fault, .slow, for: length)
+        case .failedCall: await troubleCalls(fault, .failed, for: length)
+        case .lostCall: await troubleCalls(fault, .lost, for: length)
+        case .unplug: await unplug(host, for: length)
         }
     }
 
@@ -240,6 +247,7 @@ extension ClusterSimulation {
         view = ClusterView(kinds: view.kinds)
         _ = view.apply(.snapshot(listed, revision: sandbox.store.revision))
         memory.restored()
+        memory.unfenced.formUnion(sandbox.hosts.map(\.name))
         deeds = []
         reached(.restore, .server, .controllers, .scheduler)
     }
@@ -270,6 +278,9 @@ extension ClusterSimulation {
         }
         for host in sandbox.hosts {
             host.node.clock.errorSeconds = 0
+            host.node.isDiskFailing = nil
+            host.node.drivers?.trouble = nil
+            host.node.setDevicePlugin(isUp: true)
             host.node.profile.capacity = NodeProfile.capacity(cpu: "200", memory: "8Gi")
         }
         memory.disturb(timeline.now)

@@ -14,6 +14,7 @@ extension ClusterSimulation {
         var priority: Object = Manifests.object(.priorityClass, "", "high")
         priority.json["value"] = 1_000
         var objects: [Object] = [priority]
+        if usesDrivers { objects.append(Manifests.diskClass) }
         if options.pods > 0 {
             var random = SeededRandom(seed: 1)
             var spec: JSON = ["selector": ["matchLabels": ["app": "base"]]]
@@ -150,7 +151,8 @@ extension ClusterSimulation {
         default:
             let kind = random.pick(
                 Manifests.workloads + [.deployment, .statefulSet, .statefulSet, .job])
-            let workload: Object = Manifests.workload(kind, in: namespace, &random)
+            var workload: Object = Manifests.workload(kind, in: namespace, &random)
+            if usesDrivers { Manifests.addDriverParts(to: &workload, &random) }
             if view[ObjectReference(workload)] == nil { try await put(workload) }
         }
     }
@@ -185,6 +187,7 @@ extension ClusterSimulation {
                     return json
                 }
                 try await sandbox.edit(node, as: user) { $0.spec["unschedulable"] = nil }
+                try await setOutOfService(node.name, false)
             }
             for quota in view.all(.resourceQuota) {
                 try await sandbox.edit(quota, as: user) { $0.spec["hard"] = ["pods": "1000"] }

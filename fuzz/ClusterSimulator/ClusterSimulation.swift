@@ -54,6 +54,7 @@ public final class ClusterSimulation {
     private(set) var violation: Violation?
 
     var timeline: Timeline { sandbox.timeline }
+    var usesDrivers: Bool { !usesHistory }
 
     /// Throws if there is no room for the store's file.
     public init(_ options: Options) throws {
@@ -63,15 +64,15 @@ public final class ClusterSimulation {
 
     /// Returns the first promise that was broken, or nil. Call it once.
     public func run() async -> Violation? {
-        await boot()
         let scenario = Scenario(seed: options.seed, count: options.steps)
         usesHistory = scenario.usesHistory
+        await boot()
         for step in scenario.steps where violation == nil {
             await sandbox.run(milliseconds: step.pauseMilliseconds)
             guard !options.without.contains(step.deed.name), violation == nil else { continue }
             var random = SeededRandom(seed: step.seed)
             switch step.deed {
-            case .fault(let fault): inflict(fault, &random)
+            case .fault(let fault): await inflict(fault, &random)
             case .action(let action): await act(action, &random)
             }
         }
@@ -140,18 +141,23 @@ public final class ClusterSimulation {
             profile.capacity = NodeProfile.capacity(cpu: "2", memory: "8Gi")
             profile.labels["topology.kubernetes.io/zone"] = "zone-\(number % 2)"
             profile.awaitsPolicies = true
+            profile.hasDrivers = usesDrivers
+            // As the real agent's. The delay of the others lets a status lag further behind.
+            if number == 1 { profile.statusDelay = .zero }
             profile.behavior = { [unowned self] in behavior(of: $1, in: $0) }
             let host: SandboxHost = sandbox.addHost(profile)
             host.node.runtime.onStart = { [unowned self, unowned host] in
                 check(started: $0, on: host)
             }
             host.node.onReclaim = { [unowned self] in check(reclaimed: $0) }
+            observeDrivers(of: host)
         }
         observeMishaps()
         await sandbox.run(milliseconds: 200)
         await prepareCluster()
         backup = sandbox.store.backup()
         checkEverySecond()
+        if usesDrivers { await serveDisks() }
     }
 
     private func behavior(of container: ContainerDescription, in pod: Object) -> ContainerBehavior {

@@ -6,11 +6,17 @@ public enum Fault: String, CaseIterable, Sendable {
     case rejectedWrite, lostAnswer
     /// The servers are away for long, and meanwhile a node has trouble of its own.
     case outage
+    case fence, prune, diskError, slowCall, failedCall, lostCall, unplug
+
+    /// Those of the seeds whose nodes have drivers.
+    static let ofNodes: [Fault] = [
+        .fence, .prune, .diskError, .slowCall, .failedCall, .lostCall, .unplug,
+    ]
 
     /// The components that it has to reach in a campaign.
     public var targets: [Component] {
         switch self {
-        case .crash: Component.allCases
+        case .crash: Component.allCases.filter { $0 != .driver }
         case .pause: [.controllers, .scheduler]
         case .partition, .lateWatch, .staleWatch, .compaction:
             [.controllers, .scheduler, .agent, .network]
@@ -18,12 +24,15 @@ public enum Fault: String, CaseIterable, Sendable {
         case .clockStep, .rejectedWrite, .lostAnswer: [.server, .controllers, .scheduler, .agent]
         case .restore: [.server, .controllers, .scheduler, .agent, .network]
         case .outage: [.server, .agent, .network, .runtime]
+        case .fence, .diskError: [.agent]
+        case .prune: [.runtime]
+        case .slowCall, .failedCall, .lostCall, .unplug: [.driver]
         }
     }
 }
 
 public enum Component: String, CaseIterable, Sendable {
-    case server, controllers, scheduler, agent, network, runtime
+    case server, controllers, scheduler, agent, network, runtime, driver
 }
 
 /// What users do.
@@ -59,13 +68,16 @@ struct Scenario {
     }
 
     let steps: [Step]
+    /// Otherwise the nodes have drivers. A plan does not simulate those.
     let usesHistory: Bool
 
     /// Each seed has its own selection of faults and actions, because one that is always present
     /// hides others.
     init(seed: UInt64, count: Int) {
         var random = SeededRandom(seed: seed ^ 0x5ce9_a210)
-        let faults: [Fault] = Fault.allCases.filter { _ in random.chance(2, in: 5) }
+        let faults: [Fault] = Fault.allCases.filter {
+            !Fault.ofNodes.contains($0) && random.chance(2, in: 5)
+        }
         let actions: [Action] = Action.allCases.filter {
             $0 == .apply || (!Action.history.contains($0) && random.chance(1, in: 2))
         }
@@ -85,7 +97,26 @@ struct Scenario {
         }
         var own = SeededRandom(seed: seed ^ 0x0d1c_e5a7)
         usesHistory = own.chance(1, in: 2)
-        steps = usesHistory ? Self.addingHistory(to: usual, after: opening.count, &own) : usual
+        steps =
+            usesHistory
+            ? Self.addingHistory(to: usual, after: opening.count, &own)
+            : Self.addingNodeFaults(to: usual, after: opening.count, &own)
+    }
+
+    private static func addingNodeFaults(
+        to usual: [Step], after opening: Int, _ random: inout SeededRandom
+    ) -> [Step] {
+        let faults: [Fault] = Fault.ofNodes.filter { _ in random.chance(2, in: 5) }
+        var steps: [Step] = Array(usual.prefix(opening))
+        for step in usual.dropFirst(opening) {
+            if random.chance(1, in: 4), let fault: Fault = random.any(of: faults) {
+                let pause = UInt64(random.below(2_000))
+                steps.append(
+                    Step(deed: .fault(fault), pauseMilliseconds: pause, seed: random.next()))
+            }
+            steps.append(step)
+        }
+        return steps
     }
 
     /// The added steps take no time of their own, so that some follow a change at once.

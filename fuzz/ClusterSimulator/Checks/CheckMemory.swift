@@ -23,8 +23,14 @@ struct CheckMemory {
     /// Every pod that there has been.
     var pods: Set<String> = []
     /// Pods that may run although the store has given their names to others: those from before a
-    /// restore, and those whose Node was deleted.
+    /// restore, those whose Node was deleted, and those of a live node that was declared dead.
     var abandoned: Set<String> = []
+    /// The hosts from which the cluster may have taken a disk, for the same reasons.
+    var unfenced: Set<String> = []
+    /// The hosts that have failed to save a record, and so may not know of an earlier agent's call.
+    var forgetful: Set<String> = []
+    /// The pods with `restartPolicy: Never` whose main container has started.
+    var started: Set<String> = []
     /// When a node's process or runtime last stopped or started.
     private(set) var lastDisturbance: MonotonicTime = MonotonicTime(nanoseconds: 0)
     /// The sum of the hosts' filter versions at the last check of all packets.

@@ -18,6 +18,7 @@ extension ClusterSimulation {
             case .pod: check(pod: change)
             case .job: if let job: Object = change.new { check(job: job, old: change.old) }
             case .node: check(node: change)
+            case .volumeAttachment: check(attachment: change)
             case .persistentVolumeClaim: check(claim: change, isRequest: isDeletion)
             case .persistentVolume:
                 if change.new == nil || change.new?.phase == "Released" {
@@ -57,6 +58,12 @@ extension ClusterSimulation {
             fail("phase", "\(pod.title) went from \(old.phase) to \(pod.phase)")
         }
         if !pod.nodeName.isEmpty, view.object(.node, "", pod.nodeName) == nil {
+            memory.abandoned.insert(pod.uid)
+        }
+        if change.new == nil, view.object(.node, "", pod.nodeName)?.isOutOfService == true,
+            let node = sandbox.hosts.first(where: { $0.name == pod.nodeName })?.node,
+            node.hasAgent || node.runtime.pods[pod.uid]?.runs == true
+        {
             memory.abandoned.insert(pod.uid)
         }
         if pod.phase == "Succeeded", let owner = pod.controllerOwner, owner.kind == "Job" {
@@ -152,6 +159,7 @@ extension ClusterSimulation {
     private func check(node change: Change) {
         if change.new == nil {
             memory.abandoned.formUnion(view.pods(onNode: change.latest.name).map(\.uid))
+            memory.unfenced.insert(change.latest.name)
         }
         guard change.old?.isReady == true, change.new?.isReady == false,
             let host = sandbox.hosts.first(where: { $0.name == change.latest.name }),

@@ -36,6 +36,7 @@ extension ClusterSimulation {
         for uid in kept.sorted() where view.object(uid: uid)?.nodeName != host.name {
             return "keeps the pod \(uid), which is not bound to it"
         }
+        if let problem: String = leftoverHolding(on: host) { return problem }
         for service in view.all(.service) {
             let routes = host.network?.routes(namespace: service.namespace, name: service.name)?
                 .routes

@@ -16,6 +16,7 @@ extension ClusterSimulation {
         let uid: String = pod.sandbox.id
         note("\(host.name) runs \(pod.object.title) \(uid.prefix(8)) at \(pod.sandbox.ip)")
         count("starts")
+        checkRepetition(in: pod, on: host)
         let isMember: Bool = pod.object.controllerOwner?.kind == "StatefulSet"
         for neighbour in sandbox.hosts {
             for other in neighbour.node.runtime.sorted where other.sandbox.id != uid && other.runs {
@@ -37,7 +38,23 @@ extension ClusterSimulation {
         if Set(records.map(\.address)).count < records.count {
             fail("address", "the records of \(host.name) give one address to two pods")
         }
+        if pod.containers.last?.name == "main" { checkHoldings(of: pod, on: host) }
         checkPackets(of: uid)
+    }
+
+    private func checkRepetition(in pod: SimulatedRuntime.Pod, on host: SandboxHost) {
+        let uid: String = pod.sandbox.id
+        guard pod.containers.last?.name == "main" else {
+            if pod.containers.contains(where: { $0.name == "main" && $0.state == .running }) {
+                fail("init", "an init container of \(pod.object.title) starts beside the main one")
+            }
+            return
+        }
+        if pod.object.spec["restartPolicy"] == "Never", !memory.started.insert(uid).inserted,
+            !memory.abandoned.contains(uid)
+        {
+            fail("once", "\(pod.object.title) runs again on \(host.name)")
+        }
     }
 
     func checkEverySecond() {
@@ -46,21 +63,24 @@ extension ClusterSimulation {
         if filters != memory.checkedFilters { checkPackets(of: nil) }
         memory.checkedFilters = filters
         for host in sandbox.hosts where !host.link.isReachable { checkStandsAlone(host) }
+        for host in sandbox.hosts { checkWaits(on: host) }
         timeline.after(1_000) { [unowned self] in checkEverySecond() }
     }
 
-    /// Without a server, a pod that has run starts again.
+    /// Without a server, a pod that has run starts again, unless a twin could do harm.
     private func checkStandsAlone(_ host: SandboxHost) {
         func isLongAgo(_ time: MonotonicTime?) -> Bool {
             time.map { timeline.now.milliseconds(since: $0) > Self.restartMilliseconds } ?? false
         }
         guard host.node.hasAgent, host.node.runtime.isUp, host.network?.isUp == true,
-            isLongAgo(memory.lastDisturbance)
+            host.node.isDiskFailing == nil, isLongAgo(memory.lastDisturbance)
         else { return }
         for pod in host.node.runtime.sorted where !pod.runs && isLongAgo(pod.lastExit) {
             // Later attempts have longer back-offs, and what a pod reads may be gone.
             guard let saved: Object = host.node.disk.pods[pod.sandbox.id], saved.isActive,
                 saved.spec["restartPolicy"] == "Always", saved.spec["volumes"] == nil,
+                !saved.usesDevice,
+                pod.sandbox.isReady || saved.controllerOwner?.kind != "StatefulSet",
                 let container: JSON = saved.spec["containers"]?[0], container["envFrom"] == nil,
                 container["image"]?.stringValue?.hasPrefix("missing") == false,
                 pod.containers.contains(where: { $0.name == "main" }),
