@@ -4,12 +4,17 @@ import contextlib
 import json
 import os
 import pathlib
+import re
+import shlex
 import signal
 import subprocess
 
-from cluster import run, wait_for
+import yaml
+
+from cluster import ROOT, run, wait_for
 from images import BUSYBOX, Image
 
+KUBELET = os.environ.get("MARTLET_TEST_KUBE_FOLDER", "") + "/kubelet"
 CGROUPS = pathlib.Path("/sys/fs/cgroup")
 PAUSE = "martlet.local/pause:1"
 # The kubelet would set these for the whole host, so it gets files that have the values already.
@@ -28,6 +33,32 @@ def sysctl_mounts(folder):
         file = folder / name.replace("/", ".")
         file.write_text(f"{value}\n")
         yield ["mount", "--bind", str(file), "/proc/sys/" + name]
+
+
+def join_script(server, guest):
+    """Prepares a hosts.Machine for a kubelet, as docs/guides/hosts.md says. Returns shell commands
+    to run first, and the kubelet's command. Both belong in the script of `containerd`."""
+    text = (ROOT / "docs/guides/hosts.md").read_text().split("## Add a kubelet")[1]
+    commands, settings = re.findall(r"(?s)```\w+\n(.*?)```", text)[:2]
+    server.run("bash", "-ec", commands, timeout=120)
+    home = guest.home
+    (home / "bootstrap.conf").write_text((server.home / "bootstrap.conf").read_text())
+    settings = yaml.safe_load(settings)
+    settings["authentication"]["x509"]["clientCAFile"] = str(server.home / "ca.crt")
+    socket = f"{home}/containerd.sock"
+    (home / "kubelet.json").write_text(json.dumps({
+        **settings, **SETTINGS, "containerRuntimeEndpoint": "unix://" + socket,
+        "volumePluginDir": f"{home}/plugins", "makeIPTablesUtilChains": False,
+        "resolvConf": "/dev/null", "healthzPort": 0}))
+    (home / "cni").mkdir()
+    (home / "cni/own.conflist").write_text(json.dumps({
+        "cniVersion": "0.4.0", "name": "own", "plugins": [{
+            "type": "bridge", "isDefaultGateway": True,
+            "ipam": {"type": "host-local", "subnet": "10.88.0.0/24"}}]}))
+    server.run("ip", "route", "add", "10.88.0.0/24", "via", guest.address)
+    return "; ".join(map(shlex.join, sysctl_mounts(home))), [
+        KUBELET, "--config=kubelet.json", "--bootstrap-kubeconfig=bootstrap.conf",
+        "--kubeconfig=kubelet.conf", "--containerd=" + socket, "--node-ip=" + guest.address]
 
 
 @contextlib.contextmanager

@@ -5,28 +5,20 @@ import hashlib
 import hmac
 import json
 import os
-import re
 import shlex
 import subprocess
 import unittest
 
 import yaml
 
-from cluster import KUBECTL, ROOT, wait_for
+from cluster import KUBECTL, wait_for
 from hosts import Lan, is_ready
 from images import require_containerd
-from kubelets import SETTINGS, containerd, sysctl_mounts
+from kubelets import KUBELET, containerd, join_script
 from pods import IDLE, container, mount, pod, resource
 
-KUBELET = os.environ.get("MARTLET_TEST_KUBE_FOLDER", "") + "/kubelet"
 HISTORY = "/martlet/v1/history"
 AS_NODE = ["--as=system:node:guest", "--as-group=system:nodes"]
-
-
-def guide():
-    """The section's commands for a server, and the kubelet's configuration."""
-    text = (ROOT / "docs/guides/hosts.md").read_text().split("## Add a kubelet")[1]
-    return re.findall(r"(?s)```\w+\n(.*?)```", text)[:2]
 
 
 @unittest.skipUnless(os.path.exists(KUBELET), "needs upstream's kubelet")
@@ -39,28 +31,8 @@ class KubeletJoins(unittest.TestCase):
         cls.server, cls.guest = lan.add("server"), lan.add("guest")
         cls.server.start("server", "--cluster-init", "--runtime=process").ready()
         cls.kubectl = cls.server.kubectl
-        commands, settings = guide()
-        cls.server.run("bash", "-ec", commands, timeout=120)
-        home = cls.guest.home
-        (home / "bootstrap.conf").write_text((cls.server.home / "bootstrap.conf").read_text())
-        settings = yaml.safe_load(settings)
-        settings["authentication"]["x509"]["clientCAFile"] = str(cls.server.home / "ca.crt")
-        socket = f"{home}/containerd.sock"
-        (home / "kubelet.json").write_text(json.dumps({
-            **settings, **SETTINGS, "containerRuntimeEndpoint": "unix://" + socket,
-            "volumePluginDir": f"{home}/plugins", "makeIPTablesUtilChains": False,
-            "resolvConf": "/dev/null", "healthzPort": 0}))
-        (home / "cni").mkdir()
-        (home / "cni/own.conflist").write_text(json.dumps({
-            "cniVersion": "0.4.0", "name": "own", "plugins": [{
-                "type": "bridge", "isDefaultGateway": True,
-                "ipam": {"type": "host-local", "subnet": "10.88.0.0/24"}}]}))
-        cls.server.run("ip", "route", "add", "10.88.0.0/24", "via", cls.guest.address)
-        start = [KUBELET, "--config=kubelet.json", "--bootstrap-kubeconfig=bootstrap.conf",
-                 "--kubeconfig=kubelet.conf", "--containerd=" + socket,
-                 "--node-ip=" + cls.guest.address]
-        script = "; ".join(map(shlex.join, [*sysctl_mounts(home), start]))
-        cls.enterClassContext(containerd(cls.guest, script))
+        prepare, command = join_script(cls.server, cls.guest)
+        cls.enterClassContext(containerd(cls.guest, f"{prepare}; {shlex.join(command)}"))
         cls.until("the node is Ready", lambda: cls.server.nodes()["guest"])
         cls.create(
             resource("Secret", "used", stringData={"word": "old\n"}),
