@@ -1,6 +1,7 @@
 import AgentCore
 import Basics
 import Documents
+import DriverClient
 import Glibc
 import Host
 import Kinds

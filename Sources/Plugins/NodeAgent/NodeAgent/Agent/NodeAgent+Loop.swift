@@ -8,6 +8,7 @@ import Objects
 import PodRules
 import PodRuntime
 import Reconciling
+import Resources
 
 enum AgentMessage: Sendable {
     case input(AgentInput)
@@ -18,6 +19,8 @@ enum AgentMessage: Sendable {
 /// The loop's own state; only `NodeAgent.loop` touches it.
 struct ShellState {
     var core: NodeCore
+    /// As they were at the last admission. A runtime may be upgraded while the agent runs.
+    var features: RuntimeFeatures
     var timers: [AgentTimer: Scheduled<Void>] = [:]
     /// What ends the waits that are under way for a pod, by its uid.
     var interruptions: [String: Watched<Bool>] = [:]
@@ -33,7 +36,7 @@ extension NodeAgent {
     func report(_ uid: String, _ report: PodReport) { post(.report(uid: uid, report)) }
 
     func loop(_ group: inout DiscardingTaskGroup) async {
-        var state = ShellState(core: makeCore())
+        var state = ShellState(core: makeCore(), features: runtime.features)
         defer { for timer in state.timers.values { timer.cancel() } }
         while true {
             for message in await mailbox.next() {
@@ -90,7 +93,12 @@ extension NodeAgent {
             observe(input, &state)
             for effect in step(input, &state.core) {
                 switch effect {
-                case .inspect(let pod): inputs.append(await inspect(pod))
+                case .inspect(let pod):
+                    let features: RuntimeFeatures = runtime.features
+                    if exchange(&state.features, with: features) != features {
+                        inputs.append(.node(view(of: nodeState.value)))
+                    }
+                    inputs.append(await inspect(pod))
                 case .findLeftovers: inputs.append(await findLeftovers())
                 default: perform(effect, &state, &group)
                 }

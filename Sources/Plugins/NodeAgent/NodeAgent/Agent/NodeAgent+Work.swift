@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import CSI
 import Devices
 import Documents
 import DriverClient

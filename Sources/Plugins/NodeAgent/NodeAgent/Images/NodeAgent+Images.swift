@@ -86,10 +86,11 @@ extension NodeAgent {
         var isAbandoned: Bool = true
         defer { if isMarked { records.endPull(of: name, isAbandoned: isAbandoned) } }
         var failure: String?
-        for login: RegistryLogin? in logins.isEmpty ? [nil] : logins {
+        let candidates: [RegistryLogin?] = logins.isEmpty ? [nil] : logins
+        for login in candidates {
             let image: RuntimeImage
             do {
-                image = try await PullGuard(runtime: runtime).run {
+                image = try await PullGuard(runtime: runtime, log: configuration.log).run {
                     try await images.pull(name, login: login)
                 }
             } catch {
