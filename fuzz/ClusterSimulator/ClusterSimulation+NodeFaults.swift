@@ -1,3 +1,4 @@
+import AgentCore
 import Basics
 import Documents
 import Kinds
