@@ -137,9 +137,9 @@ class ProcessRuntime(SharedPodTests, unittest.TestCase):
         swap = container(f"rmdir /s/inner && ln -s {data} /s/inner", "swap",
                          volumeMounts=[mount("outer", "/s")])
         self.create(
-            pod("folder", container("true"),
+            pod("folder", container("true", volumeMounts=[mount("v", "/v")]),
                 volumes=[volume("v", data / "new", "DirectoryOrCreate")]),
-            pod("file", container("true"),
+            pod("file", container("true", volumeMounts=[mount("v", "/v")]),
                 volumes=[volume("v", shared / "dangling", "FileOrCreate")]),
             pod("swapped", container("true", volumeMounts=[mount("inner", "/i")]),
                 initContainers=[swap],
