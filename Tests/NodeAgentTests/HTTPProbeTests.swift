@@ -39,7 +39,7 @@ import Testing
             host: "127.0.0.1", port: server.localAddress?.port ?? 0, path: "a b", isTLS: false,
             headers: [])
         return await probe.run(
-            on: BackendClient(group: group), rule: rule, within: deadline, isHook: isHook)
+            on: ProbeClient(group: group), rule: rule, within: deadline, isHook: isHook)
     }
 
     private func head(_ status: Int, _ more: String = "", length: Int = 0) -> String {
@@ -66,6 +66,14 @@ import Testing
         #expect(try await run(near).output == "HTTP probe failed with statuscode: 500")
         let far = try await run(Script([head(302, "Location: http://elsewhere.test/\r\n")]))
         #expect(far.succeeded && far.warning != nil)
+    }
+
+    @Test func `Lines may end with a bare LF, and a body stays as it is`() async throws {
+        let moved = "HTTP/1.1 302 Found\nLocation: /next\r\n\n"
+        let outcome = try await run(Script([moved, "HTTP/1.1 304 X\nA: b\n\n"]))
+        #expect(outcome.succeeded && outcome.warning != nil)
+        let other = try await run(Script(["HTTP/1.1 300 X\nContent-Length: 4\n\na\n\nb"]))
+        #expect(other.warning == "Probe terminated redirects, Response body: a\n\nb")
     }
 
     @Test func `The rule keeps a probe from the loopback`() async throws {

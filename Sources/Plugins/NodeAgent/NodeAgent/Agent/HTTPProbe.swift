@@ -30,7 +30,7 @@ package struct HTTPProbe: Sendable {
     /// A probe succeeds with a status from 200 to 399. A hook succeeds with any, even if its body
     /// breaks off.
     package func run(
-        on client: BackendClient, rule: DialRule, within deadline: Duration, isHook: Bool
+        on client: ProbeClient, rule: DialRule, within deadline: Duration, isHook: Bool
     ) async -> ProbeOutcome {
         let url: String = "Get \"\(isTLS ? "https" : "http")://\(host):\(port)\(target)\": "
         guard !headers.contains(where: { ($0.name + $0.value).contains(where: \.isNewline) }) else {
@@ -72,17 +72,14 @@ package struct HTTPProbe: Sendable {
     }
 
     /// Follows redirects on the same host, and returns the head of the last response.
-    private func follow(_ client: BackendClient, _ rule: DialRule, isHook: Bool) async throws
+    private func follow(_ client: ProbeClient, _ rule: DialRule, isHook: Bool) async throws
         -> BackendResponse
     {
         var next: HTTPProbe = self
         for _ in 0...Self.redirectsMax {
-            // As upstream, HTTPS takes any certificate: the pod is known by its address.
-            var tls: BackendTLS? = next.isTLS ? .unverified : nil
-            tls?.allowsOldVersions = true
             let response: BackendResponse = try await client.open(
-                next.request(isHook: isHook), to: .address(host: host, port: next.port), tls: tls,
-                rule: rule, closes: true)
+                next.request(isHook: isHook), host: host, port: next.port, isTLS: next.isTLS,
+                rule: rule)
             guard [301, 302, 303, 307, 308].contains(response.status),
                 let redirect = ProbeRedirect(
                     response.headers.first("location") ?? "", host: host, port: next.port,

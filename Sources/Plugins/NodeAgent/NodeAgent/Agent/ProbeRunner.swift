@@ -26,10 +26,10 @@ struct ProbeRunner: Sendable {
 
     let runtime: any ContainerRuntime
     let group: any EventLoopGroup
-    let client: BackendClient
+    let client: ProbeClient
 
     init(runtime: any ContainerRuntime, group: any EventLoopGroup) {
-        (self.runtime, self.group, client) = (runtime, group, BackendClient(group: group))
+        (self.runtime, self.group, client) = (runtime, group, ProbeClient(group: group))
     }
 
     func run(_ check: Probe.Check, on target: Target, seconds: Int64) async -> ProbeOutcome {
