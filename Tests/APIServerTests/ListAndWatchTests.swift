@@ -40,6 +40,27 @@ import Testing
         #expect(resumed.json.path("metadata", "remainingItemCount") == 1)
     }
 
+    @Test func theOldWatchPathsSelectAsTheirCollectionsDo() async throws {
+        let cluster = try await TestCluster()
+        for name in ["a", "b"] { try await cluster.create(C.configMaps, C.configMap(name)) }
+        for (path, expected) in [
+            "configmaps?fieldSelector=metadata.name%3Da": "a",
+            "namespaces/default/configmaps?fieldSelector=metadata.name%3Db": "b",
+            "namespaces/default/configmaps/b": "b", "namespaces/default": "default",
+        ] {
+            let watch = cluster.begin("GET", "/api/v1/watch/" + path)
+            let event = try #require(await watch.events(1).first)
+            #expect(event.path("object", "metadata", "name")?.stringValue == expected)
+            watch.stop()
+        }
+        for (path, status) in [
+            "configmaps/a": 404, "namespaces/default/pods/a/log": 404, "nothing": 404,
+            "namespaces/default/configmaps/a?fieldSelector=metadata.name%3Db": 400,
+        ] {
+            #expect(await cluster.ask("GET", "/api/v1/watch/" + path).status == status)
+        }
+    }
+
     @Test func tokensExpireWithoutCompaction() async throws {
         let cluster = try await TestCluster()
         let now = WallTime.now().seconds

@@ -51,7 +51,7 @@ final class AggregatedAPI: Sendable {
             headers: FrontProxy.headers(head.headers, for: user))
         let isPlain: Bool = ["", "status", "scale"].contains(info.subresource)
         let mayStream: Bool =
-            !isPlain || info.verb == "watch" || info.resource == "watch"
+            !isPlain || info.verb == "watch"
             || head.headers["upgrade"] != nil
         do {
             let tls: BackendTLS = try makeTLS()

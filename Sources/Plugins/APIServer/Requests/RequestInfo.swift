@@ -20,6 +20,8 @@ struct RequestInfo: Sendable {
     var resource = ""
     var name = ""
     var subresource = ""
+    /// The path has the deprecated form `/api/v1/watch/…`.
+    private(set) var hasWatchPrefix: Bool = false
 
     init(method: String, path: String, query: QueryParameters) {
         var trimmed = path
@@ -40,8 +42,12 @@ struct RequestInfo: Sendable {
             return
         }
         target = .resource
+        if parts.first == "watch", parts.count > 1, method == "GET" || method == "HEAD" {
+            hasWatchPrefix = true
+            parts = parts.dropFirst()
+        }
         readResource(Array(parts))
-        readVerb(method, query)
+        if hasWatchPrefix { verb = "watch" } else { readVerb(method, query) }
     }
 
     private mutating func readResource(_ parts: [String]) {

@@ -88,6 +88,11 @@ final class ResourceService: Sendable {
         -> APIResponse?
     {
         let info = context.info
+        // As upstream, the old watch paths have no subresources, and a name needs its namespace.
+        let lacksNamespace: Bool = context.kind.isNamespaced && info.namespace.isEmpty
+        if info.hasWatchPrefix, !info.subresource.isEmpty || lacksNamespace && !info.name.isEmpty {
+            throw .unknownPath
+        }
         if let part = info.connection {
             try await connect(part, context, writer)
             return nil

@@ -26,8 +26,21 @@ struct Selection: Sendable {
         } catch {
             throw .badRequest(error.message)
         }
+        let info: RequestInfo = context.info
+        if info.hasWatchPrefix, !info.name.isEmpty {
+            guard fields.isEverything || fields.requiredName == info.name else {
+                throw .badRequest("fieldSelector metadata.name doesn't match requested name")
+            }
+            if fields.isEverything {
+                fields.requirements = [
+                    .init(field: "metadata.name", isEqual: true, value: info.name)
+                ]
+            }
+        }
+        // The path of a Namespace names it as its own namespace.
+        let namespace: String = kind.isNamespaced ? info.namespace : ""
         self.kind = kind
-        range = kind.prefix(namespace: context.info.namespace)
+        range = kind.prefix(namespace: namespace)
         isEverything = labels.isEverything && fields.isEverything
         // Indexed fields are compared without decoding the object.
         let name: String? = Self.takeEquality("metadata.name", from: &fields)
@@ -40,7 +53,7 @@ struct Selection: Sendable {
             }
         }
         selector = ObjectSelector(
-            kind.storageKind, namespace: context.info.namespace, name: name, node: node,
+            kind.storageKind, namespace: namespace, name: name, node: node,
             labels: labels, filter: filter)
     }
 
