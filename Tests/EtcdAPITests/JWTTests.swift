@@ -3,6 +3,7 @@ import Crypto
 import CryptoExtras
 import EtcdAPI
 import Keyspace
+import PKI
 import Testing
 
 @Suite struct JWTTests {
@@ -17,6 +18,14 @@ import Testing
             .addUser(Self.user, passwordHash: Bytes("h".utf8)), .enable(secret: [1]),
         ] { try state.apply(change) }
         return state
+    }
+
+    @Test func aCertificateStandsForItsKey() throws {
+        let pair = try CertificateAuthority.create(commonName: "tokens", now: .now()).pair
+        let signer = try JWTMint(method: "ES256", privatePEM: pair.keyPEM, publicPEM: nil)
+        let reader = try JWTMint(method: "ES256", privatePEM: nil, publicPEM: pair.certificatePEM)
+        let token = try #require(signer.issue(for: Self.user, try state(), now: now))
+        #expect(try reader.read(token, try state(), isKnown: false, now: now).user == Self.user)
     }
 
     /// Private and public key of a method in PEM.

@@ -1,6 +1,8 @@
 public import Basics
 import Documents
 public import Keyspace
+import SwiftASN1
+import X509
 
 /// etcd's `--auth-token jwt,…`: tokens that say whose they are, until when they are good, and the
 /// revision of the auth state that they were made under, as etcd's do.
@@ -34,11 +36,20 @@ public struct JWTMint: TokenMint {
         self.lifeSeconds = lifeSeconds
         do {
             (sign, verify) = try algorithm.operations(
-                privatePEM: privatePEM, publicPEM: publicPEM)
+                privatePEM: privatePEM,
+                publicPEM: algorithm.isSymmetric ? publicPEM : try publicPEM.map(Self.publicKey))
         } catch {
             throw Failure(description: "the keys do not do for \(method): \(error)")
         }
         head = Self.part(#"{"alg":"\#(method)","typ":"JWT"}"#)
+    }
+
+    /// As in etcd, a certificate may stand for its public key.
+    private static func publicKey(in pem: String) throws -> String {
+        guard let certificate = try? PEMDocument.parseMultiple(pemString: pem).first,
+            certificate.discriminator == "CERTIFICATE"
+        else { return pem }
+        return try Certificate(pemDocument: certificate).publicKey.serializeAsPEM().pemString
     }
 
     public func issue(for user: Bytes, _ auth: AuthState, now: UInt64) -> String? {
