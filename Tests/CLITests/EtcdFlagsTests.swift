@@ -105,6 +105,11 @@ import Testing
         ("--auto-compaction-mode never", "never is neither periodic nor revision"),
         ("--auto-compaction-mode revision --auto-compaction-retention 1h", "not a number"),
         ("--unsafe-no-fsync", "--unsafe-no-fsync is not supported"),
+        ("--tls-min-version TLS1.1", "TLS1.1 is neither TLS1.2 nor TLS1.3"),
+        ("--tls-min-version TLS1.3 --tls-max-version TLS1.2", "is above --tls-max-version"),
+        ("--cipher-suites TLS_NONE", "TLS_NONE is not a cipher suite"),
+        ("--listen-peer-urls unix://localhost:1", "peers need http or https"),
+        ("--config-file /nowhere", "--config-file /nowhere"),
         ("--auth-token paper", "paper is neither simple nor jwt"),
         ("--auth-token jwt", "jwt needs sign-method"),
         ("--auth-token jwt,sign-method=ES256", "jwt needs priv-key or pub-key"),
@@ -142,6 +147,52 @@ import Testing
         #expect(jwt.privateKeyFile == "/k")
         #expect(jwt.publicKeyFile == "/p")
         #expect(jwt.lifeSeconds == 90)
+    }
+
+    @Test func tlsPolicy() throws {
+        let chacha = "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305"
+        let policy = try parse("--cipher-suites \(chacha),TLS_RSA_WITH_RC4_128_SHA").1.tlsPolicy
+        #expect(policy.cipherSuites == [chacha + "_SHA256"])
+        #expect(policy.versions.lowerBound == .tls12)
+        // No suite of TLS 1.2 is allowed, which must not mean all of them.
+        for flag in ["--cipher-suites TLS_AES_128_GCM_SHA256", "--tls-min-version TLS1.3"] {
+            #expect(try parse(flag).1.tlsPolicy.versions.lowerBound == .tls13)
+        }
+    }
+
+    @Test func unixSockets() throws {
+        let urls = try parse("--listen-client-urls unix://localhost:1,unixs:///run/e.sock")
+            .1.listenClients
+        #expect(urls.map(\.socketPath) == ["localhost:1", "/run/e.sock"])
+        #expect(urls.map(\.isSecure) == [false, true])
+    }
+
+    @Test func aFileTakesThePlaceOfFlags() throws {
+        let path = "/tmp/martlet-etcd-config-\(UUID().uuidString).yml"
+        defer { try? FileManager.default.removeItem(atPath: path) }
+        try """
+        name: 'm'
+        wal-dir:
+        proxy: off
+        quota-backend-bytes: 4096
+        experimental-corrupt-check-time: 60000000000
+        log-outputs: [stderr]
+        client-transport-security:
+          cert-file: c.crt
+          client-cert-auth: true
+          auto-tls: false
+        peer-transport-security:
+          cert-file: p.crt
+          allowed-cn: []
+        odd: 1
+        """.write(toFile: path, atomically: false, encoding: .utf8)
+        let (flags, options) = try parse("--config-file \(path) --name other")
+        #expect(options.name == "m" && options.quotaBytes == 4096)
+        #expect(options.corruptCheckMilliseconds == 60_000)
+        #expect(flags.values["cert-file"] == "c.crt" && flags.values["peer-cert-file"] == "p.crt")
+        #expect(try flags.isOn("client-cert-auth"))
+        #expect(flags.remarks.contains("--name is ignored: --config-file is given"))
+        #expect(flags.remarks.contains("\(path): odd is no setting of etcd: ignored"))
     }
 
     @Test func whatIsSoAnywayIsTaken() throws {

@@ -10,7 +10,11 @@ extension TLSServerOptions {
         do {
             var configuration = TLSConfiguration.makeServerConfiguration(
                 certificateChain: try pair.chain(), privateKey: try pair.key())
-            configuration.minimumTLSVersion = .tlsv12
+            configuration.minimumTLSVersion = versions.lowerBound == .tls12 ? .tlsv12 : .tlsv13
+            if versions.upperBound == .tls12 { configuration.maximumTLSVersion = .tlsv12 }
+            if !cipherSuites.isEmpty {
+                configuration.cipherSuites = cipherSuites.joined(separator: ":")
+            }
             configuration.applicationProtocols = applicationProtocols
             switch clientCertificates {
             case .none: configuration.certificateVerification = .none

@@ -8,6 +8,19 @@ public struct TLSServerOptions: Sendable {
     public var clientCertificates: ClientCertificates
     /// ALPN names offered, best first.
     public var applicationProtocols = ["h2", "http/1.1"]
+    public var versions: ClosedRange<Version> = Version.tls12...Version.tls13
+    /// For TLS 1.2, some of `knownCipherSuites`; empty for the library's defaults.
+    public var cipherSuites: [String] = []
+
+    public enum Version: Sendable, Comparable { case tls12, tls13 }
+
+    /// The standard names of the TLS 1.2 suites that a port can offer.
+    public static let knownCipherSuites: [String] =
+        ["RSA", "ECDHE_RSA", "ECDHE_ECDSA"].flatMap { (exchange: String) -> [String] in
+            ["128_CBC_SHA", "256_CBC_SHA", "128_GCM_SHA256", "256_GCM_SHA384"].map {
+                "TLS_\(exchange)_WITH_AES_\($0)"
+            }
+        } + ["RSA", "ECDSA"].map { "TLS_ECDHE_\($0)_WITH_CHACHA20_POLY1305_SHA256" }
 
     public init(
         certificate: TLSCertificate, clientAuthorityPEM: String? = nil,

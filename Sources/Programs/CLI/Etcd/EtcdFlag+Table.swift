@@ -23,7 +23,7 @@ extension EtcdFlag {
         .handled("election-timeout", "milliseconds, at least five heartbeats; by default 300"),
         .ignored("initial-election-tick-advance", "elections begin at once", isSwitch: true),
         .handled("listen-peer-urls", "one URL; http only on loopback"),
-        .handled("listen-client-urls", "http only on loopback"),
+        .handled("listen-client-urls", "https, unix or unixs; http only on loopback"),
         .refused(
             "listen-client-http-urls", "HTTP is served with gRPC on --listen-client-urls"),
         .ignored("max-snapshots", bySize), .ignored("max-wals", bySize),
@@ -115,9 +115,9 @@ extension EtcdFlag {
             "peer-auto-tls", "`martlet up` creates CAs and certificates", isSwitch: true),
         .ignored("self-signed-cert-validity", "no certificate is made"),
         .refused("peer-crl-file", "issue short-lived certificates instead"),
-        .ignored("cipher-suites", "TLS 1.2 and 1.3 with BoringSSL's defaults"),
-        .ignored("tls-min-version", "TLS 1.2 and 1.3 with BoringSSL's defaults"),
-        .ignored("tls-max-version", "TLS 1.2 and 1.3 with BoringSSL's defaults"),
+        .handled("cipher-suites", "for clients on TLS 1.2; RC4, 3DES and CBC_SHA256 are left out"),
+        .handled("tls-min-version", "for clients; peers always use TLS 1.3"),
+        .handled("tls-max-version", "for clients"),
         .ignored("cors", "no CORS headers are sent"),
         .ignored("host-whitelist", "the Host header is not checked"),
         .handled(
@@ -175,6 +175,6 @@ extension EtcdFlag {
         .ignored("bootstrap-defrag-threshold-megabytes", "free pages are used again"),
         .refused("force-new-cluster", "use `martlet store recover`", isSwitch: true),
         .refused("unsafe-no-fsync", "an acknowledged write is durable", isSwitch: true),
-        .refused("config-file", "write the file's settings as flags or ETCD_ variables"),
+        .handled("config-file", "YAML; as in etcd, flags and variables are then ignored"),
     ]
 }

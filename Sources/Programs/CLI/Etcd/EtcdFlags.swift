@@ -19,6 +19,7 @@ public struct EtcdFlags: Sendable {
     ) throws(Failure) {
         try read(arguments)
         readVariables(environment)
+        if let path = values["config-file"], !path.isEmpty { try readFile(path) }
         try judge()
     }
 
@@ -69,6 +70,17 @@ public struct EtcdFlags: Sendable {
             values[flag.name] = environment[variable]
             sources[flag.name] = variable
         }
+    }
+
+    /// As in etcd, the file takes the place of all flags and variables.
+    private mutating func readFile(_ path: String) throws(Failure) {
+        let file = try EtcdConfigFile(path: path)
+        for name in values.keys.sorted() where name != "config-file" {
+            remarks.append("\(source(name)) is ignored: \(source("config-file")) is given")
+        }
+        remarks += file.unknownKeys.map { "\(path): \($0) is no setting of etcd: ignored" }
+        values = file.values
+        sources = Dictionary(uniqueKeysWithValues: values.keys.map { ($0, "\(path): \($0)") })
     }
 
     private mutating func judge() throws(Failure) {

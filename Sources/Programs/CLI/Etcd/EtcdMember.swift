@@ -82,7 +82,10 @@ struct EtcdMember {
         let isSecure = (options.listenClients + options.listenMetrics).contains(where: \.isSecure)
         let tls = isSecure ? try clientTLS() : nil
         func port(_ url: EtcdURL) -> ServerOptions.Port {
-            ServerOptions.Port(host: url.address, port: url.port, tls: url.isSecure ? tls : nil)
+            var port = ServerOptions.Port(
+                host: url.address, port: url.port, tls: url.isSecure ? tls : nil)
+            port.socketPath = url.socketPath
+            return port
         }
         server.clientPorts = options.listenClients.map(port)
         server.metricsPorts = options.listenMetrics.map(port)
@@ -117,10 +120,13 @@ struct EtcdMember {
         if authority == nil, try flags.isOn("client-cert-auth") {
             throw CommandError("--client-cert-auth needs --trusted-ca-file")
         }
-        return TLSServerOptions(
+        var tls = TLSServerOptions(
             certificate: try certificate("cert-file", "key-file"),
             clientAuthorityPEM: try authority.map { try Files.loadText($0) },
             clientCertificates: authority == nil ? .none : .required)
+        tls.versions = options.tlsPolicy.versions
+        tls.cipherSuites = options.tlsPolicy.cipherSuites
+        return tls
     }
 
     private func peerTLS() throws(CommandError) -> ReplicaConfiguration.PeerTLS {

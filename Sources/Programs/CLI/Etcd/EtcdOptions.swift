@@ -31,6 +31,7 @@ public struct EtcdOptions: Sendable {
     public var corruptCheckMilliseconds: UInt64?
     public var progressMilliseconds: UInt64?
     public var tokens: EtcdTokens
+    public var tlsPolicy: EtcdTLSPolicy
 
     public init(_ flags: EtcdFlags) throws(EtcdFlags.Failure) {
         name = flags.text("name", default: "default")
@@ -72,6 +73,10 @@ public struct EtcdOptions: Sendable {
         progressMilliseconds = try Self.period(
             flags, "watch-progress-notify-interval", takesZero: false)
         tokens = try EtcdTokens(flags)
+        tlsPolicy = try EtcdTLSPolicy(flags)
+        for url in peers + members.map(\.peerURL) where url.socketPath != nil {
+            throw EtcdFlags.Failure(description: "\(url.text): peers need http or https")
+        }
     }
 
     private static func cluster(

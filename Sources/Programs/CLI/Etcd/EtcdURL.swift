@@ -1,11 +1,19 @@
-/// A URL as etcd's flags have them: scheme, host and port, and nothing else.
+/// A URL as etcd's flags have them: scheme, host and port, or a Unix socket.
 public struct EtcdURL: Sendable, Hashable {
     public var isSecure: Bool
     public var host: String
     public var port: Int
+    /// Of `unix://PATH` or `unixs://PATH`. As in etcd, `unix://HOST:PORT` is a file of that name.
+    public var socketPath: String?
 
     public init?(_ text: some StringProtocol) {
         let text = String(text)
+        for scheme in ["unix:", "unixs:"] where text.hasPrefix(scheme) {
+            let path = String(text.dropFirst(scheme.count).trimmingPrefix("//"))
+            guard !path.isEmpty else { return nil }
+            (isSecure, host, port, socketPath) = (scheme == "unixs:", "localhost", 0, path)
+            return
+        }
         let rest: Substring
         if text.hasPrefix("https://") {
             isSecure = true
@@ -24,7 +32,10 @@ public struct EtcdURL: Sendable, Hashable {
         guard !host.contains("/"), !host.contains("@") else { return nil }
     }
 
-    public var text: String { "\(isSecure ? "https" : "http")://\(host):\(port)" }
+    public var text: String {
+        let suffix: String = isSecure ? "s" : ""
+        return socketPath.map { "unix\(suffix)://\($0)" } ?? "http\(suffix)://\(host):\(port)"
+    }
 
     /// What to bind: names of this machine become its address.
     public var address: String { host == "localhost" ? "127.0.0.1" : host }

@@ -11,6 +11,8 @@ package struct ServerOptions: Sendable {
         package var port: Int
         /// nil: plaintext.
         package var tls: TLSServerOptions?
+        /// A Unix socket to listen on instead.
+        package var socketPath: String?
 
         package init(host: String, port: Int, tls: TLSServerOptions? = nil) {
             self.host = host

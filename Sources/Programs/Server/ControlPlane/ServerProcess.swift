@@ -45,7 +45,8 @@ package struct ServerProcess {
             replica: running, store: store, log: log, link: link)
         let storePorts = try await startStorePorts(store, running, admin, backups, group)
         for port in storePorts {
-            log.info("\(replica.name) serves etcd clients on port \(port.port)")
+            let place: String = port.port == 0 ? "a Unix socket" : "port \(port.port)"
+            log.info("\(replica.name) serves etcd clients on \(place)")
         }
         watchDirectory(group, stop)
         var apiPort: HTTPServer?
@@ -169,8 +170,8 @@ package struct ServerProcess {
         var limits = limits
         limits.concurrentStreamsMax = options.concurrentStreamsMax
         return try await HTTPServer.start(
-            host: port.host, port: port.port, tls: port.tls, group: group, limits: limits,
-            handler: handler, log: log)
+            host: port.host, port: port.port, unixPath: port.socketPath, tls: port.tls,
+            group: group, limits: limits, handler: handler, log: log)
     }
 
     /// From now on an empty directory of this replica has lost data.

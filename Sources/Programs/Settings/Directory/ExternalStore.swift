@@ -89,6 +89,9 @@ package struct ExternalStore: Sendable, Hashable {
     }
 
     private static func address(_ url: String) throws(CommandError) -> GRPCChannel.Endpoint {
+        if url.hasPrefix("unix://") {
+            return GRPCChannel.Endpoint(unixPath: String(url.dropFirst("unix://".count)))
+        }
         var rest = url[...]
         for scheme in ["https://", "http://"] where rest.hasPrefix(scheme) {
             rest = rest.dropFirst(scheme.count)
