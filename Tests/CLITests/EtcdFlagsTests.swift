@@ -149,6 +149,17 @@ import Testing
         #expect(jwt.lifeSeconds == 90)
     }
 
+    @Test(arguments: [
+        "--initial-cluster other=http://127.0.0.1:1 --initial-advertise-peer-urls http://h:7",
+        "--initial-cluster default=http://127.0.0.1:1 --initial-advertise-peer-urls http://h:7",
+        "--initial-cluster nonsense,default=http://h:7,other=http://127.0.0.1:1",
+    ]) func laterStartsSayNothingOfOthers(arguments: String) throws {
+        let flags = try EtcdFlags(
+            arguments: arguments.split(separator: " ").map(String.init), environment: [:])
+        let members = try EtcdOptions(flags, isFirstStart: false).members
+        #expect(members.map(\.peerURL.text) == ["http://h:7"])
+    }
+
     @Test func tlsPolicy() throws {
         let chacha = "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305"
         let policy = try parse("--cipher-suites \(chacha),TLS_RSA_WITH_RC4_128_SHA").1.tlsPolicy

@@ -50,6 +50,14 @@ final class CoreFixture {
         }
     }
 
+    /// So many ticks pass; `inputs` come with each.
+    func tick(_ count: Int = 1, _ inputs: () -> [ReplicaInput] = { [] }) throws {
+        for _ in 0..<count {
+            now = now.advanced(milliseconds: 50)
+            try step(inputs())
+        }
+    }
+
     func message(
         from peer: UInt64 = 2, term: UInt64 = 1, _ body: Message.Body
     ) -> ReplicaInput {

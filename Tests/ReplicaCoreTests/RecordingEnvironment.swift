@@ -4,8 +4,8 @@ import Raft
 import ReplicaCore
 import WriteAheadLog
 
-/// Writes down what a core asks for; peers are always within reach. The log does its work when it
-/// is told to.
+/// Writes down what a core asks for; peers are within reach unless they are `down`. The log does
+/// its work when it is told to.
 final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     // Sendable because each test uses its core from one thread.
     private let wal: WriteAheadLog
@@ -16,6 +16,8 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     /// What the core is told when it asks.
     var archived = UInt64.max
     var disk: DiskSpace?
+    var down: [UInt64] = []
+    private(set) var dialled: [ReplicaMember] = []
     /// Entries whose snapshot files were removed, each for itself.
     private(set) var removedSnapshots: [UInt64] = []
 
@@ -78,6 +80,8 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     // MARK: What is done at once
 
+    func isUp(_ peer: UInt64) -> Bool { !down.contains(peer) }
+    func setMembers(_ members: [ReplicaMember], invitations: [Invitation]) { dialled = members }
     func archivedIndex() -> UInt64 { archived }
     func diskSpace() -> DiskSpace? { disk }
 
@@ -88,8 +92,7 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     // MARK: What is of no interest
 
     func send(_ answers: [PeerAnswer], to peer: UInt64) {}
-    func isUp(_ peer: UInt64) -> Bool { true }
-    func setMembers(_ members: [ReplicaMember], invitations: [Invitation]) {}
+
     func setOwnID(_ id: UInt64, joinToken: UInt64) {}
     func readLog(_ read: StoredRead, through last: UInt64) {}
     func sendSnapshot(

@@ -157,7 +157,7 @@ extension ReplicaCore {
                 !parting.contains { $0.id == greeter.id }
             }
         invited = openInvitations
-        environment.setMembers(addressed.members + others, invitations: invited)
+        environment.setMembers(addressed.members.map(dialled) + others, invitations: invited)
     }
 
     func dismissLeavers() throws(ReplicaFailure) {

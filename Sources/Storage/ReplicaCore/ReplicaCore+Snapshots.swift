@@ -131,7 +131,7 @@ extension ReplicaCore {
         }
         snapshots.sending.append(peer)
         environment.sendSnapshot(
-            of: keyspace, to: member, term: raft.term, oldest: raft.storedIndex)
+            of: keyspace, to: dialled(member), term: raft.term, oldest: raft.storedIndex)
     }
 
     /// A peer streamed us a snapshot, which is checked and in place.

@@ -24,7 +24,10 @@ public final class ReplicaCore {
     /// What peers said of themselves on connecting: name and client URLs are of interest.
     var announced: [UInt64: ReplicaMember] = [:]
     /// `cluster` with the addresses of this start.
-    private(set) var addressed = ClusterMembers.none
+    var addressed = ClusterMembers.none
+    let firstAddresses: ClusterMembers
+    /// Members that are dialled at the address in their hello, as they gave it.
+    var detours: [UInt64: ReplicaMember] = [:]
     /// Who dialled and is not among the members that this replica knows.
     var greeters: [ReplicaMember] = []
     /// As leader: who waits for the id of a learner.
@@ -117,6 +120,7 @@ public final class ReplicaCore {
         keyspace = opened.keyspace
         cluster = opened.cluster
         startedEmpty = opened.isNew
+        firstAddresses = opened.firstAddresses
         if opened.isDivergent { divergence = Divergence() }
         readdress()
         if memberID != 0 { raft = Raft(raftConfiguration(), opened.initial) }
@@ -301,6 +305,7 @@ public final class ReplicaCore {
         try advanceDivergence()
         submitLateQuestions()
         if ticks % 5 == 0 { expireRequests() }
+        if ticks % 40 == 0 { tryOtherAddresses() }
         if ticks % 20 == 0 {
             trimMemory()
             try checkDirectory()
@@ -363,26 +368,6 @@ public final class ReplicaCore {
         status.writeRefusal = writeRefusal
         status.isDivergent = divergence != nil
         environment.publish(status)
-    }
-
-    /// Gives the members the addresses of this start.
-    func readdress() {
-        addressed = cluster
-        for position in addressed.members.indices { readdress(&addressed.members[position]) }
-    }
-
-    func readdress(_ member: inout ReplicaMember) {
-        if let known = settings.members.first(where: { $0.name == member.name }) {
-            member.peerHost = known.peerHost
-            member.peerPort = known.peerPort
-            member.clientURLs = known.clientURLs
-        }
-        // A member that has moved knows best where its clients find it.
-        if let own = announced[member.id], !own.clientURLs.isEmpty,
-            member.clientURLs.isEmpty || own.peerAddress == member.peerAddress
-        {
-            member.clientURLs = own.clientURLs
-        }
     }
 
     /// The orderly end: the keyspace file is trusted at the next start.

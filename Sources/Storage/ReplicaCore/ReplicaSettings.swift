@@ -12,6 +12,8 @@ public struct ReplicaSettings: Sendable {
     /// The members that the cluster begins with, this one among them. Addresses may change from
     /// start to start and are taken from here for known names; ids count only at the first start.
     public var members: [ReplicaMember]
+    /// Whether the addresses that the cluster has stored take precedence over those in `members`.
+    public var followsStoredAddresses: Bool = false
     /// Whether this may be the first start of the cluster. If not, an empty directory has lost
     /// data: its replica waits, without a vote, until `replaceMember` gives it a new id.
     public var isNewCluster = false

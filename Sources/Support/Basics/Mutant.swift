@@ -58,6 +58,8 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     case snapshotsOverlap
     case scrubEndsEarly
     case compactionOvertakesSnapshot
+    // Addresses, service, repeated writes and defragmentation
+    case updateIgnored
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

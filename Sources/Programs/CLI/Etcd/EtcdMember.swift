@@ -14,8 +14,11 @@ struct EtcdMember {
 
     init(_ flags: EtcdFlags) throws(EtcdFlags.Failure) {
         self.flags = flags
-        options = try EtcdOptions(flags)
-        directory = DataDirectory(options.dataDirectory)
+        directory = DataDirectory(EtcdOptions.dataDirectory(of: flags))
+        // A layout that cannot be read is reported when it is needed.
+        let hasRun: Bool =
+            directory.hasLayout && (try? directory.readLayout())?.isBootstrapped != false
+        options = try EtcdOptions(flags, isFirstStart: !hasRun)
     }
 
     /// The layout that is in the folder, with this start's addresses, or that of the flags.
@@ -37,6 +40,9 @@ struct EtcdMember {
                 isPlaintext: !options.listenPeer.isSecure, isBootstrapped: false)
         }
         for member in options.members { place(member, in: &layout) }
+        if let own = layout.replicas.firstIndex(where: { $0.name == options.name }) {
+            layout.replicas[own].clientURLs = options.advertiseClients
+        }
         return layout
     }
 
@@ -48,7 +54,7 @@ struct EtcdMember {
         return own
     }
 
-    /// Members are those of the first start; addresses may change.
+    /// Once the cluster has begun, only this member's own address can change here.
     private func place(_ member: EtcdOptions.Member, in layout: inout ClusterLayout) {
         let known = layout.replicas.firstIndex { $0.name == member.name }
         guard known != nil || !layout.isBootstrapped else { return }
@@ -59,7 +65,7 @@ struct EtcdMember {
         replica.name = member.name
         replica.host = member.peerURL.address
         replica.peerPort = member.peerURL.port
-        if member.name == options.name { replica.clientURLs = options.advertiseClients }
+
         if let known { layout.replicas[known] = replica } else { layout.replicas.append(replica) }
     }
 

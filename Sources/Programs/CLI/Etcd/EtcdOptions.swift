@@ -17,7 +17,7 @@ public struct EtcdOptions: Sendable {
     public var listenClients: [EtcdURL]
     public var listenMetrics: [EtcdURL]
     public var advertiseClients: [String]
-    /// By name, this one among them.
+    /// By name, this one among them. After the first start this one at most, without an id.
     public var members: [Member]
     public var clusterID: UInt64
     public var isExisting: Bool
@@ -33,9 +33,15 @@ public struct EtcdOptions: Sendable {
     public var tokens: EtcdTokens
     public var tlsPolicy: EtcdTLSPolicy
 
-    public init(_ flags: EtcdFlags) throws(EtcdFlags.Failure) {
+    /// The data directory that the flags name.
+    static func dataDirectory(of flags: EtcdFlags) -> String {
+        flags.text("data-dir", default: flags.text("name", default: "default") + ".etcd")
+    }
+
+    /// - Parameter isFirstStart: if not, the flags say nothing of the other members.
+    public init(_ flags: EtcdFlags, isFirstStart: Bool = true) throws(EtcdFlags.Failure) {
         name = flags.text("name", default: "default")
-        dataDirectory = flags.text("data-dir", default: name + ".etcd")
+        dataDirectory = Self.dataDirectory(of: flags)
         let peers = try flags.urls("listen-peer-urls", default: "http://localhost:2380")
         guard peers.count == 1 else {
             throw EtcdFlags.Failure(
@@ -50,7 +56,11 @@ public struct EtcdOptions: Sendable {
         try flags.requireLoopbackIfPlain(peers, "listen-peer-urls")
         try flags.requireLoopbackIfPlain(listenClients, "listen-client-urls")
         try flags.requireLoopbackIfPlain(listenMetrics, "listen-metrics-urls")
-        (members, clusterID) = try Self.cluster(flags, name)
+        if isFirstStart {
+            (members, clusterID) = try Self.cluster(flags, name)
+        } else {
+            (members, clusterID) = (try Self.ownMember(flags, name), 0)
+        }
         switch flags.text("initial-cluster-state", default: "new") {
         case "new": isExisting = false
         case "existing": isExisting = true
@@ -77,6 +87,17 @@ public struct EtcdOptions: Sendable {
         for url in peers + members.map(\.peerURL) where url.socketPath != nil {
             throw EtcdFlags.Failure(description: "\(url.text): peers need http or https")
         }
+    }
+
+    /// This member at the peer URL that the flags give it, if they do.
+    private static func ownMember(
+        _ flags: EtcdFlags, _ name: String
+    ) throws(EtcdFlags.Failure) -> [Member] {
+        let listed: [EtcdURL] = flags.text("initial-cluster", default: "").split(separator: ",")
+            .filter { $0.hasPrefix(name + "=") }
+            .compactMap { EtcdURL($0.dropFirst(name.count + 1)) }
+        let advertised: [EtcdURL] = try flags.urls("initial-advertise-peer-urls", default: "")
+        return (advertised + listed).prefix(1).map { Member(name: name, peerURL: $0, id: 0) }
     }
 
     private static func cluster(

@@ -81,6 +81,7 @@ package struct ServerProcess {
             name: replica.name, members: layout.members, tls: try peerTLS(), group: group,
             seed: UInt64(getpid()) ^ replica.memberID)
         configuration.isNewCluster = !layout.isBootstrapped
+        configuration.followsStoredAddresses = !layout.holdsAllReplicas
         configuration.hasReadLeases = options.hasReadLeases
         configuration.hashCheckMilliseconds = options.hashCheckMilliseconds
         configuration.quotaBytes = options.quotaBytes

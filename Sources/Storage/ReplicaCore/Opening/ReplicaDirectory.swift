@@ -20,6 +20,8 @@ public struct ReplicaDirectory: Sendable {
     /// The members that the cluster began with: where the log begins with entry 1, entries are
     /// applied from these on.
     public var founders: String { path + "/founders" }
+    /// The members as they were stored when the replica began to follow the stored addresses.
+    public var addresses: String { path + "/addresses" }
     /// Present once this replica was removed from the cluster.
     public var removal: String { path + "/removed" }
     /// There after a failed sync: nothing else here is to be trusted any more.

@@ -18,6 +18,8 @@ public struct OpenedReplica {
     public var isNew: Bool
     /// The state is known to be another than the cluster's.
     var isDivergent: Bool
+    /// See `ReplicaCore.readdress`.
+    var firstAddresses: ClusterMembers
 }
 
 /// Brings log, keyspace and snapshot files of a directory together, by the rules of durability in
@@ -64,7 +66,9 @@ public struct ReplicaOpening {
         return OpenedReplica(
             memberID: memberID, directory: directory, log: log, keyspace: keyspace,
             cluster: cluster, initial: initial, isNew: isBlank,
-            isDivergent: try noteOfDivergence())
+            isDivergent: try noteOfDivergence(),
+            firstAddresses: settings.followsStoredAddresses
+                ? try directory.firstAddresses(orElse: cluster) : .none)
     }
 
     typealias State = (log: WriteAheadLog, recovered: RecoveredLog, keyspace: Keyspace)
