@@ -30,6 +30,13 @@ struct OneMember: StoreAdmin {
 
     func closeSnapshot(_ token: UInt64) {}
 
+    func readCopy(
+        _ request: RangeRequest,
+        _ done: @escaping @Sendable (Result<RangeResponse, StoreError>) -> Void
+    ) {
+        store.range(request, done)
+    }
+
     func changeMembers(
         _ request: MemberRequest, _ done: @escaping @Sendable (Result<UInt64, StoreError>) -> Void
     ) {

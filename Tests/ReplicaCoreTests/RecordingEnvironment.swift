@@ -77,6 +77,8 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     private(set) var isAlone = false
     func publish(isAlone: Bool) { self.isAlone = isAlone }
+    private(set) var isOutOfService = false
+    func publish(isOutOfService: Bool) { self.isOutOfService = isOutOfService }
 
     // MARK: What is done at once
 

@@ -58,8 +58,9 @@ import Testing
         let status = fixture.environment.status
         #expect(status.appliedIndex == 2 && status.leaderID == 0 && status.term == 1)
         #expect(status.writeRefusal == .noSpace && status.alarms.map(\.memberID) == [1])
-        #expect(try error(fixture, put) == .noLeader)
-        #expect(try fixture.read().withLock { $0 } == .failure(.noLeader))
+        #expect(try error(fixture, put) == .outOfService)
+        #expect(try fixture.read().withLock { $0 } == .failure(.outOfService))
+        #expect(fixture.environment.isOutOfService)
         try wait(fixture, freeBytes: 4 << 30)
         try fixture.follow([put])
         #expect(fixture.environment.status.appliedIndex == 3)

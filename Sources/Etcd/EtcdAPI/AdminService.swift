@@ -20,6 +20,8 @@ public enum AdminService {
     /// Bytes that one ReadSnapshot answers at most.
     public static let snapshotReadBytesMax = 1 << 20
     public static let scrubPath = "/martlet.Admin/Scrub"
+    /// As etcd's Range, from the copy of a member that may be out of service.
+    public static let readCopyPath: String = "/martlet.Admin/ReadCopy"
     public static let changeMembersPath = "/martlet.Admin/ChangeMembers"
     public static let transferLeadershipPath = "/martlet.Admin/TransferLeadership"
 
@@ -29,6 +31,9 @@ public enum AdminService {
         registerSnapshots(on: &router, admin: admin, access)
         router.unary(empty: scrubPath, rootOf: access) { _, reply in
             admin.scrub { result in reply(result) { Bytes($0.utf8) } }
+        }
+        router.unary(readCopyPath, rootOf: access) { message, _, reply in
+            readCopy(message, admin, reply)
         }
         router.unary(changeMembersPath, rootOf: access) { request, _, reply in
             do {
@@ -42,6 +47,23 @@ public enum AdminService {
                 let id = UInt64(text, radix: 16)
             else { return reply(GRPCStatus(.invalidArgument, "not a member id")) }
             admin.transferLeadership(to: id) { answer(reply, $0) }
+        }
+    }
+
+    private static func readCopy(_ message: Bytes, _ admin: any StoreAdmin, _ reply: GRPCReply) {
+        let request: RangeRequest
+        do throws(DecodingFailure) { request = try RangeRequest(protobuf: message) } catch {
+            return reply(GRPCStatus(error))
+        }
+        admin.readCopy(request) { result in
+            reply(result) { response in
+                var writer = ProtobufWriter()
+                writer.write(1, ResponseHeader(revision: response.revision))
+                for found in response.keyValues { writer.write(2, found) }
+                writer.write(3, response.more)
+                writer.write(4, response.count)
+                return writer.bytes
+            }
         }
     }
 

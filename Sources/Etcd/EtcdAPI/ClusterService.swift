@@ -20,7 +20,7 @@ struct ClusterService: Sendable {
         }
         router.unary(empty: "/etcdserverpb.Maintenance/Status") { context, reply in
             // A replica that does not know the users, because it has no state, says at least that.
-            if let error = access.refusalOfAnybody(context), error != .noLeader {
+            if let error = access.refusalOfAnybody(context), error != .outOfService {
                 return reply(GRPCStatus(error))
             }
             store.status { reply($0) { status($0).protobufBytes } }

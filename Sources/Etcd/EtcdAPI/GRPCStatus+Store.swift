@@ -5,6 +5,10 @@ public import Store
 extension GRPCStatus {
     /// A store's error with the gRPC code that etcd gives it.
     public init(_ error: StoreError) {
+        guard error != .outOfService else {
+            self = .tryElsewhere
+            return
+        }
         let code: Code =
             switch error.code {
             case .compacted, .futureRevision, .ttlTooLarge: .outOfRange

@@ -125,7 +125,9 @@ struct HealthPages: Sendable {
         var request = RangeRequest(.key(Array("health".utf8)), limit: 1)
         request.isSerializable = isSerializable
         store.range(request) { result in
-            if case .failure(let error) = result { done(error) } else { done(nil) }
+            guard case .failure(let error) = result else { return done(nil) }
+            // Liveness probes ask so, and a restart brings no quorum back.
+            done(isSerializable && error == .outOfService ? nil : error)
         }
     }
 

@@ -141,7 +141,14 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     /// client then watches again from where it was. In words of its own, since that client gives up
     /// on "no leader" and on too many requests.
     private func fail(_ error: StoreError) {
-        end(GRPCStatus(error.isPassing ? .stopped : error))
+        guard error == .outOfService, !isOver else {
+            return end(GRPCStatus(error.isPassing ? .stopped : error))
+        }
+        // Some clients come back without a pause, and may have no other endpoint.
+        stop()
+        stream.eventLoop.scheduleTask(in: .milliseconds(200)) {
+            self.stream.finish(GRPCStatus(StoreError.stopped))
+        }
     }
 
     private func stop() {

@@ -97,7 +97,7 @@ public struct Sessions: Sendable {
         }
         let key: Bytes = Self.folder(grant, owner: parts[1]) + Self.hash(secret).hex.utf8
         var request = RangeRequest(.key(key))
-        // The local read keeps sessions working while there is no leader.
+        // The local read keeps sessions working during an election.
         for isLocal in [true, false] {
             request.isSerializable = isLocal
             guard let stored = try await store.range(request).keyValues.first else { continue }

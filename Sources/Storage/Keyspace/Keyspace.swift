@@ -172,6 +172,12 @@ public final class Keyspace: Sendable {
         compactionWaiters.stop()
     }
 
+    /// Ends every watcher that asks for events with `StoreError.outOfService`, until
+    /// `resumeWatches`.
+    public func suspendWatches() { hub.suspend() }
+
+    public func resumeWatches() { hub.inner.withLock { $0.isSuspended = false } }
+
     /// Answers once nothing is in the file any more that the compaction to `revision` took.
     public func whenRemoved(
         to revision: Int64, _ done: @escaping @Sendable (Result<Void, StoreError>) -> Void

@@ -4,8 +4,8 @@ public import ReplicaCore
 
 /// What only the store's root may ask of a replica, beside the etcd API.
 public protocol StoreAdmin: Sendable {
-    /// Makes a snapshot file of the applied state, and keeps it for a while to be read in pieces:
-    /// whoever loses the connection goes on where it ended.
+    /// Makes a snapshot file with every write that was acknowledged before the call, and keeps it
+    /// for a while to be read in pieces: whoever loses the connection goes on where it ended.
     func openSnapshot(
         _ form: SnapshotForm,
         _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void)
@@ -32,6 +32,10 @@ public protocol StoreAdmin: Sendable {
     func hash(
         revision: Int64, _ done: @escaping @Sendable (Result<RevisionHash, StoreError>) -> Void)
 
+    /// Reads from the replica's copy, however old that is.
+    func readCopy(
+        _ request: RangeRequest,
+        _ done: @escaping @Sendable (Result<RangeResponse, StoreError>) -> Void)
     /// Reads everything that the replica has on disk, and checks it; answers what was read.
     func scrub(_ done: @escaping @Sendable (Result<String, StoreError>) -> Void)
 

@@ -4,6 +4,10 @@ import Store
 extension StoreError {
     /// Reads an error off the wire; the code alone does not tell etcd's errors apart.
     init(_ status: GRPCStatus) {
+        guard status != .tryElsewhere else {
+            self = .outOfService
+            return
+        }
         let message = status.message
         let code: Code =
             switch status.code {

@@ -92,6 +92,8 @@ public final class Replica: Sendable {
     public var status: ReplicaStatus { shared.status.withLock { $0 } }
     /// As `status` has it, for each answer to a client.
     public var term: UInt64 { shared.newestTerm }
+    /// Whether the replica has no quorum or has stepped aside, and has not caught up since.
+    public var isOutOfService: Bool { shared.isOutOfService }
     public var clusterID: UInt64 { configuration.clusterID }
     public var electionMilliseconds: UInt64 { configuration.settings.electionMilliseconds }
     public var quotaBytes: UInt64 { configuration.settings.quotaBytes }
@@ -136,7 +138,13 @@ public final class Replica: Sendable {
         if shared.isAlone { readLocally(on: queue, done) } else { readBarrier(on: queue, done) }
     }
 
-    /// Calls `done` on a reading thread, with the state as it is.
+    /// Calls `done` on a reading thread with the state as it is, also out of service.
+    public func readCopy(_ done: @escaping Completion<Keyspace>) {
+        guard let keyspace else { return done(.failure(.noLeader)) }
+        if !readers.run({ done(.success(keyspace)) }) { done(.failure(.tooManyRequests)) }
+    }
+
+    /// Calls `done` on a reading thread, with the state as it is. Fails out of service.
     ///
     /// - Parameter queue: the caller's, if it has one and reads one key: then `done` may be called
     ///   before this returns.

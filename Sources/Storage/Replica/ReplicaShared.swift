@@ -15,6 +15,7 @@ final class ReplicaShared: Sendable {
     private let stopping = Locked(false)
     private let isSmall = Atomic(true)
     private let alone = Atomic(false)
+    private let outOfService = Atomic(false)
     private let hashes = Atomic(0)
     /// When the size of the keyspace file was looked at; the replica's thread only.
     private let fileNoted = Atomic<UInt64>(0)
@@ -29,6 +30,12 @@ final class ReplicaShared: Sendable {
     var isAlone: Bool {
         get { alone.load(ordering: .sequentiallyConsistent) }
         set { alone.store(newValue, ordering: .sequentiallyConsistent) }
+    }
+
+    /// See `ReplicaEnvironment.publish(isOutOfService:)`.
+    var isOutOfService: Bool {
+        get { outOfService.load(ordering: .acquiring) }
+        set { outOfService.store(newValue, ordering: .releasing) }
     }
 
     func publish(_ new: ReplicaStatus) {
@@ -50,7 +57,7 @@ final class ReplicaShared: Sendable {
     /// Lets somebody look at the state as it is.
     func read(_ done: (Result<Keyspace, StoreError>) -> Void) {
         if let keyspace = keyspace.withLock({ $0 }) {
-            done(.success(keyspace))
+            done(isOutOfService ? .failure(.outOfService) : .success(keyspace))
         } else {
             done(.failure(isStopping ? .stopped : .noLeader))
         }

@@ -188,6 +188,7 @@ final class ReplicaShell: ReplicaEnvironment {
     func publish(_ keyspace: Keyspace?) { shared.keyspace.withLock { $0 = keyspace } }
 
     func publish(isAlone: Bool) { shared.isAlone = isAlone }
+    func publish(isOutOfService: Bool) { shared.isOutOfService = isOutOfService }
 
     func stop() throws(ReplicaFailure) {
         transport.stop()

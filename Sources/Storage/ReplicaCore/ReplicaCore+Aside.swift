@@ -4,8 +4,8 @@ import Raft
 
 /// A replica that is about to run out of space steps aside if the others can do without it.
 ///
-/// To Raft that is a partition: the replica drops all messages and counts no ticks. It answers
-/// clients as a replica without a leader does, so that they turn to another one.
+/// To Raft that is a partition: the replica drops all messages and counts no ticks. It is out
+/// of service meanwhile, so that clients turn to another one.
 extension ReplicaCore {
     /// Replicas on one disk raise their alarms together, and each must hear of the others'.
     private static let patienceMilliseconds: UInt64 = 1_000
@@ -93,9 +93,10 @@ extension ReplicaCore {
         space.isAside = true
         space.remindAt = time
         settings.notice("stepped aside for lack of space; the other replicas take the writes")
+        leaveService()
         waiting.failAll(.leaderChanged)
         asked.failAll(.leaderChanged)
-        reads.failAll(.noLeader)
+
     }
 
     private func handOverForSpace() {

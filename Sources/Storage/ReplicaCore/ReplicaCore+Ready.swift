@@ -44,6 +44,7 @@ extension ReplicaCore {
         let applied = keyspace.appliedIndex
         for read in ready.reads {
             reads.confirmed(read.token, index: read.index)
+            noteCurrent(read.index)
             settleInvitations(read.token, isConfirmed: true)
             sendStrangersAway(read.token)
             if leadership.confirmed(read.token) { submitQuestions() }
@@ -54,6 +55,7 @@ extension ReplicaCore {
             if strangers?.question == token { strangers = nil }
             leadership.abandoned(token)
         }
+        resumeServiceIfCurrent()
         release(reads.takeReady(applied: applied))
     }
 
@@ -92,6 +94,10 @@ extension ReplicaCore {
         }
         // Before anybody is answered from a state that may turn out to be wrong.
         for (entry, result) in zip(batch, results) { try noteHash(entry, result) }
+        if service.isOut, let own = batch.last(where: \.isAwaited) {
+            noteCurrent(own.index)
+            resumeServiceIfCurrent()
+        }
         if WakeBatch.whole({ answer(batch, results) }) { expireLeases() }
         if memory.applied(entries) { trimMemory() }
     }

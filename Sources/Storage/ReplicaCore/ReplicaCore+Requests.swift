@@ -11,9 +11,9 @@ extension ReplicaCore {
         }
         var writes = newWrites
         newWrites = []
-        guard divergence == nil, !space.isAside else {
+        guard divergence == nil, !isCutOff else {
             // What they answer would come from the wrong state, or never.
-            for write in writes { write.done(.failure(.noLeader)) }
+            for write in writes { write.done(.failure(.outOfService)) }
             return
         }
         if !cluster.alarms.isEmpty {
@@ -33,7 +33,7 @@ extension ReplicaCore {
             guard !writes.isEmpty else { return }
         }
         guard let proposal = raft?.propose(payloads) else {
-            for write in writes { write.done(.failure(.noLeader)) }
+            for write in writes { write.done(.failure(.outOfService)) }
             return
         }
         switch proposal {
@@ -72,8 +72,8 @@ extension ReplicaCore {
         guard !newReads.isEmpty else { return }
         let batch = newReads
         newReads = []
-        guard raft != nil, isStateKnown, !space.isAside else {
-            for read in batch { read.done(.failure(.noLeader)) }
+        guard raft != nil, isStateKnown, !isCutOff else {
+            for read in batch { read.done(.failure(.outOfService)) }
             return
         }
         raft?.readIndex(reads.ask(batch))
@@ -84,8 +84,8 @@ extension ReplicaCore {
         let questions = newQuestions
         newQuestions = []
         for var question in questions {
-            guard let raft, !space.isAside else {
-                question.done(.failure(.noLeader))
+            guard let raft, !isCutOff else {
+                question.done(.failure(.outOfService))
                 continue
             }
             if raft.role == .leader {

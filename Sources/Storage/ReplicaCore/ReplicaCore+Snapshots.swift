@@ -180,6 +180,7 @@ extension ReplicaCore {
         }
         keyspace = try environment.replaceKeyspace(
             bySnapshot: installing.path, memberID: memberID)
+        if service.isOut { keyspace.suspendWatches() }
         raft?.snapshotInstalled(meta)
         if joinToken != 0 { renewJoinToken() }
         memory.begin()

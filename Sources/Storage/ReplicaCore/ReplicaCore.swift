@@ -69,6 +69,7 @@ public final class ReplicaCore {
     var memory: MemoryWindow
     var recovery = LostTailRecovery()
     var space = SpaceWatch()
+    var service: ServiceWatch = ServiceWatch()
     /// What the disk lets the log grow to between snapshots.
     let snapshotLogBytesMax: UInt64
     var hashes = HashChecks()
@@ -241,6 +242,7 @@ public final class ReplicaCore {
             for message in messages where message.to == memberID && admits(message) {
                 raft?.step(message)
             }
+            noteContact(messages)
             if let index = raft?.forgottenIndex { throw .forgot(index, settings.directory) }
         case .peerRequests(let peer, let requests, let share):
             answer(requests, from: peer, share)
@@ -299,6 +301,7 @@ public final class ReplicaCore {
         submitWrites()
         advanceRecovery()
         watchSpace()
+        watchService()
         releaseLog()
         try compactWhenIdle()
         askForHashes()
@@ -367,6 +370,7 @@ public final class ReplicaCore {
         status.alarms = cluster.alarms
         status.writeRefusal = writeRefusal
         status.isDivergent = divergence != nil
+        status.isAside = space.isAside
         environment.publish(status)
     }
 

@@ -92,6 +92,9 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
     /// While true, the published keyspace holds everything that anybody was ever answered or shown,
     /// so a linearizable read needs no `PendingRead`. False at first; called when it changes.
     func publish(isAlone: Bool)
+    /// While true, the published keyspace must not be read without a `PendingRead`. False at first;
+    /// called when it changes.
+    func publish(isOutOfService: Bool)
     /// The connections and the log's queue end, after the work that waits. Throws if the log could
     /// not do it.
     func stop() throws(ReplicaFailure)
@@ -104,4 +107,5 @@ extension ReplicaEnvironment {
     public func diskSpace() -> DiskSpace? { nil }
     public func wallMilliseconds() -> UInt64 { 0 }
     public func publish(isAlone: Bool) {}
+    public func publish(isOutOfService: Bool) {}
 }

@@ -43,6 +43,12 @@ public struct ReplicaSettings: Sendable {
     /// is on its way; without them it would need the next as soon as it has this one.
     public var entryBytesInMemoryMax = 256 << 20
     public var requestMilliseconds: UInt64 = 5_600
+    /// A replica is out of service after so long without a quorum, or after five election timeouts
+    /// if that is longer. Shorter than clients wait, so that they can still try another one.
+    public var outOfServiceMilliseconds: UInt64 = 3_000
+    public var silenceMillisecondsMax: UInt64 {
+        max(outOfServiceMilliseconds, 5 * electionMilliseconds)
+    }
     /// Appends in flight to one follower, and bytes of entries in one of them.
     public var inflightMessagesMax = 64
     public var messageBytesMax = 1 << 20

@@ -76,6 +76,9 @@ extension StoreError {
     public static let tooManyRequests = StoreError(
         .overloaded, "etcdserver: too many requests")
     public static let noLeader = StoreError(.unavailable, "etcdserver: no leader")
+    /// Nothing was done, so even a write may be sent to another member.
+    public static let outOfService = StoreError(
+        .unavailable, "martlet: this member is out of service: it has no quorum, space or data")
     public static let leaderChanged = StoreError(.unavailable, "etcdserver: leader changed")
     public static let stopped = StoreError(.unavailable, "etcdserver: server stopped")
     public static let timeout = StoreError(.timeout, "etcdserver: request timed out")

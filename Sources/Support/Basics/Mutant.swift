@@ -60,6 +60,8 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     case compactionOvertakesSnapshot
     // Addresses, service, repeated writes and defragmentation
     case updateIgnored
+    case cutOffServesOn
+    case asideServesOn
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

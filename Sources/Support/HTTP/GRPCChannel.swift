@@ -5,8 +5,9 @@ public import NIOCore
 ///
 /// One connection is open at a time. When it fails, or its server keeps saying that it is
 /// unavailable, the next endpoint is dialled; when all have failed, those who wait are told, and
-/// dialling goes on with growing pauses as long as there are calls to make. Nothing is retried:
-/// whether a call that failed took effect, only its caller can decide.
+/// dialling goes on with growing pauses as long as there are calls to make. Only a unary call
+/// that ends with `GRPCStatus.tryElsewhere` is made again, on each other server once: whether any
+/// other call that failed took effect, only its caller can decide.
 public final class GRPCChannel: @unchecked Sendable {
     // Sendable because all state belongs to `eventLoop`.
     public struct Endpoint: Sendable, Hashable {
@@ -76,7 +77,22 @@ public final class GRPCChannel: @unchecked Sendable {
         _ path: String, _ message: Bytes, timeoutMilliseconds: Int64 = 10_000,
         done: @escaping @Sendable (Result<Bytes, GRPCStatus>) -> Void
     ) {
-        let call = GRPCCall(self, path, GRPCUnaryClient(done))
+        unary(path, message, timeoutMilliseconds, attempt: 1, done)
+    }
+
+    private func unary(
+        _ path: String, _ message: Bytes, _ timeoutMilliseconds: Int64, attempt: Int,
+        _ done: @escaping @Sendable (Result<Bytes, GRPCStatus>) -> Void
+    ) {
+        let client = GRPCUnaryClient { result in
+            guard case .failure(GRPCStatus.tryElsewhere) = result, attempt < self.endpoints.count
+            else { return done(result) }
+            // After `ended` has left the server.
+            self.eventLoop.execute {
+                self.unary(path, message, timeoutMilliseconds, attempt: attempt + 1, done)
+            }
+        }
+        let call = GRPCCall(self, path, client)
         call.timeoutMilliseconds = timeoutMilliseconds
         onLoop {
             call.loopSend(message)
@@ -201,10 +217,16 @@ public final class GRPCChannel: @unchecked Sendable {
             return
         }
         failures += 1
-        guard failures >= Self.failuresMax, endpoints.count > 1 else { return }
+        guard failures >= Self.failuresMax || status == .tryElsewhere, endpoints.count > 1 else {
+            return
+        }
         failures = 0
         next += 1
         self.connection = nil
-        connection.close()
+        guard status == .tryElsewhere else { return connection.close() }
+        // The other calls are about to get the same answer, which tells that nothing was done.
+        retired = retired.filter(\.isOpen) + [connection]
+        connection.closeWhenIdle()
+        eventLoop.scheduleTask(in: .seconds(1)) { connection.close() }
     }
 }

@@ -22,6 +22,10 @@ public struct GRPCStatus: Error, Sendable, Hashable, CustomStringConvertible {
     public static let tooManyRequests = GRPCStatus(
         .resourceExhausted, "etcdserver: too many requests")
 
+    /// The server has done nothing, and another one may serve. These are the only words on which
+    /// etcd's Go client sends a write again.
+    public static let tryElsewhere = GRPCStatus(.unavailable, "there is no connection available")
+
     /// A request that ends before its message does.
     public static let requestCutShort = GRPCStatus(
         .internalError, "grpc: request ends within a message")

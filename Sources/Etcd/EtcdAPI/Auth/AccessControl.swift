@@ -36,7 +36,7 @@ final class AccessControl: Sendable {
         _ context: GRPCContext, renews: Bool = false
     ) throws(StoreError) -> AuthPermit? {
         guard let auth else { return nil }
-        guard let snapshot = auth.auth else { throw .noLeader }
+        guard let snapshot = auth.auth else { throw .outOfService }
         guard snapshot.state.isEnabled else { return snapshot.anonymous }
         let headers = context.headers
         guard let token = headers.first("token") ?? headers.first("authorization") else {

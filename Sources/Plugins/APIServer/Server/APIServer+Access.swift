@@ -15,6 +15,11 @@ extension APIServer {
 
     /// The user of the client certificate, or else of the bearer token, or else anonymous.
     public func authenticate(_ head: HTTPRequestHead) async throws(APIError) -> UserInfo {
+        guard !options.isOutOfService() else { throw APIError(.outOfService) }
+        return try await identify(head)
+    }
+
+    private func identify(_ head: HTTPRequestHead) async throws(APIError) -> UserInfo {
         guard head.peer?.commonName.isEmpty != false, let token = head.headers.bearerToken else {
             return Identity(head.peer).info
         }
@@ -28,7 +33,7 @@ extension APIServer {
     ) async throws(APIError) -> UserInfo {
         var user: UserInfo = given ?? UserInfo(name: "", groups: [])
         do throws(APIError) {
-            if given == nil { user = try await authenticate(head) }
+            if given == nil { user = try await identify(head) }
             if let external = options.externalAccess, user == .anonymous,
                 !external.allowsAnonymous(path: head.path)
             {
@@ -73,6 +78,11 @@ extension APIServer {
 }
 
 extension RequestInfo {
+    /// Whether it asks about the server itself, and shows nothing of the store.
+    var isMonitoring: Bool {
+        let first: Substring = path.split(separator: "/").first ?? ""
+        return ["healthz", "livez", "readyz", "version", "metrics"].contains(first)
+    }
     /// The permission that the request needs.
     func action(_ query: QueryParameters, _ kind: ResourceKind?) -> AccessRequest {
         guard target == .resource else { return AccessRequest(verb: verb, path: path) }

@@ -108,7 +108,9 @@ extension APIServer {
     }
 
     private func clearance(_ key: Clearance.Key, _ head: HTTPRequestHead) -> Clearance? {
-        guard options.auditLog == nil, options.clearsRequests else { return nil }
+        guard options.auditLog == nil, options.clearsRequests, !options.isOutOfService() else {
+            return nil
+        }
         var found: Clearance? = clearances.find(key)
         if let known: Clearance = found, !holds(known.grounds) { found = nil }
         guard let cleared: Clearance = found ?? clear(key, head),

@@ -42,6 +42,9 @@ public final class APIServer: Sendable {
         public var frontProxy: FrontProxy?
         /// Without them, logs and streams reach only Martlet's agents.
         public var kubeletCredentials: KubeletCredentials?
+        /// While true, the store's copy may be stale, and with it every permission. Only health
+        /// checks, the version and metrics are served then.
+        public var isOutOfService: @Sendable () -> Bool = { false }
         /// One line for the server's log.
         public var log: Logger = .silent
 
@@ -181,6 +184,7 @@ public final class APIServer: Sendable {
         var turn: TenantTurns.Turn?
         defer { if let turn { historyTurns.end(turn) } }
         do {
+            if options.isOutOfService(), !info.isMonitoring { throw APIError(.outOfService) }
             let user: UserInfo = try await admit(
                 &request.head, as: given, info.action(query, kind), audit, &claim)
             // A stream needs a seat to start, but does not keep it. Nor does a history call, which

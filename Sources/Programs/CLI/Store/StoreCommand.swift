@@ -43,10 +43,20 @@ struct StoreGet: AsyncParsableCommand {
             var request = RangeRequest(keyRange(key, prefix: prefix), limit: limit, revision: rev)
             request.keysOnly = keysOnly
             request.isSerializable = serializable
-            for found in try await store.range(request).keyValues {
+            for found in try await read(request, store).keyValues {
                 if !printValueOnly { printBytes(found.key) }
                 if !keysOnly { printBytes(found.value) }
             }
+        }
+    }
+
+    private func read(_ request: RangeRequest, _ store: RemoteStore) async throws -> RangeResponse {
+        do { return try await store.range(request) } catch {
+            guard error == .outOfService, serializable,
+                let copy: RangeResponse = try await store.callIfServed(
+                    AdminService.readCopyPath, request.protobufBytes)
+            else { throw error }
+            return copy
         }
     }
 }
@@ -140,15 +150,40 @@ struct StoreWatch: AsyncParsableCommand {
     func run() async throws {
         try await reportingErrors {
             let store = try await StoreConnection(connection).store
-            let watch = store.watch(
-                WatchRequest(keyRange(key, prefix: prefix), startRevision: rev))
+            var request = WatchRequest(keyRange(key, prefix: prefix), startRevision: rev)
+            var failures: Int = 0
             while true {
-                for event in try await watch.next().events {
-                    say(event.kind == .put ? "PUT" : "DELETE")
-                    printBytes(event.keyValue.key)
-                    if event.kind == .put { printBytes(event.keyValue.value) }
+                let began: MonotonicTime = .now()
+                do throws(StoreError) { try await follow(&request, store) } catch {
+                    // Each third failure takes the channel to the next endpoint.
+                    failures =
+                        MonotonicTime.now().milliseconds(since: began) > 5_000 ? 1 : failures + 1
+                    guard error.code == .unavailable, request.startRevision > 0, failures <= 20
+                    else { throw error }
                 }
+                try await Task.sleep(for: .milliseconds(100))
             }
+        }
+    }
+
+    /// Prints until the stream fails, and leaves in the request where to go on.
+    private func follow(_ request: inout WatchRequest, _ store: RemoteStore)
+        async throws(StoreError)
+    {
+        if request.startRevision == 0 {
+            var newest = RangeRequest(.key(request.range.start))
+            newest.countOnly = true
+            request.startRevision = try await store.range(newest).revision + 1
+        }
+        let watch: any WatchStream = store.watch(request)
+        while true {
+            let batch: WatchBatch = try await watch.next()
+            for event in batch.events {
+                say(event.kind == .put ? "PUT" : "DELETE")
+                printBytes(event.keyValue.key)
+                if event.kind == .put { printBytes(event.keyValue.value) }
+            }
+            request.startRevision = max(request.startRevision, batch.revision + 1)
         }
     }
 }

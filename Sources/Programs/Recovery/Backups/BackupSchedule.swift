@@ -182,7 +182,10 @@ package final class BackupSchedule: Sendable {
 
     /// - Parameter failure: why the volumes are left out after all. Such backups are counted apart.
     private func take(_ mode: VolumeMode, failure: String? = nil) throws {
-        guard let keyspace = replica.keyspace else { throw CommandError("the replica has no data") }
+        // A copy that is out of date must not push good backups out of the retention.
+        let keyspace: Keyspace = try blockOn { [replica] in
+            try await answer { replica.readLinearizably($0) }
+        }
         try Files.makeDirectories(folder)
         // What a killed process left of this server's own files.
         for file in try Files.entries(folder) where file.contains(maker.series) {

@@ -27,6 +27,7 @@ struct ControlPlane {
     var snapshotFolder: String?
     /// Nil on an external etcd.
     var admin: (any StoreAdmin)?
+    var isOutOfService: @Sendable () -> Bool = { false }
     /// Set by `serve`.
     let api: Locked<APIServer?> = Locked(nil)
 
@@ -47,6 +48,7 @@ struct ControlPlane {
         options.network = try network.systemNetwork(directory, kubernetes)
         options.network?.servers = try serverLister()
         options.log = log
+        options.isOutOfService = isOutOfService
         options.planner = PlanProcess.planner(serviceRange: options.serviceRange, kubernetes)
         options.tokenKey = try AccessKeys(directory: directory).tokenKey()
         options.auditLog = try kubernetes.access.openAuditLog(log)

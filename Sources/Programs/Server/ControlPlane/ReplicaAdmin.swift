@@ -23,9 +23,16 @@ struct ReplicaAdmin: StoreAdmin {
         _ form: SnapshotForm,
         _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void
     ) {
-        guard let keyspace = replica.keyspace else { return done(.failure(.noLeader)) }
         let (spool, clusterID) = (spool, replica.clusterID)
-        startThread("snapshot-open") { done(spool.open(keyspace, form, clusterID: clusterID)) }
+        replica.readLinearizably { result in
+            switch result {
+            case .failure(let error): done(.failure(error))
+            case .success(let keyspace):
+                startThread("snapshot-open") {
+                    done(spool.open(keyspace, form, clusterID: clusterID))
+                }
+            }
+        }
     }
 
     func readSnapshot(
@@ -42,6 +49,13 @@ struct ReplicaAdmin: StoreAdmin {
         revision: Int64, _ done: @escaping @Sendable (Result<RevisionHash, StoreError>) -> Void
     ) {
         replica.hash(revision: revision, done)
+    }
+
+    func readCopy(
+        _ request: RangeRequest,
+        _ done: @escaping @Sendable (Result<RangeResponse, StoreError>) -> Void
+    ) {
+        replica.readCopy { done($0.flatMap { $0.range(request) }) }
     }
 
     func scrub(_ done: @escaping @Sendable (Result<String, StoreError>) -> Void) {

@@ -57,7 +57,8 @@ package struct ServerProcess {
                 : try await ControlPlane(
                     directory: directory, replica: replica, store: store, log: log,
                     kubernetes: options.kubernetes, limits: limits,
-                    snapshotFolder: snapshots.folder, admin: admin
+                    snapshotFolder: snapshots.folder, admin: admin,
+                    isOutOfService: { running.isOutOfService }
                 ).withEncryption()
             apiPort = try await plane?.serve(APIServer.eventLoops, until: stop)
             try noteBootstrap()

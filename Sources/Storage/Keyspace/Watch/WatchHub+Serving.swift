@@ -13,6 +13,9 @@ extension WatchHub.Inner {
         guard let pending = watch.progress.value.pending else { return nil }
         // Who was not waiting when the hub stopped is told when it comes.
         if stopped, watch.progress.value.ended == nil { watch.progress.value.ended = .stopped }
+        if isSuspended, watch.progress.value.ended == nil {
+            watch.progress.value.ended = .outOfService
+        }
         if let error = watch.progress.value.ended {
             return answer(watch, .failure(error))
         }
@@ -49,6 +52,7 @@ extension WatchHub.Inner {
     mutating func eventsAtHand(for watch: KeyspaceWatch, bytesMax: Int) -> WatchBatch? {
         let position = watch.progress.value.position
         guard position <= head, position >= max(compactRevision, ring.first), !stopped,
+            !isSuspended,
             watch.progress.value.ended == nil, watch.progress.value.pending == nil,
             let batch = batch(for: watch, from: position, bytesMax: bytesMax)
         else { return nil }
@@ -187,8 +191,17 @@ extension WatchHub.Inner {
         event.keyValue.modRevision >= watch.progress.value.position && watch.wants(event)
     }
 
-    /// Takes every watcher out of the lists, for the end; each is answered once.
-    mutating func takeAll() -> [KeyspaceWatch] {
+    /// Ends the watchers that wait or are behind; each is answered once.
+    mutating func endAll(_ error: StoreError) -> [WatchHub.Answer] {
+        takeAll().compactMap { watch in
+            watch.progress.value.ended = error
+            return watch.progress.value.takePending().map {
+                WatchHub.Answer(done: $0.done, result: .failure(error))
+            }
+        }
+    }
+
+    private mutating func takeAll() -> [KeyspaceWatch] {
         // In the order of keys: a dictionary's own order differs from process to process.
         var all: [KeyspaceWatch] = []
         for key in waitingForKey.keys.sorted(by: isOrderedBefore) {

@@ -23,6 +23,7 @@ final class WatchHub: Sendable {
         let behindCount: Gauge
         var threadRuns = false
         var stopped = false
+        var isSuspended: Bool = false
         var auth: AuthSnapshot
         /// Watchers on behalf of somebody who could lose the right to them.
         var permitted = PermittedWatches()
@@ -160,16 +161,18 @@ final class WatchHub: Sendable {
         finish(nil)
     }
 
+    func suspend() {
+        let answers: [Answer] = inner.withLock { inner in
+            inner.isSuspended = true
+            return inner.endAll(.outOfService)
+        }
+        for answer in answers { answer.done(answer.result) }
+    }
+
     func stop() {
-        let answers = inner.withLock { inner -> [Answer] in
+        let answers: [Answer] = inner.withLock { inner in
             inner.stopped = true
-            let waiting = inner.takeAll()
-            return waiting.compactMap { watch in
-                watch.progress.value.ended = .stopped
-                return watch.progress.value.takePending().map {
-                    Answer(done: $0.done, result: .failure(.stopped))
-                }
-            }
+            return inner.endAll(.stopped)
         }
         for answer in answers { answer.done(answer.result) }
         inner.wakeAll()

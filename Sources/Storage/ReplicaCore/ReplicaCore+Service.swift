@@ -1,0 +1,88 @@
+import Basics
+import Keyspace
+import Raft
+
+/// Whether a replica is in touch with its cluster.
+struct ServiceWatch {
+    /// Since the last tick the leader was heard or, at the leader, any member.
+    var hasHeard: Bool = false
+    var silentTicks: UInt64 = 0
+    var isOut: Bool = false
+    /// While out of service: an entry that a quorum has shown to be the newest.
+    var resumeIndex: UInt64?
+}
+
+/// A replica without a quorum, or one that has stepped aside, is out of service: its copy may be
+/// arbitrarily old, so it ends its watches and shows nothing of it. It returns once it has applied
+/// what a quorum confirms as current. See docs/internals/store/availability.md.
+extension ReplicaCore {
+    /// Whether requests are refused at once, instead of waiting for a leader.
+    var isCutOff: Bool {
+        space.isAside || service.silentTicks >= silentTicksMax && !service.hasHeard
+    }
+
+    /// Ticks and not time, so that a machine that stood still does not blame the others.
+    private var silentTicksMax: UInt64 {
+        settings.silenceMillisecondsMax / max(1, settings.heartbeatMilliseconds)
+    }
+
+    func noteContact(_ messages: [Message]) {
+        guard !service.hasHeard, let leader = raft?.leader, leader != 0 else { return }
+        service.hasHeard = leader == memberID || messages.contains { $0.from == leader }
+    }
+
+    /// A follower falls behind, although it hears the leader, if it cannot answer or has no room.
+    private var isInTouch: Bool {
+        if raft?.isOnlyVoter == true { return true }
+        guard service.hasHeard, let leader = raft?.leader, leader != 0 else { return false }
+        let isStuck: Bool = space.isBacklogRefused && now < space.behindUntil
+        return leader == memberID || environment.isUp(leader) && !isStuck
+    }
+
+    /// With each tick.
+    func watchService() {
+        service.silentTicks = isInTouch ? 0 : service.silentTicks + 1
+        service.hasHeard = false
+        if isCutOff { return leaveService() }
+        guard service.isOut, service.silentTicks == 0, service.resumeIndex == nil, isStateKnown
+        else { return }
+        raft?.readIndex(reads.ask([]))
+    }
+
+    /// Fails what has not left this replica. A write that has may still take effect, and waits.
+    func leaveService() {
+        guard !Mutant.isOn(space.isAside ? .asideServesOn : .cutOffServesOn) else { return }
+        service.resumeIndex = nil
+        if !service.isOut {
+            service.isOut = true
+            environment.publish(isOutOfService: true)
+            keyspace.suspendWatches()
+            if isStateKnown, !space.isAside {
+                settings.notice(
+                    "out of service: no quorum for \(settings.silenceMillisecondsMax) ms")
+            }
+        }
+        for write in waiting.takeHeld() { write.done(.failure(.outOfService)) }
+        reads.failAll(.outOfService)
+        let questions: [PendingQuestion] = newQuestions + lateQuestions
+        (newQuestions, lateQuestions) = ([], [])
+        for question in questions { question.done(.failure(.outOfService)) }
+    }
+
+    /// A read index was confirmed, or a write of this replica's was committed at this index.
+    func noteCurrent(_ index: UInt64) {
+        guard service.isOut, !space.isAside else { return }
+        service.silentTicks = 0
+        service.resumeIndex = min(service.resumeIndex ?? index, index)
+    }
+
+    /// Before anybody is answered, who may go on with a watch at once.
+    func resumeServiceIfCurrent() {
+        guard let index = service.resumeIndex, keyspace.appliedIndex >= index else { return }
+        service.resumeIndex = nil
+        service.isOut = false
+        keyspace.resumeWatches()
+        environment.publish(isOutOfService: false)
+        settings.notice("in service again at entry \(keyspace.appliedIndex)")
+    }
+}
