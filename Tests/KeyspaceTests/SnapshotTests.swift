@@ -383,8 +383,8 @@ import Testing
                 #expect(try Command(decoding: decoded.encode()) == decoded)
             }
         }
-        let error = #expect(throws: DecodingFailure.self) { try Command(decoding: [3, 1]) }
-        #expect(error?.description == "command version at byte 1: 3 is not known")
+        let error = #expect(throws: DecodingFailure.self) { try Command(decoding: [4, 1]) }
+        #expect(error?.description == "command version at byte 1: 4 is not known")
     }
 
     /// LMDB frees the reader slots of its process when it closes a file, also of one that was

@@ -64,6 +64,11 @@ final class CoreFixture {
         .messages([Message(from: peer, to: 1, term: term, body: body)])
     }
 
+    /// A peer's announcement, with the bits of docs/internals/formats/peer-protocol.md.
+    func announcement(from peer: UInt64 = 2, _ bits: Int64) -> ReplicaInput {
+        .peerAnswers(from: peer, [PeerAnswer(number: 1, body: .value(bits))])
+    }
+
     func write(_ command: Command) -> ReplicaInput {
         .write(
             PendingWrite(

@@ -69,6 +69,8 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
         removedSnapshots.append(index)
     }
 
+    private(set) var answers: [PeerAnswer] = []
+    func send(_ answers: [PeerAnswer], to peer: UInt64) { self.answers += answers }
     func publish(_ status: ReplicaStatus) { self.status = status }
 
     /// What readers would get.
@@ -92,8 +94,6 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     }
 
     // MARK: What is of no interest
-
-    func send(_ answers: [PeerAnswer], to peer: UInt64) {}
 
     func setOwnID(_ id: UInt64, joinToken: UInt64) {}
     func readLog(_ read: StoredRead, through last: UInt64) {}

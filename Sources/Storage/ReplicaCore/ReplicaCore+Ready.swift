@@ -76,18 +76,21 @@ extension ReplicaCore {
             // Members and alarms are read from the status, which follows at the end of the round.
             if case .membership = command { setAlone(false) }
             snapshots.changes += command.changeCount
+            claim(entry)
             batch.append(
                 AppliedEntry(
                     index: entry.index, term: entry.term, command: command,
-                    isAwaited: waiting.isAwaited(entry.index)))
+                    isAwaited: waiting.isAwaited(entry.index, entry.term)))
         }
+        let termBefore: UInt64 = keyspace.appliedTerm
+        let last: Entry = entries[entries.count - 1]
         let results: [CommandResult]
         do throws(KeyspaceError) {
             results = try keyspace.apply(batch)
         } catch {
             throw ReplicaFailure(error)
         }
-        raft?.applied(entries[entries.count - 1].index)
+        raft?.applied(last.index)
         if isMembershipChanged {
             connect()
             advanceMembers()
@@ -99,6 +102,8 @@ extension ReplicaCore {
             resumeServiceIfCurrent()
         }
         if WakeBatch.whole({ answer(batch, results) }) { expireLeases() }
+        if divergence != nil { waiting.skipped(through: last.index) }
+        if last.term > termBefore { repeatWrites(before: last.term) }
         if memory.applied(entries) { trimMemory() }
     }
 
@@ -163,6 +168,7 @@ extension ReplicaCore {
         lastLeader = change.leader
         let end = now.advanced(milliseconds: settings.electionMilliseconds)
         asked.orphan(exceptTo: change.leader, until: end, held: &newQuestions)
+        if Mutant.isOn(.repeatsAtElection) { repeatWrites(before: raft?.term ?? 0) }
         newWrites = waiting.takeHeld() + newWrites
         submitWrites()
         submitLateQuestions()

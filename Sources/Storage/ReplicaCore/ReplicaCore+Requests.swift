@@ -57,9 +57,14 @@ extension ReplicaCore {
 
     private func forward(_ writes: [PendingWrite], to leader: UInt64) {
         guard environment.isUp(leader) else { return waiting.hold(writes) }
-        let requests = writes.map { write in
-            PeerRequest(
-                number: asked.add(.write(write), to: leader), body: .propose(write.payload))
+        let term: UInt64? = originTerm(for: leader)
+        let requests: [PeerRequest] = writes.map { write in
+            let number: UInt64 = asked.add(.write(write), to: leader, term: term)
+            guard let term else {
+                return PeerRequest(number: number, body: .propose(write.payload))
+            }
+            let origin = CommandOrigin(member: memberID, number: number, term: term)
+            return PeerRequest(number: number, body: .propose(origin.added(to: write.payload)))
         }
         if Mutant.isOn(.writesAgain) { _ = environment.send(requests, to: leader) }
         if !environment.send(requests, to: leader) {
@@ -130,6 +135,7 @@ extension ReplicaCore {
         var answers: [PeerAnswer] = []
         var numbers: [UInt64] = []
         var payloads: [Bytes] = []
+        var later: [PeerRequest] = []
         for request in requests {
             switch request.body {
             case .propose(let payload):
@@ -138,8 +144,15 @@ extension ReplicaCore {
                     answers.append(PeerAnswer(number: request.number, body: .failed(error)))
                     continue
                 }
-                numbers.append(request.number)
-                payloads.append(payload)
+                switch CommandOrigin(of: payload).map(verdict(on:)) ?? .take {
+                case .take:
+                    numbers.append(request.number)
+                    payloads.append(payload)
+                case .wait: later.append(request)
+                case .refuse:
+                    if answers.isEmpty { answers.append(ownAnnouncement.answer) }
+                    answers.append(PeerAnswer(number: request.number, body: .tryAgain))
+                }
             case .question(let question):
                 answer(question, number: request.number, from: peer)
             }
@@ -148,13 +161,16 @@ extension ReplicaCore {
             for index in payloads.indices { stamp(&payloads[index]) }
             let room = raft?.room(for: payloads) ?? 0
             if room < payloads.count {
-                let rest = zip(numbers[room...], payloads[room...]).map { number, payload in
+                later += zip(numbers[room...], payloads[room...]).map { number, payload in
                     PeerRequest(number: number, body: .propose(payload))
                 }
-                postponed.append(PostponedRequests(peer: peer, requests: rest, share: share))
+
                 payloads.removeSubrange(room...)
                 numbers.removeSubrange(room...)
             }
+        }
+        if !later.isEmpty {
+            postponed.append(PostponedRequests(peer: peer, requests: later, share: share))
         }
         guard !payloads.isEmpty else {
             if !answers.isEmpty { environment.send(answers, to: peer) }
@@ -174,7 +190,7 @@ extension ReplicaCore {
         environment.send(answers, to: peer)
     }
 
-    /// Followers' requests that there was no room for.
+    /// Followers' requests that had to wait.
     func submitPostponed() {
         guard !postponed.isEmpty else { return }
         let late = postponed
@@ -201,13 +217,20 @@ extension ReplicaCore {
         newQuestions.append(asked)
     }
 
-    func take(_ answers: [PeerAnswer]) {
+    func take(_ answers: [PeerAnswer], from peer: UInt64) {
         for answer in answers {
+            if let announcement = Announcement(answer: answer) {
+                heard[peer] = announcement
+                continue
+            }
             if space.isAside { noteProbe(answer) }
             guard let (asked, what) = asked.take(answer.number) else { continue }
             switch (answer.body, what) {
             case (.proposed(let index, let term), .write(let write)):
-                if index > keyspace.appliedIndex {
+                if index > keyspace.appliedIndex, term < keyspace.appliedTerm {
+                    // A later leader's entries stand there.
+                    newWrites.append(write)
+                } else if index > keyspace.appliedIndex {
                     waiting.proposed(write, index: index, term: term)
                 } else {
                     // The answer came behind what it speaks of: the result is gone.

@@ -185,6 +185,9 @@ extension ReplicaCore {
         if joinToken != 0 { renewJoinToken() }
         memory.begin()
         waiting.skipped(through: meta.index)
+        // Their entries may be among those that the snapshot stands for.
+        for write in asked.takeWrites(before: .max) { write.done(.failure(.leaderChanged)) }
+        repeatWrites(before: meta.term)
         endDivergence(at: meta.index)
         connect()
         environment.publish(keyspace)

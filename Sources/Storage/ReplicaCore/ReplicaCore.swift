@@ -23,6 +23,9 @@ public final class ReplicaCore {
     }
     /// What peers said of themselves on connecting: name and client URLs are of interest.
     var announced: [UInt64: ReplicaMember] = [:]
+    /// The peers' newest announcements, and this replica's.
+    var heard: [UInt64: Announcement] = [:]
+    var told: Announcement = []
     /// `cluster` with the addresses of this start.
     var addressed = ClusterMembers.none
     let firstAddresses: ClusterMembers
@@ -246,12 +249,13 @@ public final class ReplicaCore {
             if let index = raft?.forgottenIndex { throw .forgot(index, settings.directory) }
         case .peerRequests(let peer, let requests, let share):
             answer(requests, from: peer, share)
-        case .peerAnswers(_, let answers):
+        case .peerAnswers(let peer, let answers):
             if answers.contains(where: { $0.isRemoval(of: memberID) }), raft?.mayChangeID == false {
                 throw .removed(settings.directory)
             }
-            take(answers)
+            take(answers, from: peer)
         case .peerUp(let peer):
+            announce(to: peer)
             campaignIfFirst()
             if raft?.leader == peer { newWrites = waiting.takeHeld() + newWrites }
         case .peerDown(let peer):
@@ -259,9 +263,15 @@ public final class ReplicaCore {
             if raft?.leader == peer { raft?.forgetLeader() }
             asked.fail(to: peer, held: &newQuestions)
             postponed.removeAll { $0.peer == peer }
-        case .greeted(let peer): greeted(by: peer)
+        case .greeted(let peer):
+            // It may be another process, of another release.
+            heard[peer.id] = nil
+            greeted(by: peer)
+            announce(to: peer.id)
         case .invited(let peer, let invitation): try invited(by: peer, invitation)
-        case .found(let peer, let token): found(peer, waitingWith: token)
+        case .found(let peer, let token):
+            heard[peer] = nil
+            found(peer, waitingWith: token)
         case .logRead(let read, let entries): raft?.stored(read, entries)
         case .snapshotReceived(let from, let term, let path, let header):
             try snapshotReceived(from, term, path, header)
@@ -302,6 +312,7 @@ public final class ReplicaCore {
         advanceRecovery()
         watchSpace()
         watchService()
+        announceIfDue()
         releaseLog()
         try compactWhenIdle()
         askForHashes()

@@ -11,6 +11,7 @@ public final class ReplicaMetrics: MetricSource {
     let leaderChanges = Counter()
     let proposalsPending = Gauge()
     let proposalsFailed = Counter()
+    public let proposalsRepeated: Counter = Counter()
     let readIndexesFailed = Counter()
     let slowReadIndexes = Counter()
     let heartbeatDelay = Histogram(Histogram.fine)
@@ -54,6 +55,9 @@ public final class ReplicaMetrics: MetricSource {
         text.counter(
             "etcd_server_proposals_failed_total", "Writes that were answered with an error.",
             proposalsFailed)
+        text.counter(
+            "martlet_proposals_repeated_total", "Writes that were proposed again to a new leader.",
+            proposalsRepeated)
         text.counter(
             "etcd_server_read_indexes_failed_total",
             "Linearizable reads that got no answer in time.", readIndexesFailed)

@@ -62,6 +62,7 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     case updateIgnored
     case cutOffServesOn
     case asideServesOn
+    case repeatsAtElection
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

@@ -45,9 +45,9 @@ public struct CommittedLog {
 
     public var lastIndex: UInt64 { UInt64(items.count) }
 
-    /// A command as its client encoded it, before the leader noted the time.
+    /// A command as its client encoded it, before its time and origin were noted.
     public static func withoutTime(_ payload: Bytes) -> Bytes {
-        var payload = payload
+        var payload: Bytes = CommandOrigin.removed(from: payload)
         Command.stamp(&payload, milliseconds: 0)
         return payload
     }

@@ -1,10 +1,12 @@
 public import Basics
 
 extension Command {
-    /// Version 2 is all there is; a reader refuses what it does not know.
-    private static let version: UInt8 = 2
+    /// A reader refuses a version that it does not know.
+    static let version: UInt8 = 2
+    /// The same with a `CommandOrigin` behind the time. Release 0.3 cannot read it.
+    static let versionWithOrigin: UInt8 = 3
     /// Where the time stands, and its length.
-    private static let stamp = 1..<9
+    static let stamp: Range<Int> = 1..<9
 
     private enum Tag: UInt8 {
         case nothing = 0
@@ -78,7 +80,7 @@ extension Command {
     /// Notes in an encoded command when the leader proposed it, milliseconds since 1970: what a
     /// restore to a time goes by. Applying does not look at it.
     public static func stamp(_ payload: inout Bytes, milliseconds: UInt64) {
-        guard payload.count >= stamp.upperBound, payload[0] == version else { return }
+        guard hasTime(payload) else { return }
         for (place, index) in stamp.enumerated() {
             payload[index] = UInt8(truncatingIfNeeded: milliseconds >> UInt64(8 * place))
         }
@@ -86,8 +88,13 @@ extension Command {
 
     /// When the leader proposed an encoded command; 0 when it says nothing of it.
     public static func milliseconds(of payload: Bytes) -> UInt64 {
-        guard payload.count >= stamp.upperBound, payload[0] == version else { return 0 }
+        guard hasTime(payload) else { return 0 }
         return payload[stamp].reversed().reduce(0) { $0 << 8 | UInt64($1) }
+    }
+
+    private static func hasTime(_ payload: Bytes) -> Bool {
+        payload.count >= stamp.upperBound
+            && (payload[0] == version || payload[0] == versionWithOrigin)
     }
 
     public init(decoding payload: Bytes) throws(DecodingFailure) {
@@ -97,10 +104,13 @@ extension Command {
         }
         var reader = ByteReader(payload)
         let version = try reader.readByte("command version")
-        guard version == Self.version else {
+        guard version == Self.version || version == Self.versionWithOrigin else {
             throw reader.failure("command version", "\(version) is not known")
         }
         try reader.skip("command time", count: 8)
+        if version == Self.versionWithOrigin {
+            try reader.skip("command origin", count: CommandOrigin.bytes)
+        }
         self = try Self.read(from: &reader, mayBeStamped: true)
         try reader.expectEnd("command")
     }

@@ -13,6 +13,8 @@ public struct AskedRequests {
         var what: What
         /// Set once another leader is known.
         var orphanedUntil: MonotonicTime?
+        /// Set for a write with an origin, whose fate the log will show without an answer.
+        var term: UInt64?
     }
 
     private var nextNumber: UInt64
@@ -25,9 +27,10 @@ public struct AskedRequests {
         nextNumber = start.nanoseconds
     }
 
-    public mutating func add(_ what: What, to leader: UInt64) -> UInt64 {
+    /// - Parameter term: that of the write's origin, if it is sent with one.
+    public mutating func add(_ what: What, to leader: UInt64, term: UInt64? = nil) -> UInt64 {
         defer { nextNumber += 1 }
-        asked[nextNumber] = Asked(leader: leader, what: what)
+        asked[nextNumber] = Asked(leader: leader, what: what, term: term)
         return nextNumber
     }
 
@@ -36,10 +39,28 @@ public struct AskedRequests {
         asked.removeValue(forKey: number).map { ($0.leader, $0.what) }
     }
 
-    /// That member will not answer. Whether it did what was asked is unknown: writes fail,
-    /// questions that do no harm twice are asked again.
+    /// The write that was sent with this origin.
+    mutating func takeWrite(_ number: UInt64, of term: UInt64) -> PendingWrite? {
+        guard asked[number]?.term == term, case .write(let write)? = take(number)?.what else {
+            return nil
+        }
+        return write
+    }
+
+    /// The writes whose origins name an earlier term, oldest first.
+    mutating func takeWrites(before term: UInt64) -> [PendingWrite] {
+        var writes: [PendingWrite] = []
+        for number in asked.filter({ ($0.value.term ?? term) < term }).keys.sorted() {
+            if case .write(let write)? = take(number)?.what { writes.append(write) }
+        }
+        return writes
+    }
+
+    /// That member will not answer. Whether it did what was asked is unknown: writes without an
+    /// origin fail, questions that do no harm twice are asked again.
     mutating func fail(to leader: UInt64, held: inout [PendingQuestion]) {
-        for number in asked.filter({ $0.value.leader == leader }).keys.sorted() {
+        let open = asked.filter { $0.value.leader == leader && $0.value.term == nil }
+        for number in open.keys.sorted() {
             switch asked.removeValue(forKey: number)?.what {
             case .question(let question) where question.question.isRepeatable:
                 held.append(question)
@@ -53,7 +74,8 @@ public struct AskedRequests {
     mutating func orphan(
         exceptTo leader: UInt64, until end: MonotonicTime, held: inout [PendingQuestion]
     ) {
-        for number in asked.filter({ $0.value.leader != leader }).keys.sorted() {
+        let open = asked.filter { $0.value.leader != leader && $0.value.term == nil }
+        for number in open.keys.sorted() {
             if case .question(let question) = asked[number]?.what, question.question.isRepeatable {
                 asked[number] = nil
                 held.append(question)

@@ -126,6 +126,11 @@ public struct PeerRequest: Sendable, Hashable {
     public var number: UInt64
     public var body: Body
 
+    public init(number: UInt64, body: Body) {
+        self.number = number
+        self.body = body
+    }
+
     public var isWrite: Bool {
         if case .propose = body { true } else { false }
     }

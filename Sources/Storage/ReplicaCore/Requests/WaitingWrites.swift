@@ -3,15 +3,19 @@ import Keyspace
 
 /// Writes of this replica's clients that are not answered yet.
 struct WaitingWrites {
-    private struct Proposed {
+    /// Where a write stands in its leader's log. Leaders of different terms may use one index.
+    private struct Slot: Hashable, Comparable {
         var term: UInt64
-        var write: PendingWrite
+        var index: UInt64
+
+        static func < (left: Slot, right: Slot) -> Bool {
+            (left.term, left.index) < (right.term, right.index)
+        }
     }
 
     /// No leader is known; they go to the next.
     private(set) var held: [PendingWrite] = []
-    /// By the index at which they will be applied, if their term's leader stays.
-    private var proposed: [UInt64: Proposed] = [:]
+    private var proposed: [Slot: PendingWrite] = [:]
 
     var isEmpty: Bool { held.isEmpty && proposed.isEmpty }
 
@@ -25,37 +29,48 @@ struct WaitingWrites {
     }
 
     mutating func proposed(_ write: PendingWrite, index: UInt64, term: UInt64) {
-        let old = proposed.updateValue(Proposed(term: term, write: write), forKey: index)
-        old?.write.done(.failure(.leaderChanged))
+        let old = proposed.updateValue(write, forKey: Slot(term: term, index: index))
+        old?.done(.failure(.leaderChanged))
     }
 
     /// Whether somebody is to be answered when an entry is applied.
-    func isAwaited(_ index: UInt64) -> Bool { proposed[index] != nil }
-
-    mutating func applied(_ index: UInt64, _ term: UInt64, _ result: CommandResult) {
-        guard let waiter = proposed.removeValue(forKey: index) else { return }
-        let isOurs = waiter.term == term || Mutant.isOn(.answersOtherTerm)
-        waiter.write.done(isOurs ? .success(result) : .failure(.leaderChanged))
+    func isAwaited(_ index: UInt64, _ term: UInt64) -> Bool {
+        proposed[Slot(term: term, index: index)] != nil
     }
 
-    /// A snapshot took the place of entries up to `index`: what became of writes there is unknown.
-    mutating func skipped(through index: UInt64) {
-        for key in proposed.keys.sorted() where key <= index {
-            proposed.removeValue(forKey: key)?.write.done(.failure(.leaderChanged))
+    mutating func applied(_ index: UInt64, _ term: UInt64, _ result: CommandResult) {
+        var slot = Slot(term: term, index: index)
+        if Mutant.isOn(.answersOtherTerm) {
+            slot = proposed.keys.filter { $0.index == index }.min() ?? slot
         }
+        proposed.removeValue(forKey: slot)?.done(.success(result))
+    }
+
+    /// The writes that leaders of earlier terms proposed, oldest first.
+    mutating func takeProposed(before term: UInt64) -> [PendingWrite] {
+        take(proposed.keys.filter { $0.term < term })
+    }
+
+    /// Entries up to `index` are applied without results: what became of writes there is unknown.
+    mutating func skipped(through index: UInt64) {
+        for write in take(proposed.keys.filter { $0.index <= index }) {
+            write.done(.failure(.leaderChanged))
+        }
+    }
+
+    private mutating func take(_ slots: [Slot]) -> [PendingWrite] {
+        slots.sorted().compactMap { proposed.removeValue(forKey: $0) }
     }
 
     mutating func expire(_ now: MonotonicTime, _ error: StoreError) {
         for write in held where write.deadline <= now { write.done(.failure(error)) }
         held.removeAll { $0.deadline <= now }
-        let late = proposed.filter { $0.value.write.deadline <= now }.keys.sorted()
-        for key in late { proposed.removeValue(forKey: key)?.write.done(.failure(error)) }
+        let late = Array(proposed.filter { $0.value.deadline <= now }.keys)
+        for write in take(late) { write.done(.failure(error)) }
     }
 
     mutating func failAll(_ error: StoreError) {
         for write in takeHeld() { write.done(.failure(error)) }
-        for key in proposed.keys.sorted() {
-            proposed.removeValue(forKey: key)?.write.done(.failure(error))
-        }
+        for write in take(Array(proposed.keys)) { write.done(.failure(error)) }
     }
 }

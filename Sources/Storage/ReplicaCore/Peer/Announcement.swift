@@ -1,0 +1,25 @@
+/// What a member tells all others about itself, unasked. It travels as an answer to no request,
+/// which release 0.3 ignores: docs/internals/formats/peer-protocol.md.
+struct Announcement: OptionSet, Sendable, Hashable {
+    var rawValue: Int64
+
+    /// It can apply commands that have a `CommandOrigin`.
+    static let readsOrigins: Announcement = Announcement(rawValue: 1 << 0)
+    /// It has heard the same of every member.
+    static let takesOrigins: Announcement = Announcement(rawValue: 1 << 1)
+
+    private static let answerNumber: UInt64 = 1
+
+    init(rawValue: Int64) {
+        self.rawValue = rawValue
+    }
+
+    init?(answer: PeerAnswer) {
+        guard answer.number == Self.answerNumber, case .value(let bits) = answer.body else {
+            return nil
+        }
+        rawValue = bits
+    }
+
+    var answer: PeerAnswer { PeerAnswer(number: Self.answerNumber, body: .value(rawValue)) }
+}
