@@ -7,6 +7,8 @@ extension ReplicaCore {
     var ownAnnouncement: Announcement {
         var own: Announcement = .readsOrigins
         if doAllReadOrigins { own.insert(.takesOrigins) }
+        if canLead { own.insert(.canLead) }
+        own.priority = settings.leaderPriority
         return own
     }
 

@@ -20,7 +20,7 @@ extension ReplicaCore {
         }
     }
 
-    private func name(of member: UInt64) -> String {
+    func name(of member: UInt64) -> String {
         "member \(cluster.member(member)?.name ?? String(member))"
     }
 

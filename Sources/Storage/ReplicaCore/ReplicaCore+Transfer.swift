@@ -15,7 +15,7 @@ extension ReplicaCore {
         _ done: @escaping @Sendable (Result<Int64, StoreError>) -> Void
     ) {
         if id == memberID { return done(.success(Int64(bitPattern: id))) }
-        guard let heir = id == 0 ? raft?.heir : id,
+        guard let heir = id == 0 ? successor : id,
             raft?.transferLeadership(to: heir) ?? false
         else { return done(.failure(.badTransferee)) }
         transfers.append(PendingTransfer(deadline: deadline, done: done))
@@ -43,7 +43,7 @@ extension ReplicaCore {
     /// A leader hands over before it stops, and sees the writes through that it holds. That takes
     /// an election timeout at most.
     func beginStop() {
-        guard let heir = raft?.heir, raft?.transferLeadership(to: heir) ?? false else {
+        guard let heir = successor, raft?.transferLeadership(to: heir) ?? false else {
             isStopping = true
             return
         }

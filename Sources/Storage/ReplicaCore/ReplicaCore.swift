@@ -63,6 +63,7 @@ public final class ReplicaCore {
     var memberTask: MemberTask?
     var idsMade: UInt64 = 0
     var transfers: [PendingTransfer] = []
+    var preference: LeaderPreference = LeaderPreference()
     var leavers: [Leaver] = []
     /// The question whether this replica leads, before it says so to those who are no members.
     var strangers: (question: UInt64, ids: [UInt64])?
@@ -143,7 +144,7 @@ public final class ReplicaCore {
     var isStateKnown: Bool { divergence == nil && raft?.isBlank == false }
 
     /// Ticks of an election timeout, whole ones only.
-    private var electionTicks: UInt64 {
+    var electionTicks: UInt64 {
         max(2, settings.electionMilliseconds / max(1, settings.heartbeatMilliseconds))
     }
 
@@ -307,6 +308,7 @@ public final class ReplicaCore {
         advanceMembers()
         askStrangersAway()
         expireTransfers()
+        preferLeader()
         try dismissLeavers()
         submitWrites()
         advanceRecovery()

@@ -17,6 +17,8 @@ public struct ReplicaSettings: Sendable {
     /// Whether this may be the first start of the cluster. If not, an empty directory has lost
     /// data: its replica waits, without a vote, until `replaceMember` gives it a new id.
     public var isNewCluster = false
+    /// A leader hands over to a voter with a higher priority that is in good order.
+    public var leaderPriority: Int8 = 0
     /// Stand for election at once if the log is empty.
     public var campaignsAtOnce = false
     public var heartbeatMilliseconds: UInt64 = 50

@@ -63,6 +63,7 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     case cutOffServesOn
     case asideServesOn
     case repeatsAtElection
+    case priorityIgnored
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

@@ -8,6 +8,9 @@ struct Announcement: OptionSet, Sendable, Hashable {
     /// It has heard the same of every member.
     static let takesOrigins: Announcement = Announcement(rawValue: 1 << 1)
 
+    /// Nothing speaks against its leading: its state is good, and it has space and a quorum.
+    static let canLead: Announcement = Announcement(rawValue: 1 << 2)
+
     private static let answerNumber: UInt64 = 1
 
     init(rawValue: Int64) {
@@ -19,6 +22,12 @@ struct Announcement: OptionSet, Sendable, Hashable {
             return nil
         }
         rawValue = bits
+    }
+
+    /// `ReplicaSettings.leaderPriority`, in bits 8 to 15.
+    var priority: Int8 {
+        get { Int8(truncatingIfNeeded: rawValue >> 8) }
+        set { rawValue = (rawValue & ~0xFF00) | (Int64(UInt8(bitPattern: newValue)) << 8) }
     }
 
     var answer: PeerAnswer { PeerAnswer(number: Self.answerNumber, body: .value(rawValue)) }
