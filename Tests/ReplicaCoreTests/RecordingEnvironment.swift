@@ -51,6 +51,8 @@ final class RecordingEnvironment: ReplicaEnvironment, @unchecked Sendable {
     private(set) var savedSnapshots = 0
     func saveSnapshot(of keyspace: Keyspace) { savedSnapshots += 1 }
 
+    private(set) var defragmentations = 0
+    func defragment(_ keyspace: Keyspace) { defragmentations += 1 }
     func log(_ work: LogWork) { works.append(work) }
 
     private(set) var sentWhileAlone = 0

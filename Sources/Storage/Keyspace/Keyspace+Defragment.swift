@@ -20,9 +20,45 @@ struct Backlog {
     }
 }
 
-extension Keyspace {
+/// A copy of the keyspace without free pages, on its way to take the file's place.
+public struct Defragmentation: Sendable {
     /// What is left for the last round, during which `apply` waits.
     private static let finalBytesMax: Int = 256 << 10
+
+    fileprivate let keyspace: Keyspace
+    fileprivate let copy: Keyspace
+    /// Held to the end, so that freeing the old file's blocks holds up nobody else.
+    fileprivate let old: Environment
+
+    /// Applies to the copy what the keyspace has applied meanwhile. True if that was little.
+    public func catchUp() throws(KeyspaceError) -> Bool {
+        let taken: Backlog = keyspace.backlog.withLock { backlog in
+            defer { backlog = Backlog() }
+            return backlog ?? Backlog()
+        }
+        try copy.replay(taken)
+        return taken.bytes <= Self.finalBytesMax
+    }
+
+    /// Applies the rest, and puts the copy in the file's place.
+    public func finish() throws(KeyspaceError) {
+        try keyspace.backlog.withLock { backlog throws(KeyspaceError) in
+            if !Mutant.isOn(.defragmentDropsBacklog) { try copy.replay(backlog ?? Backlog()) }
+            backlog = nil
+            try keyspace.adopt(copy)
+        }
+        try Keyspace.onFiles { () throws(FileError) in try Files.sync(directory: keyspace.directory)
+        }
+    }
+
+    /// Removes what is left, finished or not.
+    public func end() {
+        copy.stop()
+        withExtendedLifetime(old) { keyspace.endDefragmenting(in: copy.directory) }
+    }
+}
+
+extension Keyspace {
     private static let roundsMax: Int = 20
 
     /// Replaces the file by a copy without free pages. Writes, reads, watches and snapshots go on.
@@ -33,40 +69,50 @@ extension Keyspace {
     ///
     /// - Parameter scratch: a directory to make and remove, on the same file system.
     public func defragment(in scratch: String) throws(KeyspaceError) {
-        // Held to the end, so that freeing the old file's blocks holds up nobody else.
+        let work: Defragmentation = try beginDefragmenting(in: scratch)
+        defer { work.end() }
+        for _ in 0..<Self.roundsMax {
+            if try work.catchUp() { break }
+        }
+        try work.finish()
+    }
+
+    /// The first step of `defragment(in:)`. The caller ends what it gets.
+    public func beginDefragmenting(in scratch: String) throws(KeyspaceError) -> Defragmentation {
         guard let old: Environment = readers.environment else { throw .closed }
         Files.remove(scratch)
-        defer { withExtendedLifetime(old) { Files.remove(scratch) } }
+        do throws(KeyspaceError) {
+            return Defragmentation(
+                keyspace: self, copy: try makeCopy(of: old, in: scratch), old: old)
+        } catch {
+            endDefragmenting(in: scratch)
+            throw error
+        }
+    }
+
+    fileprivate func endDefragmenting(in scratch: String) {
+        backlog.withLock { $0 = nil }
+        Files.remove(scratch)
+    }
+
+    private func makeCopy(of old: Environment, in scratch: String) throws(KeyspaceError) -> Keyspace
+    {
         try Self.onFiles { () throws(FileError) in try Files.makeDirectory(scratch, mode: 0o700) }
         backlog.withLock { $0 = Backlog() }
-        defer { backlog.withLock { $0 = nil } }
         try lmdb { () throws(LMDBError) in try old.copy(to: scratch) }
         var own = Options()
         (own.mapBytes, own.inMapBytesMax) = (options.mapBytes, options.inMapBytesMax)
         own.servesHistoryOnCaller = true
         let copy: Keyspace = try Keyspace.open(directory: scratch, options: own)
-        defer { copy.stop() }
+
         guard copy.fileBytesMax == fileBytesMax else {
             throw KeyspaceError(.noSpace, "there is no address space for a second keyspace file")
         }
         try copy.sync()
-        for _ in 0..<Self.roundsMax {
-            let taken: Backlog = backlog.withLock { backlog in
-                defer { backlog = Backlog() }
-                return backlog ?? Backlog()
-            }
-            try copy.replay(taken)
-            if taken.bytes <= Self.finalBytesMax { break }
-        }
-        try backlog.withLock { backlog throws(KeyspaceError) in
-            try copy.replay(backlog ?? Backlog())
-            backlog = nil
-            try adopt(copy)
-        }
-        try Self.onFiles { () throws(FileError) in try Files.sync(directory: directory) }
+        return copy
     }
 
-    private func replay(_ backlog: Backlog) throws(KeyspaceError) {
+    fileprivate func replay(_ backlog: Backlog) throws(KeyspaceError) {
         guard backlog.bytes <= Backlog.bytesMax else {
             throw KeyspaceError(.inputOutput, "too much was written during the copy; try again")
         }
@@ -74,8 +120,10 @@ extension Keyspace {
     }
 
     /// While nothing is applied.
-    private func adopt(_ copy: Keyspace) throws(KeyspaceError) {
-        guard let environment = copy.readers.environment, copy.state == state, copy.hash == hash,
+    fileprivate func adopt(_ copy: Keyspace) throws(KeyspaceError) {
+        let isSame: Bool = copy.state == state && copy.hash == hash
+        guard let environment = copy.readers.environment,
+            isSame || Mutant.isOn(.defragmentDropsBacklog),
             copy.readers.tables.all == readers.tables.all
         else { throw KeyspaceError(.inputOutput, "the copy differs from the keyspace") }
         try readers.replace(by: environment) { () throws(KeyspaceError) in
@@ -92,7 +140,7 @@ extension Keyspace {
         compactionWaiters.reached(adopted.compactDone)
     }
 
-    private static func onFiles(_ body: () throws(FileError) -> Void) throws(KeyspaceError) {
+    fileprivate static func onFiles(_ body: () throws(FileError) -> Void) throws(KeyspaceError) {
         do { try body() } catch {
             throw KeyspaceError(error.code.meansNoRoom ? .noSpace : .inputOutput, "\(error)")
         }

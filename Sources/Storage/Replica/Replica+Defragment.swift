@@ -9,14 +9,18 @@ extension Replica {
         guard let keyspace else { return done(.failure(.noLeader)) }
         keyspace.whenRemoved(to: keyspace.compactRevision) { result in
             guard case .success = result else { return done(result) }
-            if !self.scrubber.between({ done(self.rewrite(keyspace)) }) {
+            if !self.scrubber.between({ done(Self.rewrite(keyspace, self.configuration.settings)) })
+            {
                 done(.failure(.tooManyRequests))
             }
         }
     }
 
-    private func rewrite(_ keyspace: Keyspace) -> Result<Void, StoreError> {
-        let directory = ReplicaDirectory(configuration.directory)
+    /// On the scrubber's thread, which makes it one at a time.
+    static func rewrite(_ keyspace: Keyspace, _ settings: ReplicaSettings) -> Result<
+        Void, StoreError
+    > {
+        let directory = ReplicaDirectory(settings.directory)
         let before = keyspace.fileUsage()
         // Any file that is written to has some free pages.
         guard before.bytes - before.bytesInUse > max(256 << 10, before.bytes / 100) else {
@@ -37,7 +41,7 @@ extension Replica {
             let code: StoreError.Code = error.code == .noSpace ? .noSpace : .unavailable
             return .failure(StoreError(code, "martlet: not defragmented: \(error.message)"))
         }
-        configuration.settings.notice(
+        settings.notice(
             "defragmented the keyspace from \(before.bytes) to \(keyspace.fileUsage().bytes) bytes")
         return .success(())
     }

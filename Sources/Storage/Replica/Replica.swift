@@ -61,9 +61,10 @@ public final class Replica: Sendable {
             directory: opened.directory, inbox: shared.inbox)
         logWriter.start(sending: transport)
         let readers = WorkerPool(name: "reader", threads: 2, limit: 100_000)
+        let scrubber = ScrubService(configuration.settings, directory, shared)
         let shell = ReplicaShell(
             configuration, directory: opened.directory, shared: shared, logWriter: logWriter,
-            transport: transport, readers: readers)
+            transport: transport, readers: readers, scrubber: scrubber)
         let core = ReplicaCore(
             configuration.settings, opened, environment: shell, now: MonotonicTime.now())
         let onFailure = configuration.onFailure
@@ -73,7 +74,7 @@ public final class Replica: Sendable {
             onFailure(failure)
         }
         let thread = OSThread.start("replica") { runner.run() }
-        let scrubber = ScrubService(configuration.settings, directory, shared)
+
         scrubber.start()
         return Replica(
             configuration, shared, thread, logWriter, transport, readers, scrubber, lock)

@@ -14,13 +14,14 @@ final class ReplicaShell: ReplicaEnvironment {
     private let logWriter: LogWriter
     private let transport: PeerTransport
     private let readers: WorkerPool
+    private let scrubber: ScrubService
     private let inPlaceBytesMax: Int64
     private let feed: LogFeed
     private let writeback: Writeback
 
     init(
         _ configuration: ReplicaConfiguration, directory: ReplicaDirectory, shared: ReplicaShared,
-        logWriter: LogWriter, transport: PeerTransport, readers: WorkerPool
+        logWriter: LogWriter, transport: PeerTransport, readers: WorkerPool, scrubber: ScrubService
     ) {
         settings = configuration.settings
         inPlaceBytesMax = configuration.inPlaceBytesMax
@@ -29,6 +30,7 @@ final class ReplicaShell: ReplicaEnvironment {
         self.logWriter = logWriter
         self.transport = transport
         self.readers = readers
+        self.scrubber = scrubber
         feed = LogFeed(directory, clusterID: configuration.settings.clusterID)
         writeback = Writeback(keyspaceFolder: directory.keyspace)
     }
@@ -163,6 +165,17 @@ final class ReplicaShell: ReplicaEnvironment {
     func hasDirectory() -> Bool { FileSystem.exists(directory.identity) }
 
     func diskSpace() -> DiskSpace? { try? DiskSpace(at: directory.path) }
+
+    func defragment(_ keyspace: Keyspace) {
+        let (settings, inbox) = (settings, shared.inbox)
+        let isQueued: Bool = scrubber.between {
+            if case .failure(let error) = Replica.rewrite(keyspace, settings) {
+                settings.notice(error.message)
+            }
+            inbox.sendAlways(.defragmented)
+        }
+        if !isQueued { inbox.sendAlways(.defragmented) }
+    }
 
     func join(as memberID: UInt64) throws(ReplicaFailure) {
         try directory.write(

@@ -8,6 +8,8 @@ extension ReplicaCore {
         var own: Announcement = .readsOrigins
         if doAllReadOrigins { own.insert(.takesOrigins) }
         if canLead { own.insert(.canLead) }
+        if freePages.isWanted { own.insert(.wantsToDefragment) }
+        if freePages.isRunning { own.insert(.isDefragmenting) }
         own.priority = settings.leaderPriority
         return own
     }

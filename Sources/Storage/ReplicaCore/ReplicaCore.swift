@@ -73,6 +73,7 @@ public final class ReplicaCore {
     var memory: MemoryWindow
     var recovery = LostTailRecovery()
     var space = SpaceWatch()
+    var freePages: FreePageWatch = FreePageWatch()
     var service: ServiceWatch = ServiceWatch()
     /// What the disk lets the log grow to between snapshots.
     let snapshotLogBytesMax: UInt64
@@ -282,6 +283,7 @@ public final class ReplicaCore {
             try removeSentSnapshots()
         case .snapshotSaved(let result): try snapshotSaved(result)
         case .installMarked(let index): try replaceState(by: index)
+        case .defragmented: freePages.isRunning = false
         case .persisted(let mark, let logBytes):
             if let mark { raft?.persisted(mark) }
             logGrew(logBytes)
@@ -314,6 +316,7 @@ public final class ReplicaCore {
         advanceRecovery()
         watchSpace()
         watchService()
+        watchFreePages()
         announceIfDue()
         releaseLog()
         try compactWhenIdle()

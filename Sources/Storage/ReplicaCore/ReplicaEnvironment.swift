@@ -76,6 +76,9 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
     /// The orderly end: syncs the keyspace file, so that the next start trusts it.
     func closeCleanly(_ keyspace: Keyspace) throws(ReplicaFailure)
 
+    /// Replaces the keyspace's file by one without free pages, if there is room for that; reports
+    /// `.defragmented`.
+    func defragment(_ keyspace: Keyspace)
     /// Of the file system of the replica's directory; nil where space has no end.
     func diskSpace() -> DiskSpace?
 
@@ -105,6 +108,7 @@ public protocol ReplicaEnvironment: AnyObject, Sendable {
 extension ReplicaEnvironment {
     public func archivedIndex() -> UInt64 { .max }
     public func diskSpace() -> DiskSpace? { nil }
+    public func defragment(_ keyspace: Keyspace) {}
     public func wallMilliseconds() -> UInt64 { 0 }
     public func publish(isAlone: Bool) {}
     public func publish(isOutOfService: Bool) {}

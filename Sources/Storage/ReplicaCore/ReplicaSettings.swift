@@ -37,6 +37,10 @@ public struct ReplicaSettings: Sendable {
     public var logSegmentBytes: UInt64 = 64 << 20
     /// How often the replicas compare the hashes of their states; 0 is never.
     public var hashCheckMilliseconds: UInt64 = 20_000
+    /// The keyspace file is defragmented when most of it, and this much at least, has been free for
+    /// seven checks; 0 is only when asked.
+    public var defragmentBytesMin: Int64 = 16 << 20
+    public var defragmentCheckMilliseconds: UInt64 = 5_000
     /// The scrubber reads everything once in this time; 0 is only when asked.
     public var scrubSeconds: UInt64 = 3600
     /// Entries kept in memory for followers behind; older ones are sent as a snapshot.

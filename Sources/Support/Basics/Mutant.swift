@@ -64,6 +64,7 @@ public enum Mutant: UInt8, Sendable, CaseIterable {
     case asideServesOn
     case repeatsAtElection
     case priorityIgnored
+    case defragmentDropsBacklog
 
     #if MUTANTS
         /// Set once, before anything runs. The text is looked for in released programs.

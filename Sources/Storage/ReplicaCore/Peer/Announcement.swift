@@ -10,6 +10,8 @@ struct Announcement: OptionSet, Sendable, Hashable {
 
     /// Nothing speaks against its leading: its state is good, and it has space and a quorum.
     static let canLead: Announcement = Announcement(rawValue: 1 << 2)
+    static let wantsToDefragment: Announcement = Announcement(rawValue: 1 << 3)
+    static let isDefragmenting: Announcement = Announcement(rawValue: 1 << 4)
 
     private static let answerNumber: UInt64 = 1
 

@@ -27,6 +27,8 @@ public enum ReplicaInput: Sendable {
     case snapshotSaved(Result<SnapshotHeader, KeyspaceError>)
     /// The log notes durably that the snapshot of this index takes its place.
     case installMarked(UInt64)
+    /// `ReplicaEnvironment.defragment` has ended, well or not.
+    case defragmented
     /// The log's queue finished a batch; the mark of the newest write in it, if any.
     case persisted(WriteMark?, logBytes: UInt64)
     /// A read met damage in the keyspace file.
