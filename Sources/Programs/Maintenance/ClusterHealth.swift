@@ -45,7 +45,7 @@ package struct ClusterHealth {
             let node: Check = await check("node") { try await ownNode() }
             checks.append(node)
             if node.isHealthy { checks.append(await check("sandboxes") { try await ownPods() }) }
-        } else {
+        } else if host?.isWitness != true {
             checks.append(await check("store") { try await store() })
             if !layout.isStoreOnly {
                 checks.append(await check("api") { try await api() })
@@ -80,6 +80,7 @@ package struct ClusterHealth {
         var names: [String] = layout.replicas.map(\.name) + layout.nodes
         if let host { names = host.identity.role == .server ? ["server", "agent"] : ["agent"] }
         if !layout.isStoreOnly { names.append(DataDirectory.networkName) }
+        if host?.isWitness == true { names = ["server"] }
         if !layout.isStoreOnly, try RuntimeSettings.read(directory).kind == .simulated {
             names = layout.replicas.map(\.name) + [DataDirectory.simulatedNodesName]
         }
@@ -100,10 +101,15 @@ package struct ClusterHealth {
                 endpoints: layout.storeEndpoints, authorityPath: pki + "/ca.crt",
                 certificatePath: pki + "/client.crt", keyPath: pki + "/client.key")
         var targets: [(name: String, url: String)] = own.endpoints.map { ($0, $0) }
+        var witnesses: [Member] = []
         if layout.externalStore == nil {
             targets = zip(layout.replicas, own.endpoints).map { ($0.name, $1) }
             if host != nil {
-                targets = try await status(of: own).members.map { ($0.name, $0.joinedClientURL) }
+                let members: [Member] = try await status(of: own).members
+                witnesses = members.filter(\.clientURLs.isEmpty)
+                targets = members.filter { !$0.clientURLs.isEmpty }.map {
+                    ($0.name, $0.joinedClientURL)
+                }
             }
         }
         var problems: [String] = []
@@ -119,8 +125,26 @@ package struct ClusterHealth {
                 problems.append("\(name) does not answer")
             }
         }
+        for witness in witnesses {
+            if witness.isLearner { problems.append("\(witness.name) does not vote yet") }
+            if await !isListening(witness) { problems.append("\(witness.name) does not answer") }
+        }
         try require(none: problems)
-        return counted(targets.count, "replica")
+        let others: String = witnesses.map { " and the witness \($0.name)" }.joined()
+        return counted(targets.count, "replica") + others
+    }
+
+    /// A witness has only its peer port.
+    private func isListening(_ witness: Member) async -> Bool {
+        guard let address = witness.peerURLs.first.flatMap({ ServerAddress(url: $0) }) else {
+            return false
+        }
+        let channel: (any Channel)? = try? await ClientBootstrap(
+            group: MultiThreadedEventLoopGroup.singleton
+        )
+        .connectTimeout(.seconds(5)).connect(host: address.host, port: Int(address.port)).get()
+        channel?.close(promise: nil)
+        return channel != nil
     }
 
     private func status(of store: ExternalStore) async throws -> StoreStatus {

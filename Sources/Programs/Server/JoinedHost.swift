@@ -32,7 +32,9 @@ package struct JoinedHost {
         // A full disk must not prevent the start.
         do { try options.flags?.write(to: directory) } catch { say("warning: \(error)") }
         let folder: String = setup.host.cniConfiguration
-        if setup.host.podNetwork == .cni, (try? Files.entries(folder))?.isEmpty != false {
+        if setup.host.podNetwork == .cni, !setup.host.isWitness,
+            (try? Files.entries(folder))?.isEmpty != false
+        {
             say("the node stays NotReady until \(folder) holds a CNI configuration")
         }
         try RuntimeSettings.read(directory).lowerOOMScore()
@@ -106,6 +108,10 @@ package struct JoinedHost {
                 name: name, role: role, arguments: [name] + arguments + shared,
                 logPath: "\(folder)/\(name).log", pidPath: directory.pidPath(name))
         }
+        if host.isWitness {
+            let arguments: [String] = ["--replica", "1", "--witness"] + options.serverArguments
+            return [child("server", .server(replica: 1), directory.replicaPath(1), arguments)]
+        }
         let node: String = host.identity.name
         var all: [ChildProcess] = [
             child("agent", .agent, directory.nodePath(node), ["--node", node]),
@@ -122,7 +128,8 @@ package struct JoinedHost {
     private func announce(_ host: HostSettings) {
         let identity: HostIdentity = host.identity
         guard let own = host.ownServer else {
-            return say("ready: agent \(identity.name) at \(identity.address)")
+            let role: String = host.isWitness ? "witness" : "agent"
+            return say("ready: \(role) \(identity.name) at \(identity.address)")
         }
         let flag: String =
             directory.path == DataDirectory.hostDefault ? "" : " --data-dir \(directory.path)"

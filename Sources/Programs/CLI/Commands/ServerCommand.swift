@@ -41,6 +41,7 @@ struct ServerCommand: AsyncParsableCommand {
 
     @OptionGroup(title: "Joining") var join: ServerJoinFlags
 
+    @OptionGroup var voter: VoterOptions
     @OptionGroup var checks: CheckOptions
 
     @OptionGroup var snapshots: SnapshotOptions
@@ -63,6 +64,12 @@ struct ServerCommand: AsyncParsableCommand {
             throw ValidationError("\(flag) does not go with --replica")
         }
         try backups.validate(with: external)
+        if let flag = voter.given, external.store != nil {
+            throw ValidationError("\(flag) does not go with --store-endpoints")
+        }
+        if voter.witness, join.clusterInit {
+            throw ValidationError("a witness joins a cluster: pass --server, not --cluster-init")
+        }
         if !runsHost, !backups.request.isEmpty {
             throw ValidationError("the --backup flags need --cluster-init or --server")
         }
@@ -141,6 +148,8 @@ struct ServerCommand: AsyncParsableCommand {
         options.externalStore = external.store
         options.serverArguments = checks.arguments + snapshots.arguments + external.arguments
         if readLeases { options.serverArguments.append("--read-leases") }
+        options.serverArguments += voter.arguments
+        options.isWitness = voter.witness
         try await reportingErrors {
             try await JoinedHost(directory: directory, options: options).run()
         }
@@ -190,6 +199,7 @@ struct ServerCommand: AsyncParsableCommand {
         var options = ServerOptions()
         options.kubernetes = kubernetes.options
         options.hasReadLeases = readLeases
+        voter.apply(to: &options)
         options.hashCheckMilliseconds = checks.corruptCheckMilliseconds ?? 0
         return ServerProcess(
             directory: directory, layout: layout, replica: try layout.replica(number),
@@ -211,6 +221,7 @@ struct ServerCommand: AsyncParsableCommand {
         var options = try member.serverOptions()
         options.kubernetes = kubernetes.options
         options.hasReadLeases = readLeases
+        voter.apply(to: &options)
         guard let layout = try await member.layOut(options, log, until: stop) else { return nil }
         return ServerProcess(
             directory: member.directory, layout: layout, replica: try member.own(in: layout),

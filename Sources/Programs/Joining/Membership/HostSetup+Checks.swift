@@ -52,6 +52,11 @@ extension HostSetup {
                 "\(directory.path) belongs to the \(old.role) \(old.name); its volumes go with"
                     + " its name, and another role needs `martlet node remove` and --rejoin")
         }
+        guard host.isWitness || !options.isWitness else {
+            throw CommandError(
+                "\(directory.path) belongs to a server that is no witness; remove it from the"
+                    + " cluster, and give the witness another --data-dir")
+        }
         guard old.role == .server, !changesRole, let layout = try? directory.readLayout(),
             layout.externalStore == nil
         else { return }
@@ -64,6 +69,7 @@ extension HostSetup {
 
     /// Checks the flags and the host against the cluster's settings.
     mutating func check(hasReplica: Bool) throws(CommandError) {
+        guard !host.isWitness else { return try checkPorts(hasReplica: true) }
         let asked: NetworkOptions = options.kubernetes.network
         network.proxyMode = asked.proxyMode ?? network.proxyMode
         do { try network.proxyMode.checkHost() } catch {
@@ -98,6 +104,7 @@ extension HostSetup {
 
     /// Only for a new host: later, the cluster's own routes are among them.
     func checkRoutes() throws(CommandError) {
+        guard !host.isWitness else { return }
         for route in HostInterface.routes() + HostInterface.routes(.ipv6) {
             for (flag, range) in ranges where route.conflicts(with: range) {
                 // The user's network may be in place already.
@@ -167,8 +174,10 @@ extension HostSetup {
 
     private func checkPorts(hasReplica: Bool) throws(CommandError) {
         var ports: [(flag: String, port: Int)] = options.kubernetes.network.ingressPortFlags
-        if options.role == .server {
-            let store = Int(host.identity.storePort)
+        let store = Int(host.identity.storePort)
+        if host.isWitness {
+            ports = [("--store-port", store + 1)]
+        } else if options.role == .server {
             ports.append(("--api-port", Int(host.apiPort)))
             if hasReplica { ports += [("--store-port", store), ("--store-port", store + 1)] }
         }

@@ -32,7 +32,7 @@ package struct HostSetup {
         changesRole = options.rejoins && stored?.identity.role ?? options.role != options.role
         network = try NetworkSettings.read(directory)
         var request: RuntimeSettings.Request = options.runtime
-        if isNew, request.kind == nil { request.kind = .containerd }
+        if isNew, request.kind == nil { request.kind = options.isWitness ? .process : .containerd }
         runtime = try RuntimeSettings.resolve(request, in: directory)
         let found: HostAddress = try Self.address(options, remembered: stored)
         let name: String = options.name ?? hostName().lowercased()
@@ -40,6 +40,7 @@ package struct HostSetup {
             stored
             ?? HostSettings(HostIdentity(name: name, role: options.role, address: found.address))
         if changesRole { host.identity.role = options.role }
+        if isNew || changesRole { host.identity.isWitness = options.isWitness ? true : nil }
         if !isNew { try checkUnchanged() }
         host.identity.address = found.address
         host.identity.storePort = options.storePort ?? host.identity.storePort
@@ -113,7 +114,8 @@ package struct HostSetup {
         var layout: ClusterLayout = try adopt(cluster)
         try checkRoutes()
         if let earlier = try? JoinCoding.decode(Files.load(pendingPath)) as HostIdentity,
-            earlier.name == host.identity.name, earlier.role == options.role
+            earlier.name == host.identity.name, earlier.role == options.role,
+            earlier.isWitness == host.identity.isWitness
         {
             host.identity.secret = earlier.secret
         }
@@ -153,6 +155,10 @@ package struct HostSetup {
         }
         guard options.externalStore == nil || !cluster.storeEndpoints.isEmpty else {
             throw CommandError("--store-endpoints: the servers of this cluster hold its state")
+        }
+        guard !host.isWitness || cluster.takesWitnesses == true else {
+            throw CommandError(
+                "--witness needs servers of release 0.4 or later that hold the cluster's state")
         }
         network.serviceRange = cluster.serviceCIDR
         network.clusterRange = cluster.clusterCIDR

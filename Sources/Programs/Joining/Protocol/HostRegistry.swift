@@ -16,6 +16,7 @@ package struct HostRegistry: Sendable {
     package static let backupsPrefix: Bytes = Bytes("/martlet/backups/".utf8)
     static let revokedPrefix: Bytes = Bytes("/martlet/revoked-hosts/".utf8)
     private static let namePrefix: Bytes = Bytes("/martlet/hosts/".utf8)
+    private static let witnessPrefix: Bytes = Bytes("/martlet/witnesses/".utf8)
     private static let rangePrefix: Bytes = Bytes("/martlet/pod-ranges/".utf8)
     private static let system: WriteOptions = .server("martlet-join", fieldManager: "martlet-join")
 
@@ -33,7 +34,8 @@ package struct HostRegistry: Sendable {
         ranges = PodRangeFinder(clusterRange: clusterRange)
     }
 
-    /// Creates the host's Node if it is missing, and returns its pod range.
+    /// Creates the host's Node if it is missing, and returns its pod range. A witness has neither,
+    /// and is given the cluster's range.
     func register(_ host: HostIdentity) async throws -> (range: IPNetwork, isNew: Bool) {
         guard try await store.record(Self.revokedPrefix + host.id.utf8) == nil else {
             throw rejection(
@@ -44,9 +46,16 @@ package struct HostRegistry: Sendable {
             let holder: KeyValue? = try await store.record(Self.namePrefix + host.name.utf8)
             if holder?.value != Bytes(host.id.utf8) {
                 let server: KeyValue? = try await store.record(ServerList.key(host.name))
-                if node != nil || (server != nil && host.proof == nil) {
+                let hasWitness: Bool = try await isWitness(host.name)
+                if node != nil || ((server != nil || hasWitness) && host.proof == nil) {
                     throw Self.nameTaken(host.name)
                 }
+            }
+            if host.isWitness == true, host.role == .server {
+                guard let isNew = try await claim(forWitness: host, replacing: holder) else {
+                    continue
+                }
+                return (clusterRange, isNew)
             }
             if let node {
                 guard let range = Self.podRange(try Object.decode(node, as: .node)) else {
@@ -64,6 +73,29 @@ package struct HostRegistry: Sendable {
             }
         }
         throw rejection(503, "too many hosts are joining at once")
+    }
+
+    /// Whether the name is new to the witness; nil if another host came first.
+    private func claim(forWitness host: HostIdentity, replacing holder: KeyValue?) async throws
+        -> Bool?
+    {
+        let id = Bytes(host.id.utf8)
+        if holder?.value == id, try await isWitness(host.name) { return false }
+        let nameKey: Bytes = Self.namePrefix + host.name.utf8
+        var mutations: [CommitRequest.Mutation] = [
+            .put(key: nameKey, value: id, lease: 0),
+            .put(key: Self.witnessPrefix + host.name.utf8, value: [], lease: 0),
+        ]
+        if let holder, holder.value != id { mutations.append(revocation(holder)) }
+        let request = CommitRequest(
+            guards: [.modRevision(key: nameKey, equals: holder?.modRevision ?? 0)],
+            mutations: mutations)
+        guard case .committed = try await store.commit(request) else { return nil }
+        return true
+    }
+
+    func isWitness(_ name: String) async throws -> Bool {
+        try await store.record(Self.witnessPrefix + name.utf8) != nil
     }
 
     /// Whether the host knows the secret with which its name was registered.
@@ -98,7 +130,7 @@ package struct HostRegistry: Sendable {
         let claims: [KeyValue] = try await store.records(under: Self.rangePrefix)
         var keys: [Bytes] = claims.filter { $0.value == Bytes(name.utf8) }.map(\.key)
         keys += [ServerList.key(name), Self.backupsKey(name), Self.namePrefix + name.utf8]
-        keys.append(RotationService.key(name))
+        keys += [RotationService.key(name), Self.witnessPrefix + name.utf8]
         try await store.apply(keys.map { .delete(key: $0) })
         ranges.rewind()
         return holder != nil || node != nil

@@ -27,6 +27,8 @@ public struct ClusterDescription: Codable, Sendable {
     public var encryptsSecrets: Bool = false
     /// Empty when the servers hold the state themselves.
     public var storeEndpoints: [String] = []
+    /// Nil from a server of release 0.3.
+    public var takesWitnesses: Bool?
 
     public init(clusterID: String, serviceCIDR: IPNetwork, clusterCIDR: IPNetwork) {
         self.clusterID = clusterID

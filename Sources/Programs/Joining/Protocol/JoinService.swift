@@ -121,7 +121,8 @@ public final class JoinService: Sendable {
     }
 
     private func isRegistered(_ host: HostIdentity) async throws -> Bool {
-        let isServer: Bool = try await store.record(ServerList.key(host.name)) != nil
+        var isServer: Bool = try await store.record(ServerList.key(host.name)) != nil
+        if !isServer { isServer = try await hosts.isWitness(host.name) }
         return try await hosts.isHolder(host) && isServer == (host.role == .server)
     }
 
@@ -188,7 +189,9 @@ public final class JoinService: Sendable {
         if let serial = request.rotation, request.isSettled == true {
             try await rotation.note(serial, of: host.name)
         }
-        if isNew {
+        if isNew, host.isWitness == true {
+            log.info("witness \(host.name) at \(host.address) joined")
+        } else if isNew {
             log.info("\(host.role) \(host.name) at \(host.address) joined with pods in \(range)")
         }
         let member: Member? = isNewServer ? try await member(host.name) : nil
@@ -204,7 +207,7 @@ public final class JoinService: Sendable {
         let member = ReplicaMember(
             id: 0, name: host.name, peerHost: host.address.description,
             peerPort: Int(host.storePort) + 1,
-            clientURLs: ["https://\(host.address):\(host.storePort)"])
+            clientURLs: host.isWitness == true ? [] : ["https://\(host.address):\(host.storePort)"])
         for other in try await store.status().members {
             switch (other.name == host.name, other.peerURLs.contains(member.peerURL)) {
             case (true, true): return

@@ -24,6 +24,7 @@ extension ControlPlane {
         cluster.disabled = kubernetes.disabled.map(\.rawValue).sorted()
         cluster.tlsNames = host.tlsNames
         cluster.storeEndpoints = layout.externalStore?.endpoints ?? []
+        cluster.takesWitnesses = admin != nil
         cluster.encryptsSecrets = SharedKeys(directory).hasSecretsKey
         return try await JoinService(
             cluster: cluster, own: own,

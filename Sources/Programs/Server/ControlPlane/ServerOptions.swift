@@ -21,6 +21,9 @@ package struct ServerOptions: Sendable {
         }
     }
 
+    /// A witness only votes and keeps the data. It leads when nobody else can.
+    package var isWitness: Bool = false
+    package var leaderPriority: Int8 = 0
     package var hasReadLeases = false
     package var hashCheckMilliseconds: UInt64 = 20_000
     package var heartbeatMilliseconds: UInt64?

@@ -6,6 +6,7 @@ import HTTP
 import Host
 import Housekeeping
 import Joining
+import Keyspace
 import LocalStore
 package import Logging
 import NIOCore
@@ -33,6 +34,7 @@ package struct ServerProcess {
     /// Runs until `stop` ends; then everything is synced and closed.
     package func run(until stop: StopLatch) async throws {
         DescriptorLimit.raise()
+        if options.isWitness { return try await runWitness(until: stop) }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 2)
         // What clients do must not hold up heartbeats.
         let peerGroup = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -74,6 +76,42 @@ package struct ServerProcess {
         try? await peerGroup.shutdownGracefully()
     }
 
+    /// A replica and nothing else, but for the ports of metrics if there are any.
+    private func runWitness(until stop: StopLatch) async throws {
+        let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
+        var configuration: ReplicaConfiguration = try self.configuration(group)
+        configuration.leaderPriority = -1
+        configuration.entriesInMemoryMax = 500
+        configuration.keyspace.recentEventBytesMax = 64 << 10
+        configuration.isArchived = false
+        configuration.campaignsAtOnce = false
+        for index in configuration.members.indices
+        where configuration.members[index].name == replica.name {
+            configuration.members[index].clientURLs = []
+        }
+        let running = try Replica.start(configuration)
+        let store = LocalStore(running)
+        var ports: [HTTPServer] = []
+        if !options.metricsPorts.isEmpty {
+            let admin = ReplicaAdmin(
+                running, folder: directory.replicaPath(replica.number) + "/snapshots")
+            ports = try await startStorePorts(store, running, admin, nil, group)
+        }
+        watchDirectory(group, stop)
+        let host = WitnessHost(directory: directory, link: link)
+        async let staying: Void = host.stayJoined(group, until: stop)
+        if await waitForStore(store, running, stop) {
+            try noteBootstrap()
+            log.info("\(replica.name) is a witness, and serves no clients")
+            link?.send(.ready)
+            await stop.wait()
+        }
+        await staying
+        for port in ports { await port.stop() }
+        running.stop()
+        try? await group.shutdownGracefully()
+    }
+
     private func configuration(
         _ group: any EventLoopGroup
     ) throws(CommandError) -> ReplicaConfiguration {
@@ -84,6 +122,7 @@ package struct ServerProcess {
         configuration.isNewCluster = !layout.isBootstrapped
         configuration.followsStoredAddresses = !layout.holdsAllReplicas
         configuration.hasReadLeases = options.hasReadLeases
+        configuration.leaderPriority = options.leaderPriority
         configuration.hashCheckMilliseconds = options.hashCheckMilliseconds
         configuration.quotaBytes = options.quotaBytes
         if !layout.isStoreOnly { configuration.isEssential = EssentialWrites.includes }
@@ -159,7 +198,9 @@ package struct ServerProcess {
                             clientCertificates: .required, log: log))
             ]
         var started: [HTTPServer] = []
-        for port in ports { started.append(try await start(port, handler, group)) }
+        for port in ports where !options.isWitness {
+            started.append(try await start(port, handler, group))
+        }
         for port in options.metricsPorts {
             started.append(try await start(port, handler.pagesOnly, group))
         }

@@ -44,9 +44,11 @@ package struct HostSettings: Codable, Sendable {
         return network
     }
 
-    /// Nil on an agent.
+    package var isWitness: Bool { identity.isWitness == true }
+
+    /// Nil on an agent and on a witness.
     package var ownServer: ServerAddress? {
-        guard identity.role == .server else { return nil }
+        guard identity.role == .server, !isWitness else { return nil }
         return ServerAddress(name: identity.name, host: "\(identity.address)", port: apiPort)
     }
 

@@ -22,6 +22,7 @@ package struct HostOptions: Sendable {
     package var kubernetes: KubernetesOptions = KubernetesOptions()
 
     // Only servers have these.
+    package var isWitness: Bool = false
     package var podNetwork: PodNetworkMode?
     package var tlsNames: [String] = []
     package var apiPort: UInt16?

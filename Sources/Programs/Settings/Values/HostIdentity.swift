@@ -14,6 +14,8 @@ public struct HostIdentity: Codable, Sendable, Equatable {
     /// The cluster's signature of name, role and secret. It replaces the token after the join.
     public var proof: String?
     public var podCIDR: IPNetwork?
+    /// True for a server that only votes: it has no Node and no API server. Else nil.
+    public var isWitness: Bool?
 
     public init(name: String, role: HostRole, address: IPAddress) {
         self.name = name

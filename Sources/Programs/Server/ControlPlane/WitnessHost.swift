@@ -1,0 +1,39 @@
+import HTTP
+import Joining
+import Logging
+import NIOCore
+import Settings
+import Supervisor
+
+/// Does for a joined witness what the agent does for other hosts: it follows the list of servers,
+/// reports a new address, and fetches new certificates and CAs.
+struct WitnessHost: Sendable {
+    let directory: DataDirectory
+    let link: SupervisorLink?
+
+    /// Returns at once on a host that has not joined.
+    func stayJoined(_ group: any EventLoopGroup, until stop: StopLatch) async {
+        do {
+            guard let host = try HostSettings.read(directory) else { return }
+            let servers: KnownServers = try KnownServers(directory)
+            let membership = HostMembership(directory, host, servers, link)
+            await membership.repair(until: stop)
+            let base: String = directory.pkiPath + "/node"
+            let tls = TLSClientOptions(
+                authorityPEM: try directory.apiTrust(),
+                certificate: try CertificateFiles.shown(
+                    certificate: base + ".crt", key: base + ".key"))
+            let channel: GRPCChannel = try servers.channel(tls, group)
+            defer { channel.close() }
+            await withTaskGroup(of: Void.self) { tasks in
+                tasks.addTask { await membership.run { await channel.currentConnection() != nil } }
+                tasks.addTask { await servers.runForEach(following: channel) { _ in } }
+                await stop.wait()
+                tasks.cancelAll()
+            }
+        } catch {
+            // Its vote does not depend on this.
+            Logger.process.warning("this witness cannot follow its cluster's servers: \(error)")
+        }
+    }
+}
