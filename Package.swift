@@ -109,8 +109,9 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Bolt": ["Basics"],
         "EtcdMessages": ["Basics", "Documents", "Store"],
         "EtcdAPI": [
-            "Basics", "Bolt", "CCrypt", "Documents", "EtcdMessages", "HTTP", "Keyspace",
-            "LocalStore", "ReplicaCore", "Store", crypto, cryptoExtras, nioCore, nioPosix,
+            "Basics", "Bolt", "CCrypt", "Documents", "EtcdMessages", "HTTP", "Host", "Keyspace",
+            "LocalStore", "ReplicaCore", "Store", asn1, crypto, cryptoExtras, nioCore, nioPosix,
+            x509,
         ],
     ],
     "Kubernetes/Model": [
@@ -405,9 +406,9 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Disks": ["Basics", "Disks", "Host", "TestSupport"],
     "Documents": ["Basics", "Documents"],
     "EtcdAPI": [
-        "Basics", "Bolt", "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "Keyspace", "LocalStore",
-        "RemoteStore", "ReplicaCore", "Store", "TestSupport", crypto, cryptoExtras, nioCore,
-        nioPosix,
+        "Basics", "Bolt", "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "Host", "Keyspace",
+        "LocalStore", "PKI", "RemoteStore", "ReplicaCore", "Store", "TestSupport", crypto,
+        cryptoExtras, nioCore, nioPosix,
     ],
     "EtcdMessages": ["Basics", "Documents", "EtcdMessages", "Keyspace"],
     "ExtremeValues": [

@@ -10,15 +10,17 @@ public enum BootstrapCall {
 
     /// - Parameters:
     ///   - configuration: that of the replica; its cluster id is 0 if it never begins a cluster.
+    ///   - bringsData: as `Bootstrap` has it. A member that has other data is a failure then.
     ///   - isStopped: looked at several times a second; then nil is answered.
     ///   - done: called once, on a thread of its own, when the port is free again.
     public static func start(
-        _ configuration: ReplicaConfiguration, isStopped: @escaping @Sendable () -> Bool,
+        _ configuration: ReplicaConfiguration, bringsData: Bool = false,
+        isStopped: @escaping @Sendable () -> Bool,
         done: @escaping @Sendable (Result<Bootstrap.Outcome?, ReplicaFailure>) -> Void
     ) {
         _ = OSThread.start("bootstrap") {
             do throws(ReplicaFailure) {
-                done(.success(try settle(configuration, isStopped)))
+                done(.success(try settle(configuration, bringsData, isStopped)))
             } catch {
                 done(.failure(error))
             }
@@ -26,7 +28,7 @@ public enum BootstrapCall {
     }
 
     private static func settle(
-        _ configuration: ReplicaConfiguration, _ isStopped: () -> Bool
+        _ configuration: ReplicaConfiguration, _ bringsData: Bool, _ isStopped: () -> Bool
     ) throws(ReplicaFailure) -> Bootstrap.Outcome? {
         let directory = ReplicaDirectory(configuration.directory)
         // Until the port is free again.
@@ -34,7 +36,7 @@ public enum BootstrapCall {
         defer { withExtendedLifetime(lock) {} }
         var bootstrap = Bootstrap(
             clusterID: configuration.clusterID, name: configuration.name,
-            members: configuration.members)
+            members: configuration.members, bringsData: bringsData)
         let heard = Mailbox<PeerStanding>(limit: .max)
         let transport = try PeerTransport.start(
             configuration, identity: 0, isNew: configuration.clusterID != 0,
@@ -57,6 +59,9 @@ public enum BootstrapCall {
             heard.take(into: &batch, until: now.advanced(milliseconds: pollMilliseconds))
             for standing in batch {
                 if let outcome = bootstrap.heard(standing) { return outcome }
+            }
+            guard !bringsData || !bootstrap.isAtOdds else {
+                throw ReplicaFailure(.foreignDirectory, "another member has other data, or none")
             }
         }
         return nil

@@ -1,5 +1,6 @@
 import Basics
 import Bolt
+import Crypto
 import Documents
 import EtcdMessages
 import Keyspace
@@ -76,6 +77,18 @@ extension EtcdDatabase {
         auth.version = auth.revision
         if auth.isEnabled { auth.secret = SimpleMint.newSecret() }
         return auth
+    }
+
+    /// A secret for tokens at which every member arrives by itself. It cannot be guessed, because
+    /// each password's hash has a random salt.
+    static func commonSecret(_ auth: AuthState, _ path: String) throws(EtcdDatabaseError) -> Bytes {
+        let hashes: Bytes = inOrder(auth.users).flatMap { $0.value.passwordHash ?? [] }
+        guard !hashes.isEmpty else {
+            throw EtcdDatabaseError(
+                path, "authentication is on, and no user has a password; add one that has with etcd"
+            )
+        }
+        return Bytes(SHA256.hash(data: Bytes("martlet token secret".utf8) + hashes))
     }
 }
 

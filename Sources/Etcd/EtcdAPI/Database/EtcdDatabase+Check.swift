@@ -16,6 +16,9 @@ extension EtcdDatabase {
     /// Whole pages come before the hash: by the remainder etcd's tools know that there is one.
     private static let pageBytes = 512
 
+    /// Whether the file begins as a database of etcd does.
+    public static func isDatabase(_ path: String) -> Bool { (try? BoltReader(path)) != nil }
+
     /// Checks the SHA-256 behind the database.
     public static func checkHash(_ path: String) throws(EtcdDatabaseError) {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)

@@ -19,9 +19,11 @@ extension EtcdDatabase {
     /// the leases, and the users and roles. Members are left out, because the cluster will be a new
     /// one.
     ///
-    /// - Parameter checksHash: false for the file of a stopped member, which has no hash.
+    /// - Parameters:
+    ///   - checksHash: false for the file of a stopped member, which has no hash.
+    ///   - isOneOfSeveral: other members read the same data, and must get the same keyspace.
     public static func read(
-        _ path: String, into keyspace: Keyspace, checksHash: Bool
+        _ path: String, into keyspace: Keyspace, checksHash: Bool, isOneOfSeveral: Bool = false
     ) throws -> Imported {
         let reader = try BoltReader(path)
         if checksHash { try checkHash(path) }
@@ -65,7 +67,8 @@ extension EtcdDatabase {
                 "\(history.withoutLease) puts were on leases that are not in the file: they are"
                     + " taken over without a lease")
         }
-        if let auth = try readAuth(reader, path) {
+        if var auth = try readAuth(reader, path) {
+            if auth.isEnabled, isOneOfSeveral { auth.secret = try commonSecret(auth, path) }
             try named(path, "users") { () throws(KeyspaceError) in try history.set(auth) }
             imported.notes.append(
                 "\(auth.users.count) users and \(auth.roles.count) roles are taken over;"

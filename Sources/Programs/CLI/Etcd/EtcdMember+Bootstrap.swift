@@ -16,6 +16,7 @@ extension EtcdMember {
     func layOut(
         _ server: ServerOptions, _ log: Logger, until stop: StopLatch
     ) async throws -> ClusterLayout? {
+        if try mustConvert(log), try await convert(server, log, until: stop) == nil { return nil }
         var layout = try layout()
         if try mustAsk(layout) {
             switch try await ask(layout, server, log, until: stop) {
@@ -42,20 +43,26 @@ extension EtcdMember {
         return layout.replicas.count > 1
     }
 
-    private func ask(
-        _ layout: ClusterLayout, _ server: ServerOptions, _ log: Logger, until stop: StopLatch
+    /// - Parameter staged: the replica that was made of etcd's data, if there is one.
+    func ask(
+        _ layout: ClusterLayout, bringingDataIn staged: String? = nil, _ server: ServerOptions,
+        _ log: Logger, until stop: StopLatch
     ) async throws -> Bootstrap.Outcome? {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         // Nobody waits for connections that the other end is slow to close.
         defer { group.shutdownGracefully { _ in } }
+        let number: Int = try own(in: layout).number
         var configuration = ReplicaConfiguration(
-            directory: directory.replicaPath(try own(in: layout).number),
-            clusterID: options.isExisting ? 0 : layout.clusterID, name: options.name,
+            directory: staged ?? directory.replicaPath(number),
+            clusterID: options.isExisting && staged == nil ? 0 : layout.clusterID,
+            name: options.name,
             members: layout.members, tls: server.peerTLS, group: group, seed: 0)
         configuration.peerListener = server.peerListener
         configuration.notice = { log.info("\(options.name): \($0)") }
         let result = await withCheckedContinuation { continuation in
-            BootstrapCall.start(configuration, isStopped: { stop.isRaised }) {
+            BootstrapCall.start(
+                configuration, bringsData: staged != nil, isStopped: { stop.isRaised }
+            ) {
                 continuation.resume(returning: $0)
             }
         }

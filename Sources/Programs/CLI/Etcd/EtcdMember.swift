@@ -18,7 +18,8 @@ struct EtcdMember {
         // A layout that cannot be read is reported when it is needed.
         let hasRun: Bool =
             directory.hasLayout && (try? directory.readLayout())?.isBootstrapped != false
-        options = try EtcdOptions(flags, isFirstStart: !hasRun)
+        let hasRunAsEtcd: Bool = (try? EtcdDirectory(directory.path).isPresent()) == true
+        options = try EtcdOptions(flags, isFirstStart: !hasRun && !hasRunAsEtcd)
     }
 
     /// The layout that is in the folder, with this start's addresses, or that of the flags.

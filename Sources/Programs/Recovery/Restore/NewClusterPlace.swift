@@ -11,6 +11,9 @@ package struct NewClusterPlace {
     /// Completes the folder before it is moved.
     package var finish: (DataDirectory) throws -> Void = { _ in }
 
+    /// Fills the folder from a snapshot file; nil for a cluster of `martlet up`.
+    package var seed: ((_ snapshot: String, DataDirectory) throws -> Void)?
+
     /// The folder is absent or empty.
     package init(_ path: String) throws(CommandError) {
         target = DataDirectory(path)
@@ -41,7 +44,11 @@ package struct NewClusterPlace {
         }
         try Files.ensureDirectory(scratch, mode: 0o700)
         let (path, prepared) = try prepare(scratch)
-        try ClusterSeed.lay(snapshot: path, into: staging, replicas: replicas)
+        if let seed {
+            try seed(path, staging)
+        } else {
+            try ClusterSeed.lay(snapshot: path, into: staging, replicas: replicas)
+        }
         try finish(staging)
         try staging.ignoreInGit()
         unsafe rmdir(target.path)

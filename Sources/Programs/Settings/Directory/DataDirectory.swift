@@ -57,6 +57,12 @@ package struct DataDirectory: Sendable, Hashable {
                     "\(path) has \(stray) but no cluster.json: not a directory of this cluster",
                     exitCode: FatalExit.foreignDirectory.rawValue)
             }
+            guard !Files.exists(path + "/member/snap/db") else {
+                throw CommandError(
+                    "\(path) holds etcd's data: serve it with `martlet server` and etcd's flags, or"
+                        + " import a snapshot with `martlet store import`",
+                    exitCode: FatalExit.foreignDirectory.rawValue)
+            }
             var random = SystemRandomNumberGenerator()
             let layout = ClusterLayout.new(shape, random: &random)
             try write(layout)

@@ -21,9 +21,15 @@ public struct Bootstrap: Sendable {
     /// Somebody is about to begin another cluster.
     public private(set) var isAtOdds = false
 
-    /// - Parameter clusterID: 0 for a member of a cluster that exists: it never begins one, and
-    ///   asks which it is.
-    public init(clusterID: UInt64, name: String, members: [ReplicaMember]) {
+    private let bringsData: Bool
+
+    /// - Parameters:
+    ///   - clusterID: 0 for a member of a cluster that exists: it never begins one, and asks which
+    ///     it is.
+    ///   - bringsData: all members begin with the same data, of which `clusterID` is a digest.
+    public init(clusterID: UInt64, name: String, members: [ReplicaMember], bringsData: Bool = false)
+    {
+        self.bringsData = bringsData
         self.clusterID = clusterID
         missing = members.filter { $0.name != name }
     }
@@ -31,6 +37,9 @@ public struct Bootstrap: Sendable {
     /// Another member said this of itself. Answers nil until something follows.
     public mutating func heard(_ standing: PeerStanding) -> Outcome? {
         switch standing.phase {
+        case .member where bringsData && !missing.contains(where: { $0.id == standing.memberID }):
+            // It was heard as new, and has merely begun first. This member is needed for a quorum.
+            return nil
         case .member:
             return .belongs(clusterID: standing.clusterID)
         case .new where clusterID != 0 && standing.clusterID == clusterID:

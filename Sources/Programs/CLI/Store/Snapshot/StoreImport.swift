@@ -67,7 +67,9 @@ struct StoreImport: ParsableCommand {
         let place = try NewClusterPlace(dataDir)
         let (imported, header) = try place.lay(replicas: replicas) { scratch in
             do {
-                return try prepare(scratch)
+                return try Self.prepare(
+                    file, in: scratch, checksHash: !skipHashCheck, bump: bumpRevision,
+                    marksCompacted: markCompacted)
             } catch {
                 throw CommandError("nothing is imported: \(error)")
             }
@@ -83,17 +85,18 @@ struct StoreImport: ParsableCommand {
     }
 
     /// A keyspace of the file's content, and a snapshot of that for the replicas to begin with.
-    private func prepare(
-        _ scratch: String
+    static func prepare(
+        _ file: String, in scratch: String, checksHash: Bool, bump: Int64, marksCompacted: Bool,
+        isOneOfSeveral: Bool = false
     ) throws -> (path: String, (EtcdDatabase.Imported, SnapshotHeader)) {
         let folder = scratch + "/import"
         try Files.ensureDirectory(folder, mode: 0o700)
         let keyspace = try Keyspace.open(directory: folder)
         defer { keyspace.stop() }
-        let imported = try EtcdDatabase.read(file, into: keyspace, checksHash: !skipHashCheck)
+        let imported = try EtcdDatabase.read(
+            file, into: keyspace, checksHash: checksHash, isOneOfSeveral: isOneOfSeveral)
         let path = scratch + "/imported.snapshot"
-        let marks = markCompacted || bumpRevision > 0
-        if marks { try keyspace.bumpRevision(by: bumpRevision, markCompacted: true) }
+        if marksCompacted || bump > 0 { try keyspace.bumpRevision(by: bump, markCompacted: true) }
         let header = try SnapshotFile.save(
             keyspace.snapshot(clusterID: 0, createdMilliseconds: WallTime.nowMilliseconds()),
             to: path)

@@ -1,10 +1,13 @@
 import ArgumentParser
 import Backup
 import Basics
+import EtcdAPI
 import Glibc
 import Host
+import Joining
 import Keyspace
 import Recovery
+import Settings
 import Supervisor
 
 struct StoreSnapshotRestore: ParsableCommand {
@@ -13,7 +16,8 @@ struct StoreSnapshotRestore: ParsableCommand {
         discussion: """
             The data directory must be absent or empty. The cluster gets a new id; start it with \
             `martlet up --data-dir`. --to-revision, --to-time and --archive replay the archived \
-            log on top of the snapshot.
+            log on top of the snapshot. With --name or --initial-cluster it makes one member's \
+            directory, as etcdutl does, also from a snapshot of etcd; run it for each member.
             """)
 
     @Argument(help: "Snapshot file, or a directory from which to pick the newest suitable one.")
@@ -32,7 +36,12 @@ struct StoreSnapshotRestore: ParsableCommand {
     @Flag(help: "Compact to the newest revision, so that older watches are rejected.")
     var markCompacted = false
 
+    @OptionGroup(title: "One member") var member: RestoredMemberOptions
+
     func validate() throws {
+        guard member.arguments.isEmpty || replicas == 3 else {
+            throw ValidationError("--replicas does not go with etcd's flags; see --initial-cluster")
+        }
         guard [1, 3, 5].contains(replicas) else {
             throw ValidationError("--replicas is 1, 3 or 5, not \(replicas)")
         }
@@ -69,7 +78,21 @@ struct StoreSnapshotRestore: ParsableCommand {
         restore.marksCompacted = markCompacted || bumpRevision > 0
         var place = try NewClusterPlace(dataDir)
         var notes: [String] = []
-        place.finish = { notes = try StoredCluster.adopt(seeded: $0) }
+        if member.arguments.isEmpty {
+            place.finish = { notes = try StoredCluster.adopt(seeded: $0) }
+        } else {
+            let (layout, own) = try member.layout()
+            place.seed = { snapshot, directory in
+                let path: String = directory.replicaPath(own.number)
+                try Files.ensureDirectory(directory.path, mode: 0o700)
+                try Files.ensureDirectory(path, mode: 0o700)
+                try ReplicaSeed.lay(snapshot: snapshot, into: path, layout: layout, replica: own)
+                try directory.write(layout)
+            }
+            if EtcdDatabase.isDatabase(file) {
+                return try restoreDatabase(in: place, isOneOfSeveral: layout.replicas.count > 1)
+            }
+        }
         let prepared = try place.lay(replicas: replicas) { scratch in
             do {
                 let prepared = try restore.prepare(scratch: scratch)
@@ -80,6 +103,24 @@ struct StoreSnapshotRestore: ParsableCommand {
         }
         for note in notes { print("note: \(note)") }
         report(prepared)
+    }
+
+    private func restoreDatabase(in place: NewClusterPlace, isOneOfSeveral: Bool) throws {
+        guard toRevision == nil, toTime == nil, archive.isEmpty else {
+            throw CommandError(
+                "a snapshot of etcd has no archive to restore a time or revision from")
+        }
+        let (imported, header) = try place.lay(replicas: 1) { scratch in
+            do {
+                return try StoreImport.prepare(
+                    file, in: scratch, checksHash: true, bump: bumpRevision,
+                    marksCompacted: markCompacted, isOneOfSeveral: isOneOfSeveral)
+            } catch {
+                throw CommandError("nothing is restored: \(error)")
+            }
+        }
+        for note in imported.notes { print("note: \(note)") }
+        report(revision: header.revision)
     }
 
     /// A folder of snapshots has the archive that belongs to them.
@@ -99,8 +140,17 @@ struct StoreSnapshotRestore: ParsableCommand {
                 "from \(prepared.base), and \(prepared.replayed) entries of the archive,"
                     + " the last of \(time)")
         }
+        report(revision: prepared.header.revision)
+    }
+
+    private func report(revision: Int64) {
+        guard member.arguments.isEmpty else {
+            return print(
+                "restored revision \(revision); next: martlet server with the member's flags"
+            )
+        }
         print(
-            "restored revision \(prepared.header.revision) for \(counted(replicas, "replica"));"
+            "restored revision \(revision) for \(counted(replicas, "replica"));"
                 + " next: martlet up --data-dir \(dataDir)")
     }
 }
