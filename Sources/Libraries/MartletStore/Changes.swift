@@ -8,6 +8,8 @@ public struct Changes: AsyncSequence, Sendable {
     public enum Element: Sendable, Hashable {
         case put(Entry)
         case delete(key: String, revision: Int64)
+        /// The deletion of a key that is not UTF-8.
+        case deleteBinary(key: [UInt8], revision: Int64)
     }
 
     let store: EmbeddedStore
@@ -32,8 +34,10 @@ public struct Changes: AsyncSequence, Sendable {
             while pending.isEmpty, !Task.isCancelled { try await fill() }
             guard let event = pending.popFirst() else { return nil }
             let entry = Entry(event.keyValue)
-            return event.kind == .put
-                ? .put(entry) : .delete(key: entry.key, revision: entry.revision)
+            if event.kind == .put { return .put(entry) }
+            return entry.key.keyBytes == entry.keyBytes
+                ? .delete(key: entry.key, revision: entry.revision)
+                : .deleteBinary(key: entry.keyBytes, revision: entry.revision)
         }
 
         private func fill() async throws(EmbeddedStoreError) {

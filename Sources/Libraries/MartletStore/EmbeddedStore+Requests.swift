@@ -4,27 +4,41 @@ import Store
 
 extension EmbeddedStore {
     /// Reads a key now, or at an earlier revision.
-    public func get(_ key: String, at revision: Int64? = nil) async throws(EmbeddedStoreError)
+    public func get(_ key: some KeyConvertible, at revision: Int64? = nil)
+        async throws(EmbeddedStoreError)
         -> Entry?
     {
         try await range(.key(key), at: revision).entries.first
     }
 
+    /// - Parameter reversed: from the last key to the first.
     public func range(
-        _ keys: Keys, limit: Int? = nil, at revision: Int64? = nil
+        _ keys: Keys, limit: Int? = nil, at revision: Int64? = nil, reversed: Bool = false
     ) async throws(EmbeddedStoreError) -> Page {
         guard limit ?? 1 > 0, revision ?? 1 > 0 else {
             throw EmbeddedStoreError(.invalidArgument, "limit and revision must be positive")
         }
-        let request = RangeRequest(
-            keys.range, limit: Int64(limit ?? 0), revision: revision ?? 0)
-        return Page(try await perform { try await $1.range(request) }, request)
+        var request = RangeRequest(keys.range, limit: Int64(limit ?? 0), revision: revision ?? 0)
+        if reversed { request.sortOrder = .descending }
+        return Page(try await perform { [request] in try await $1.range(request) }, request)
+    }
+
+    /// How many of these keys there are, without reading their values.
+    public func count(_ keys: Keys, at revision: Int64? = nil) async throws(EmbeddedStoreError)
+        -> Int
+    {
+        guard revision ?? 1 > 0 else {
+            throw EmbeddedStoreError(.invalidArgument, "the revision must be positive")
+        }
+        var request = RangeRequest(keys.range, revision: revision ?? 0)
+        request.countOnly = true
+        return Int(try await perform { [request] in try await $1.range(request).count })
     }
 
     /// Returns the new revision, once a majority has the write on disk.
     @discardableResult
     public func put(
-        _ key: String, _ value: some Sequence<UInt8>, lease: Lease? = nil
+        _ key: some KeyConvertible, _ value: some Sequence<UInt8>, lease: Lease? = nil
     ) async throws(EmbeddedStoreError) -> Int64 {
         try await commit([], [.put(key, value, lease: lease)]).revision
     }
@@ -36,7 +50,8 @@ extension EmbeddedStore {
 
     /// Writes only if the key was last written at `revision`, or is absent if that is nil.
     public func compareAndSwap(
-        _ key: String, revision: Int64?, to value: some Sequence<UInt8>, lease: Lease? = nil
+        _ key: some KeyConvertible, revision: Int64?, to value: some Sequence<UInt8>,
+        lease: Lease? = nil
     ) async throws(EmbeddedStoreError) -> Bool {
         try await commit([.revision(of: key, is: revision)], [.put(key, value, lease: lease)])
             .succeeded
@@ -79,7 +94,7 @@ extension EmbeddedStore {
         _ = try await perform { try await $1.leaseRevoke(id: lease.id) }
     }
 
-    /// Discards the history before a revision. Without this, the store keeps every version.
+    /// Discards the history before a revision. See also `keptRevisions` of `open`.
     public func compact(to revision: Int64) async throws(EmbeddedStoreError) {
         _ = try await perform { try await $1.compact(to: revision) }
     }

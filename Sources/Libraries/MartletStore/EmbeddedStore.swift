@@ -3,6 +3,7 @@ import Host
 import Keyspace
 import LocalStore
 import NIOPosix
+import Raft
 import Replica
 import ReplicaCore
 import Store
@@ -14,12 +15,23 @@ public final class EmbeddedStore: Sendable {
     private let running: Locked<Running?>
     private let failure: Locked<EmbeddedStoreError?>
 
-    private init(_ replica: Replica, failure: Locked<EmbeddedStoreError?>) {
+    private let compaction: Task<Void, Never>?
+    let listensForPeers: Bool
+
+    private init(
+        _ replica: Replica, failure: Locked<EmbeddedStoreError?>, listensForPeers: Bool,
+        keptRevisions: Int?
+    ) {
+        self.listensForPeers = listensForPeers
+        compaction = keptRevisions.map { kept in
+            Task { await EmbeddedStore.compact(replica, keeping: Int64(kept)) }
+        }
         running = Locked((replica, LocalStore(replica)))
         self.failure = failure
     }
 
     deinit {
+        compaction?.cancel()
         guard let replica = running.withLock({ $0?.replica }) else { return }
         NIOThreadPool.singleton.submit { _ in replica.stop() }
     }
@@ -27,21 +39,34 @@ public final class EmbeddedStore: Sendable {
     /// Opens or creates the store in a directory, and returns once it serves requests.
     ///
     /// A replica waits for a majority, and at the first start for all peers, until it is cancelled.
+    ///
+    /// - Parameter keptRevisions: older history is discarded in the background; nil keeps it all.
     public static func open(
-        _ directory: String, replication: Replication? = nil,
+        _ directory: String, replication: Replication? = nil, keptRevisions: Int? = nil,
         log: @escaping @Sendable (String) -> Void = { _ in }
     ) async throws(EmbeddedStoreError) -> EmbeddedStore {
+        guard keptRevisions ?? 1 > 0 else {
+            throw EmbeddedStoreError(.invalidArgument, "keptRevisions must be positive")
+        }
         var configuration: ReplicaConfiguration = try (replication ?? .alone).configuration(
             directory)
         let failure: Locked<EmbeddedStoreError?> = Locked(nil)
         configuration.notice = log
         configuration.onFailure = { error in failure.withLock { $0 = EmbeddedStoreError(error) } }
         try await blocking { try Files.makeDirectories(directory) }
-        configuration.isNewCluster = try await isNewCluster(configuration)
+        if replication == nil {
+            configuration.isNewCluster = true
+        } else {
+            let found: (id: UInt64, mayBeNew: Bool) = try await cluster(of: configuration)
+            configuration.clusterID = found.id
+            configuration.isNewCluster = found.mayBeNew
+        }
         let replica: Replica = try await blocking { [configuration] in
             try Replica.start(configuration)
         }
-        let store = EmbeddedStore(replica, failure: failure)
+        let store = EmbeddedStore(
+            replica, failure: failure, listensForPeers: configuration.listensForPeers,
+            keptRevisions: keptRevisions)
         do {
             if replica.status.isWaitingForReplacement, !configuration.listensForPeers {
                 throw EmbeddedStoreError(.failed, "the log in \(directory) is missing")
@@ -56,6 +81,7 @@ public final class EmbeddedStore: Sendable {
 
     /// Stops the store and releases its directory. Throws if the store has failed.
     public func close() async throws(EmbeddedStoreError) {
+        compaction?.cancel()
         if let replica = running.withLock({ $0.take()?.replica }) {
             try await Self.blocking { replica.stop() }
         }
@@ -91,12 +117,15 @@ public final class EmbeddedStore: Sendable {
         }
     }
 
-    /// Readmits a replica that lost its directory and now waits in `open`. Call it on another one.
-    public func replacePeer(_ name: String) async throws(EmbeddedStoreError) {
-        try await perform { (replica: Replica, _) in
-            let _: UInt64 = try await withCheckedThrowingContinuation { continuation in
-                replica.changeMembers(.replace(name: name)) { continuation.resume(with: $0) }
-            }
+    /// Until the task is cancelled. Only the leader compacts, in steps of a tenth of what is kept.
+    private static func compact(_ replica: Replica, keeping kept: Int64) async {
+        let store = LocalStore(replica)
+        while (try? await Task.sleep(for: .seconds(1))) != nil {
+            guard replica.status.role == .leader, let state = replica.keyspace?.state,
+                state.revision - kept - state.compactRevision > kept / 10
+            else { continue }
+            // After an error the next round tries again.
+            _ = try? await store.compact(to: state.revision - kept)
         }
     }
 
@@ -125,14 +154,20 @@ public final class EmbeddedStore: Sendable {
         return (try? await store.range(RangeRequest(.key([0])))) != nil
     }
 
-    /// A replica that lost its directory must not vote as if the cluster were new, so it asks.
-    private static func isNewCluster(
-        _ configuration: ReplicaConfiguration
-    ) async throws(EmbeddedStoreError) -> Bool {
+    /// The cluster's id, which the first list of peers gave it. A replica that lost its directory
+    /// must not vote as if the cluster were new, so it asks.
+    private static func cluster(
+        of configuration: ReplicaConfiguration
+    ) async throws(EmbeddedStoreError) -> (id: UInt64, mayBeNew: Bool) {
         let directory = ReplicaDirectory(configuration.directory)
-        guard configuration.listensForPeers,
-            try await blocking({ try directory.readIdentity() }) == nil
-        else { return true }
+        if let identity = try await blocking({ try directory.readIdentity() }) {
+            // A store without replication has no address that others could learn.
+            let alone: UInt64 = try Replication.alone.configuration(directory.path).clusterID
+            return (
+                identity.clusterID == alone ? configuration.clusterID : identity.clusterID, true
+            )
+        }
+        guard configuration.listensForPeers else { return (configuration.clusterID, true) }
         let isCancelled: Locked<Bool> = Locked(false)
         let result: Result<Bootstrap.Outcome?, ReplicaFailure> = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
@@ -144,7 +179,8 @@ public final class EmbeddedStore: Sendable {
             isCancelled.withLock { $0 = true }
         }
         switch result {
-        case .success(let outcome?): return outcome == .begins
+        case .success(.begins?): return (configuration.clusterID, true)
+        case .success(.belongs(let id)?): return (id, false)
         case .success(nil): throw EmbeddedStoreError(CancellationError())
         case .failure(let error): throw EmbeddedStoreError(error)
         }

@@ -1,8 +1,23 @@
 import Store
 
+/// What can be a key: a `String`, as UTF-8, or `[UInt8]`.
+public protocol KeyConvertible: Sendable {
+    var keyBytes: [UInt8] { get }
+}
+
+extension String: KeyConvertible {
+    public var keyBytes: [UInt8] { Array(utf8) }
+}
+
+extension Array: KeyConvertible where Element == UInt8 {
+    public var keyBytes: [UInt8] { self }
+}
+
 /// A key with its value at one revision.
 public struct Entry: Sendable, Hashable {
-    public let key: String
+    public let keyBytes: [UInt8]
+    /// The key as text. Bytes that are not UTF-8 are replaced.
+    public var key: String { String(decoding: keyBytes, as: UTF8.self) }
     public let value: [UInt8]
     /// The revision of the last write. Pass it to `compareAndSwap`.
     public let revision: Int64
@@ -12,7 +27,7 @@ public struct Entry: Sendable, Hashable {
     public var text: String { String(decoding: value, as: UTF8.self) }
 
     init(_ stored: KeyValue) {
-        key = String(decoding: stored.key, as: UTF8.self)
+        keyBytes = stored.key
         value = stored.value
         revision = stored.modRevision
         createRevision = stored.createRevision
@@ -20,7 +35,7 @@ public struct Entry: Sendable, Hashable {
     }
 }
 
-/// A set of keys, ordered by their UTF-8 bytes. A string literal is a single key.
+/// A set of keys, ordered by their bytes. A string literal is a single key.
 public struct Keys: Sendable, ExpressibleByStringInterpolation {
     let range: KeyRange
 
@@ -28,16 +43,16 @@ public struct Keys: Sendable, ExpressibleByStringInterpolation {
 
     public init(stringLiteral key: String) { self = .key(key) }
 
-    public static func key(_ key: String) -> Keys { Keys(KeyRange.key(Array(key.utf8))) }
+    public static func key(_ key: some KeyConvertible) -> Keys { Keys(KeyRange.key(key.keyBytes)) }
 
-    public static func prefix(_ prefix: String) -> Keys {
-        prefix.isEmpty ? from("") : Keys(KeyRange.prefix(Array(prefix.utf8)))
+    public static func prefix(_ prefix: some KeyConvertible) -> Keys {
+        prefix.keyBytes.isEmpty ? from("") : Keys(KeyRange.prefix(prefix.keyBytes))
     }
 
     /// Includes `start` and excludes `end`.
-    public static func from(_ start: String, to end: String? = nil) -> Keys {
-        let bound: KeyRange.End = end.map { .before(Array($0.utf8)) } ?? .unbounded
-        return Keys(KeyRange(start: start.isEmpty ? [0] : Array(start.utf8), end: bound))
+    public static func from<Key: KeyConvertible>(_ start: Key, to end: Key? = nil) -> Keys {
+        let bound: KeyRange.End = end.map { .before($0.keyBytes) } ?? .unbounded
+        return Keys(KeyRange(start: start.keyBytes.isEmpty ? [0] : start.keyBytes, end: bound))
     }
 }
 
@@ -52,7 +67,9 @@ public struct Page: Sendable {
         entries = response.keyValues.map(Entry.init)
         revision = request.revision > 0 ? request.revision : response.revision
         rest = (response.more ? response.keyValues.last : nil).map {
-            Keys(KeyRange(start: $0.key + [0], end: request.range.end))
+            request.sortOrder == .descending
+                ? Keys(KeyRange(start: request.range.start, end: .before($0.key)))
+                : Keys(KeyRange(start: $0.key + [0], end: request.range.end))
         }
     }
 }
@@ -69,11 +86,13 @@ public struct Condition: Sendable {
     let compare: Compare
 
     /// The key was last written at this revision; nil means that it does not exist.
-    public static func revision(of key: String, is revision: Int64?) -> Condition {
+    public static func revision(of key: some KeyConvertible, is revision: Int64?) -> Condition {
         Condition(compare: Compare(Keys.key(key).range, .equal, .modRevision(revision ?? 0)))
     }
 
-    public static func value(of key: String, is value: some Sequence<UInt8>) -> Condition {
+    public static func value(of key: some KeyConvertible, is value: some Sequence<UInt8>)
+        -> Condition
+    {
         Condition(compare: Compare(Keys.key(key).range, .equal, .value(Array(value))))
     }
 }
@@ -81,12 +100,14 @@ public struct Condition: Sendable {
 public struct Write: Sendable {
     let operation: Operation
 
-    public static func put(_ key: String, _ value: some Sequence<UInt8>, lease: Lease? = nil)
+    public static func put(
+        _ key: some KeyConvertible, _ value: some Sequence<UInt8>, lease: Lease? = nil
+    )
         -> Write
     {
         Write(
             operation: .put(
-                PutRequest(key: Array(key.utf8), value: Array(value), lease: lease?.id ?? 0)))
+                PutRequest(key: key.keyBytes, value: Array(value), lease: lease?.id ?? 0)))
     }
 
     public static func delete(_ keys: Keys) -> Write {

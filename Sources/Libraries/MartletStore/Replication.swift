@@ -18,7 +18,8 @@ public struct Replication: Sendable {
     private let peers: [String: String]
     private let security: Security
 
-    /// `peers` has `HOST:PORT` by name for every replica, and is the same on all of them.
+    /// `peers` has `HOST:PORT` by name for every replica. At the first start it is the same on
+    /// all of them; from then on the store remembers who its peers are.
     public init(name: String, peers: [String: String], security: Security) {
         self.name = name
         self.peers = peers
@@ -39,20 +40,9 @@ public struct Replication: Sendable {
         }
         var members: [ReplicaMember] = []
         for (name, address) in peers.sorted(by: { $0.key < $1.key }) {
-            guard (1...63).contains(name.utf8.count), address.utf8.count <= 255,
-                let colon = address.lastIndex(of: ":"), colon != address.startIndex,
-                let port = UInt16(address[colon...].dropFirst()), port != 0
-            else {
-                throw EmbeddedStoreError(
-                    .invalidArgument, "peer \"\(name)\" needs a name of 1 to 63 bytes and HOST:PORT"
-                )
-            }
-            members.append(
-                ReplicaMember(
-                    id: UInt64(members.count + 1), name: name, peerHost: String(address[..<colon]),
-                    peerPort: Int(port)))
+            members.append(try Self.member(name, at: address, id: UInt64(members.count + 1)))
         }
-        // Replicas with different lists get different cluster IDs, and so refuse one another.
+        // New replicas with different lists get different cluster IDs, and so refuse one another.
         let list: String = members.map { "\($0.name)=\($0.peerAddress)," }.joined()
         var configuration = ReplicaConfiguration(
             directory: directory, clusterID: UInt64(CRC32C.checksum(Bytes(list.utf8))) + 1,
@@ -64,7 +54,22 @@ public struct Replication: Sendable {
                 certificate: TLSCertificate(chainPEM: certificate, keyPEM: key))
         }
         configuration.listensForPeers = members.count > 1
+        configuration.followsStoredAddresses = members.count > 1
         configuration.campaignsAtOnce = members.count == 1
         return configuration
+    }
+
+    static func member(_ name: String, at address: String, id: UInt64) throws(EmbeddedStoreError)
+        -> ReplicaMember
+    {
+        guard (1...63).contains(name.utf8.count), address.utf8.count <= 255,
+            let colon = address.lastIndex(of: ":"), colon != address.startIndex,
+            let port = UInt16(address[colon...].dropFirst()), port != 0
+        else {
+            throw EmbeddedStoreError(
+                .invalidArgument, "peer \"\(name)\" needs a name of 1 to 63 bytes and HOST:PORT")
+        }
+        return ReplicaMember(
+            id: id, name: name, peerHost: String(address[..<colon]), peerPort: Int(port))
     }
 }
