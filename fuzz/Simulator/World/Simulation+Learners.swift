@@ -27,6 +27,13 @@ extension Simulation {
         } else if let known = leader.process?.environment.status.members.first(where: {
             $0.name == replica.settings.name
         }) {
+            if members.voters.contains(known.id) {
+                // It lost its directory just as a change of all members made it a voter. No leader
+                // invites a voter back, because it may have promised something.
+                trace("operator: \(replica.number) is a voter without data")
+                replica.condition = .beingReplaced
+                return
+            }
             guard !isHealed else { return }
             switch random.below(40) {
             case 0: replica.condition = .beingReplaced
