@@ -42,6 +42,12 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
     private(set) var isAlone = false
     /// The entry of a peer's snapshot that is to take the place of the keyspace.
     private(set) var installing: UInt64?
+    private(set) var isOutOfService: Bool = false
+    var serviceLimit: ServiceLimit = ServiceLimit()
+    /// Of a `member update` that was acknowledged in this round.
+    var promisedAddress: (id: UInt64, host: String)?
+    var isDefragmenting: Bool = false
+    var defragmentation: Defragmentation?
     /// A snapshot file being written.
     var saving: SnapshotStream?
     /// Snapshots on their way, by the receiver's number.
@@ -203,6 +209,16 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
         try replica.directory.closeCleanly(keyspace)
     }
 
+    func defragment(_ keyspace: Keyspace) {
+        world.coverage.noteReached(.automaticDefragment, times: 1)
+        world.askToDefragment(replica)
+    }
+
+    func endDefragmenting() {
+        defragmentation?.end()
+        (defragmentation, isDefragmenting) = (nil, false)
+    }
+
     func diskSpace() -> DiskSpace? {
         DiskSpace(freeBytes: replica.hasLowDisk ? 0 : 4 << 30, totalBytes: 8 << 30)
     }
@@ -220,6 +236,12 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
 
     func publish(_ status: ReplicaStatus) {
         if status.members != self.status.members { world.checkMembers(status.members) }
+        if let promised = promisedAddress.take() {
+            world.checkAddress(promised, in: status.members)
+        }
+        if status.isAside, !self.status.isAside {
+            world.coverage.noteReached(.steppedAside, times: 1)
+        }
         self.status = status
     }
 
@@ -229,6 +251,12 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
     }
 
     func publish(isAlone: Bool) { self.isAlone = isAlone }
+
+    func publish(isOutOfService: Bool) {
+        self.isOutOfService = isOutOfService
+        serviceLimit.reset()
+        if isOutOfService { world.coverage.noteReached(.outOfService, times: 1) }
+    }
 
     func stop() {}
 

@@ -24,6 +24,8 @@ final class SimulatedReplica {
     let files = MemoryLogFiles()
     var clock: SimulatedClock
     var condition = Condition.good
+    /// Its address. Every replica's flags name the one that all begin with.
+    var host: String = ""
 
     // The process
     var process: SimulatedProcess? {

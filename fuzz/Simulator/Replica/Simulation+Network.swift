@@ -82,7 +82,9 @@ extension Simulation {
         _ environment: SimulatedEnvironment
     ) -> Bool {
         let peer = replicas[link.number - 1]
-        guard let process = peer.process, !link.isUp || link.epoch == peer.epoch else {
+        guard let process = peer.process, !link.isUp || link.epoch == peer.epoch,
+            link.member.peerHost == peer.host
+        else {
             return false
         }
         let there = network.isBlocked(replica.number, link.number)
@@ -92,7 +94,7 @@ extension Simulation {
         let isKnown = process.core.memberID == link.member.id
         if isKnown, link.isUp { return true }
         var greeter = member(replica.number)
-        greeter.id = environment.ownID
+        (greeter.id, greeter.peerHost) = (environment.ownID, replica.host)
         if isKnown {
             tell(peer, .greeted(greeter))
         } else {

@@ -94,9 +94,22 @@ extension Simulation {
             return exit(replica, error)
         }
         try look(replica)
+        try checkService(replica, process, inputs)
         let next = replica.clock.world(of: process.core.nextRound)
         scheduleRound(replica, at: max(next, now + 1))
         if !process.inbox.isEmpty { scheduleRound(replica, at: now + 5) }
+    }
+
+    private func checkService(
+        _ replica: SimulatedReplica, _ process: SimulatedProcess, _ inputs: [ReplicaInput]
+    ) throws(Violation) {
+        let environment: SimulatedEnvironment = process.environment
+        guard !environment.isOutOfService else { return }
+        let hasHeard: Bool = inputs.contains { if case .messages = $0 { true } else { false } }
+        if hasHeard || process.core.raft?.isOnlyVoter == true { environment.serviceLimit.reset() }
+        try environment.serviceLimit.check(
+            replica.number, replica.settings, isAside: environment.status.isAside,
+            now: replica.clock.time(at: now))
     }
 
     /// The replica cannot go on by itself.
@@ -135,6 +148,7 @@ extension Simulation {
     func end(_ replica: SimulatedReplica) {
         guard let process = replica.process else { return }
         if process.core.memberID != 0 { replica.lastMemberID = process.core.memberID }
+        process.environment.endDefragmenting()
         process.environment.keyspace?.stop()
         replica.process = nil
         replica.roundAt = .max

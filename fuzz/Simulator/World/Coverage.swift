@@ -31,6 +31,12 @@ public struct Coverage: Sendable, Hashable {
         case removedTold, removedUnaware
         /// A cluster's only member answered a linearizable read without a barrier.
         case readAlone
+        /// A replica left the service, or stepped aside for lack of space.
+        case outOfService, steppedAside
+        /// A write was proposed again to a new leader.
+        case repeatedWrite
+        /// A keyspace file was replaced by its copy; a replica asked for that by itself.
+        case defragmented, automaticDefragment
     }
 
     /// Row by fault in the order of `FaultKind.allCases`; then a number for each finding, and for

@@ -68,6 +68,8 @@ public struct Scenario: Sendable {
     /// The scrubber reads so many bytes every so many microseconds.
     var scrubBytes = 4_000
     var scrubInterval: UInt64 = 1_000_000
+    /// By replica, with witnesses among them; empty if all are alike.
+    var priorities: [Int8] = []
 
     public init(_ random: inout SeededRandom) {
         replicas = [1, 3, 3, 3, 3, 3, 3, 4, 5, 5, 5, 7][random.below(12)]
@@ -85,6 +87,7 @@ public struct Scenario: Sendable {
         drawLimits(&random)
         hasReadLeases = random.chance(1, in: 2) && mayHaveReadLeases
         hasUsers = random.chance(1, in: 5)
+        if random.chance(1, in: 3) { priorities = (0..<7).map { _ in Int8(random.below(4) - 1) } }
     }
 
     private mutating func drawSpeeds(_ random: inout SeededRandom) {
@@ -174,12 +177,17 @@ public struct Scenario: Sendable {
         settings.keyspace.recentEventBytesMax = recentEventBytesMax
         settings.keyspace.compactionRecordsPerApply = compactionRecords
         settings.hashCheckMilliseconds = hashCheckMilliseconds
+        // Five election timeouts, which many partitions outlast.
+        settings.outOfServiceMilliseconds = 0
+        settings.followsStoredAddresses = faults.contains(.move)
+        settings.defragmentBytesMin = faults.contains(.defragment) ? 1 : 0
+        settings.defragmentCheckMilliseconds = 200
     }
 
     /// What `leaveOut` knows beside the faults.
     public static let weather = [
         "loss", "duplicates", "late", "rush", "drift", "slowness", "watchers", "limits",
-        "readLeases", "users",
+        "readLeases", "users", "priorities",
     ]
 
     mutating func leaveOut(_ names: [String]) {
@@ -198,12 +206,15 @@ public struct Scenario: Sendable {
         }
         if names.contains("readLeases") { hasReadLeases = false }
         if names.contains("users") { hasUsers = false }
+        if names.contains("priorities") { priorities = [] }
     }
 
     private var raftText: String {
         let leases = hasReadLeases ? ", leases of reads" : ""
+        let ranks: String = priorities.isEmpty ? "" : ", priorities \(priorities)"
         return "heartbeat \(heartbeatMilliseconds) ms, election \(electionMilliseconds) ms, "
             + "\(inflightBytesMax) bytes in flight, \(uncommittedBytesMax) uncommitted\(leases)"
+            + ranks
     }
 
     /// For the trace.
@@ -212,6 +223,7 @@ public struct Scenario: Sendable {
             + "keys; loss \(lossPer10000), duplicates \(duplicatePer10000), late "
             + "\(latePer10000) of 10000 by up to \(lateMax / 1000) ms; \(raftText); disks "
             + "\(diskSlowness) times slow, clocks off by \(driftPerMille) per mille"
+
             + "\(hasUsers ? ", users" : "")\(isStorm ? ", storm" : ""); faults: "
             + faults.map(\.rawValue).joined(separator: ", ")
     }
@@ -226,6 +238,7 @@ public enum FaultKind: String, Sendable, CaseIterable {
     case snapshotCut
     case transfer, churn
     case learner, lostLearner, removedJoiner
+    case defragment, move
 
     /// In how many of a hundred seeds it happens.
     var share: Int {
@@ -236,7 +249,8 @@ public enum FaultKind: String, Sendable, CaseIterable {
         case .clockJump: 15
         case .syncError, .fullDisk, .lowDisk, .bitRot, .misdirectedWrite, .misread: 20
         case .keyspaceRot, .lostDirectory, .churn, .removedJoiner, .spareRot, .wrongState: 20
-        case .learner: 30
+        case .learner, .defragment: 30
+        case .move: 20
         case .lostLearner: 70
         }
     }

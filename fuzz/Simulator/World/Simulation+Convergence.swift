@@ -45,6 +45,9 @@ extension Simulation {
         if scenario.hasDefaultTimeouts { try rest(notBefore: healed + scenario.latestDelivery) }
         areClientsStopped = true
         try go("the replicas agree") { self.agree }
+        try go("all are in service") {
+            self.activeReplicas.allSatisfy { $0.process?.environment.isOutOfService != true }
+        }
         try go("leases end") { self.committed.model.leases.isEmpty }
         try go("the replicas agree again") { self.agree }
         for watcher in watchers { watcher.stream?.requestProgress() }
@@ -61,7 +64,8 @@ extension Simulation {
     private func rest(notBefore start: UInt64) throws(Violation) {
         // What was sent before, as to hand leadership over, has arrived.
         while now < start { try step() }
-        try go("there is a leader") { self.currentLeader != nil }
+        try go("there is a leader") { self.currentLeader != nil && self.pendingHost == nil }
+        try awaitPreferredLeader()
         let term = currentLeader.map(self.term)
         options.onCalm?(true)
         isCalm = true
@@ -74,12 +78,36 @@ extension Simulation {
         trace("rested")
     }
 
+    /// The cluster serves, so a leader that keeps its place breaks a promise, and not liveness.
+    private func awaitPreferredLeader() throws(Violation) {
+        guard !scenario.priorities.isEmpty else { return }
+        try go("the members are settled") {
+            self.activeReplicas.allSatisfy { replica in
+                let id: UInt64 = replica.process?.core.memberID ?? 0
+                return replica.isGone || replica.condition == .learning
+                    || (replica.isSettled && self.committed.membership.voters.contains(id))
+            }
+        }
+        let best: Int8 =
+            activeReplicas.filter { !$0.isGone && $0.condition == .good }
+            .map(\.settings.leaderPriority).max() ?? 0
+        let end: UInt64 = now + 120_000_000
+        while currentLeader.map({ $0.settings.leaderPriority < best }) ?? true {
+            guard now < end else {
+                throw .correctness("no member of priority \(best) comes to lead")
+            }
+            try step()
+        }
+    }
+
     /// Who is left: everybody while a replica is being replaced, because its learner counts on
     /// all the others; else any quorum.
     private func chooseCore() {
         guard random.chance(1, in: 2), replicas.allSatisfy(\.isSettled),
             replicas.allSatisfy({ !$0.isDamaged && !$0.hasLostTail && !$0.isRotten }),
             !wasSomebodyWrong,
+            // A learner that lost its directory may have been made a voter meanwhile.
+            activeReplicas.allSatisfy({ ($0.process?.core.memberID ?? $0.lastMemberID) != 0 }),
             replicas.allSatisfy({ $0.files.syncsUntilFailure == nil }),
             // Who is gone clears no alarm.
             lastLowDisk == 0 || now > lastLowDisk + 10_000_000,

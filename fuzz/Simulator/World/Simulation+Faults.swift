@@ -42,6 +42,7 @@ extension Simulation {
         case .learner:
             lastChurn == 0 || now > lastChurn + 10_000_000
         case .lostLearner: isPlainLearner(victim)
+        case .move: mover == nil || mover === victim
         case .removedJoiner: victim.condition == .beingReplaced
         default: true
         }
@@ -127,6 +128,8 @@ extension Simulation {
         case .lostLearner: loseLearner(victim)
         case .removedJoiner: removeJoiner(victim)
         case .churn: if random.chance(1, in: 2) { try grow() } else { shrink(victim) }
+        case .defragment: askToDefragment(victim)
+        case .move: move(victim)
         case .snapshotCut: break
         }
     }

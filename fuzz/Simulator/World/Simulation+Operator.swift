@@ -10,6 +10,7 @@ extension Simulation {
         queue.add(.operatorLooks, at: now + 300_000)
         if isHealed { try checkLeases() }
         decideWhoIsWrong()
+        try followMove()
         for replica in replicas where !replica.isGone {
             switch replica.condition {
             case .spare: break
@@ -97,6 +98,7 @@ extension Simulation {
             ] { try FileSystem.removeTree(path) }
             try FileSystem.remove(replica.directory.identity)
             try FileSystem.remove(replica.directory.founders)
+            try FileSystem.remove(replica.directory.addresses)
             try FileSystem.remove(replica.directory.removal)
         } catch {
             throw .correctness("cannot empty a directory: \(error)")

@@ -75,6 +75,8 @@ public final class Simulation {
     var isCalm = false
     var calmMilliseconds: UInt64 = 0
     var replacing: Int?
+    /// The one replica that changes its address.
+    var mover: SimulatedReplica?
     /// When a replica last became leader, or the faults ended.
     var steadySince: UInt64 = 0
     /// Until then comes what pauses and slow disks held up when the faults ended.
@@ -122,6 +124,10 @@ public final class Simulation {
         while steps < options.steps { try step() }
         try converge()
         let undecided = try checkHistory()
+        for replica in replicas {
+            let repeated = Int(replica.settings.metrics.proposalsRepeated.value)
+            coverage.noteReached(.repeatedWrite, times: repeated)
+        }
         return Outcome(
             steps: steps, hash: hash.value,
             operations: clients.reduce(0) { $0 + $1.successes }, undecided: undecided,
@@ -175,6 +181,9 @@ public final class Simulation {
             clusterID: Self.clusterID, name: member(number).name, members: [],
             seed: options.seed &* 31 &+ UInt64(number))
         scenario.set(&settings)
+        if !scenario.priorities.isEmpty {
+            settings.leaderPriority = scenario.priorities[number - 1]
+        }
         settings.campaignsAtOnce = number == 1
         settings.requestMilliseconds = 1_500
         // So that little is reserved of /dev/shm for each of the many files.
@@ -237,6 +246,8 @@ public final class Simulation {
             if let replica = live(number, epoch, event) { checkLinks(replica) }
         case .scrub(let number, let epoch):
             if let replica = live(number, epoch, event) { try scrub(replica) }
+        case .defragmentStep(let number, let epoch):
+            if let replica = live(number, epoch, event) { defragmentStep(replica) }
         case .restart(let number, let epoch):
             let replica = replicas[number - 1]
             if replica.epoch == epoch, replica.process == nil, !replica.isGone {

@@ -17,6 +17,7 @@ enum SimulationEvent: Sendable {
     case snapshotStreamed(Int, to: Int, epoch: Int)
     case linkCheck(Int, epoch: Int)
     case scrub(Int, epoch: Int)
+    case defragmentStep(Int, epoch: Int)
     case restart(Int, epoch: Int)
     case spaceFreed(Int)
     case networkHeals
