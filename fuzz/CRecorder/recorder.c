@@ -331,3 +331,18 @@ int mkdir(const char *path, mode_t mode) {
     if (result == 0) named(RECORDER_MAKE_DIRECTORY, path, NULL);
     return result;
 }
+
+int unlinkat(int folder, const char *name, int flags) {
+    int result = NEXT(unlinkat)(folder, name, flags);
+    if (result != 0) return result;
+    if (folder == AT_FDCWD || name[0] == '/') {
+        named(RECORDER_REMOVE, name, NULL);
+        return 0;
+    }
+    char *parent = of_descriptor(folder), *path;
+    if (!parent) return 0;
+    if (asprintf(&path, "%s/%s", parent, name) < 0) abort();
+    free(parent);
+    add((struct recorder_operation){.kind = RECORDER_REMOVE, .path = path});
+    return 0;
+}

@@ -12,6 +12,8 @@ final class DiskNode {
         case add(String, DiskNode)
         case remove(String)
         case rename(String, String)
+        /// A file comes from another directory, in the place of one of that name.
+        case replace(String, DiskNode)
     }
 
     let isDirectory: Bool
@@ -45,6 +47,11 @@ final class DiskNode {
     func rename(_ name: Substring, to target: Substring) {
         changes.append(.rename(String(name), String(target)))
         names = Self.apply(.rename(String(name), String(target)), to: names)
+    }
+
+    func replace(_ name: Substring, by node: DiskNode) {
+        changes.append(.replace(String(name), node))
+        names = Self.apply(.replace(String(name), node), to: names)
     }
 
     func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) {
@@ -96,6 +103,9 @@ final class DiskNode {
             names.append((name, node))
         case .remove(let name):
             names.removeAll { $0.name == name }
+        case .replace(let name, let node):
+            names.removeAll { $0.name == name }
+            names.append((name, node))
         case .rename(let name, let target):
             guard let position = names.firstIndex(where: { $0.name == name }) else { break }
             let node = names[position].node

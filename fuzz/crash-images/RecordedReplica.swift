@@ -60,6 +60,22 @@ final class RecordedReplica {
         guard isReached() else { throw ReplicaFailure(nil, "it does not come to it that \(goal)") }
     }
 
+    /// Runs `work`, if wanted between the beginning and the end of a defragmentation.
+    func defragment(if isWanted: Bool, around work: () throws(ReplicaFailure) -> Void)
+        throws(ReplicaFailure)
+    {
+        guard isWanted, let keyspace else { return try work() }
+        let copy: Defragmentation
+        do { copy = try keyspace.beginDefragmenting(in: directory.keyspaceInMaking) } catch {
+            throw ReplicaFailure(error)
+        }
+        defer { copy.end() }
+        try work()
+        // A leader's snapshot may have taken the keyspace's place.
+        guard self.keyspace === keyspace else { return }
+        do { try copy.finish() } catch { throw ReplicaFailure(error) }
+    }
+
     func stop() throws(ReplicaFailure) { try core.stop() }
 
     func abandon() { core.abandon() }

@@ -49,8 +49,12 @@ struct Recording {
             let target = unsafe String(cString: operation.target)
             let (parent, name) = parent(path)
             let (other, newName) = self.parent(target)
-            precondition(parent === other, "\(path) moves to another directory")
-            parent.rename(name, to: newName)
+            if parent === other {
+                parent.rename(name, to: newName)
+            } else {
+                other.replace(newName, by: node(path))
+                parent.remove(name)
+            }
         case RECORDER_REMOVE:
             let (parent, name) = parent(path)
             parent.remove(name)

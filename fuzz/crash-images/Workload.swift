@@ -36,8 +36,9 @@ struct Workload {
         return .put(PutRequest(key: Bytes(key.utf8), value: value))
     }
 
-    /// Writes in batches of one to eight; now and then the replica stops cleanly, is killed, loses
-    /// power, finds its keyspace damaged or, in a cluster, wrong, and starts again.
+    /// Writes in batches of one to eight; now and then the replica defragments its file, stops
+    /// cleanly, is killed, loses power, finds its keyspace damaged or, in a cluster, wrong, and
+    /// starts again.
     ///
     /// - Parameter boot: a file with the boot id.
     mutating func run(
@@ -47,7 +48,10 @@ struct Workload {
         var (done, batches) = (0, 0)
         while done < commands.count {
             let last = min(commands.count, done + 1 + random.below(8))
-            try writer.write(done..<last, to: replica)
+            // Before the restarts that follow by chance, and with writes during the copy.
+            try replica.defragment(if: batches % 8 == 5) { () throws(ReplicaFailure) in
+                try writer.write(done..<last, to: replica)
+            }
             done = last
             batches += 1
             // Not by chance: a short record is to have it too.
