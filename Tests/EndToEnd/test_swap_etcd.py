@@ -1,0 +1,154 @@
+"""etcd is stopped, and Martlet starts on the same directories with the same flags."""
+
+import json
+import pathlib
+import signal
+import subprocess
+import unittest
+
+from cluster import KUBECTL, MARTLET, free_ports, run, wait_for
+from etcd import DEBIAN, Etcd
+from test_move_from_kubernetes import APISERVER, DEFINITION, OBJECTS
+
+
+def stop_all(etcd):
+    for process in etcd.processes:
+        process.send_signal(signal.SIGTERM)
+    for process in etcd.processes:
+        process.wait(timeout=60)
+
+
+def swap(etcd):
+    """Starts Martlet in the place of each member."""
+    for index, old in enumerate(etcd.processes):
+        flags = old.args[old.args.index("--name"):]
+        with open(etcd.path(f"m{index}.log"), "ab") as log:
+            etcd.processes[index] = subprocess.Popen(
+                [MARTLET, "server", *flags], stdout=log, stderr=log)
+
+
+def files(etcd):
+    return {path: (path.stat().st_size, path.stat().st_mtime_ns)
+            for path in pathlib.Path(etcd.scratch).glob("m?/member/*/*")}
+
+
+def contents(etcd):
+    found = json.loads(etcd.etcdctl("get", "--prefix", "", "-w", "json").out)
+    members = json.loads(etcd.etcdctl("member", "list", "-w", "json").out)["members"]
+    return (found["header"]["cluster_id"], found["header"]["revision"], found["kvs"],
+            sorted((member["ID"], member["name"], member["peerURLs"]) for member in members))
+
+
+class SwapEtcd(unittest.TestCase):
+    def log(self, etcd, index):
+        return pathlib.Path(etcd.path(f"m{index}.log")).read_text()
+
+    def test_three_members_convert_only_when_they_agree(self):
+        etcd = Etcd(folder=DEBIAN)
+        self.addCleanup(etcd.close)
+        etcd.start()
+        lease = etcd.etcdctl("lease", "grant", "600").out.split()[1]
+        etcd.etcdctl("put", "leased", "1", "--lease", lease)
+        etcd.kill(2, signal.SIGTERM)
+        wait_for("a write", lambda: etcd.etcdctl(
+            "put", "late", "2", endpoints=etcd.endpoints[0], check=False).code == 0)
+        stop_all(etcd)
+        swap(etcd)
+        self.assertEqual(etcd.processes[2].wait(timeout=60), 71)
+        self.assertRegex(self.log(etcd, 2), "is not converted: .*start etcd again")
+        stop_all(etcd)
+
+        etcd.start()
+        etcd.etcdctl("put", "last", "3")
+        for endpoint in etcd.endpoints:
+            etcd.etcdctl("get", "last", endpoints=endpoint)
+        before = contents(etcd)
+        stop_all(etcd)
+        untouched = files(etcd)
+        swap(etcd)
+        etcd.wait()
+        self.assertEqual(contents(etcd), before)
+        self.assertIn("granted with TTL(600s)", etcd.etcdctl("lease", "timetolive", lease).out)
+        etcd.etcdctl("put", "new", "4")
+        stop_all(etcd)
+        self.assertEqual(files(etcd), untouched)
+
+        # The way back has the data as of the swap. After a write there, neither is the newer.
+        etcd.start()
+        self.assertEqual(contents(etcd), before)
+        etcd.etcdctl("put", "other", "5")
+        for endpoint in etcd.endpoints:
+            etcd.etcdctl("get", "other", endpoints=endpoint)
+        stop_all(etcd)
+        swap(etcd)
+        self.assertEqual(etcd.processes[0].wait(timeout=60), 71)
+        self.assertIn("since it was converted", self.log(etcd, 0))
+
+    @unittest.skipUnless(APISERVER.exists(), "needs kube-apiserver in MARTLET_TEST_KUBE_FOLDER")
+    def test_kube_apiserver_finds_every_object(self):
+        etcd = Etcd(members=1)
+        self.addCleanup(etcd.close)
+        etcd.start()
+        folder, port = pathlib.Path(etcd.scratch), free_ports(1)
+        (folder / "tokens").write_text("admin,admin,1,system:masters\n")
+        run(["openssl", "genrsa", "-out", str(folder / "sa.key"), "2048"])
+
+        def kubectl(*arguments, **options):
+            return run([KUBECTL, "--kubeconfig=/dev/null", f"--server=https://127.0.0.1:{port}",
+                        "--token=admin", "--insecure-skip-tls-verify",
+                        f"--cache-dir={folder}/cache", *arguments], **options).out
+
+        def serve():
+            with (folder / "log").open("a") as log:
+                server = subprocess.Popen([
+                    APISERVER, f"--etcd-servers={etcd.url}", f"--secure-port={port}",
+                    "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1",
+                    "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.43.0.0/16",
+                    f"--cert-dir={folder}", f"--token-auth-file={folder}/tokens",
+                    "--authorization-mode=RBAC", "--service-account-issuer=old",
+                    f"--service-account-key-file={folder}/sa.key",
+                    f"--service-account-signing-key-file={folder}/sa.key"], stdout=log, stderr=log)
+            self.addCleanup(server.wait)
+            self.addCleanup(server.kill)
+            wait_for("kube-apiserver", lambda: kubectl("get", "--raw=/readyz"), 180, every=1)
+            return server
+
+        def objects():
+            kinds = "sa,deploy,svc,secret,cm,widgets,nodes,pods"
+            return json.loads(kubectl("get", kinds, "-ojson"))["items"]
+
+        server = serve()
+        kubectl("create", "--validate=false", "-f-", input=json.dumps(DEFINITION))
+        wait_for("widgets", lambda: kubectl("get", "widgets", "-ojson"), every=0.5)
+        kubectl("create", "--validate=false", "-f-", input=json.dumps(
+            {"apiVersion": "v1", "kind": "List", "items": OBJECTS}))
+        listed = objects()
+        server.kill()
+        server.wait()
+        # Behind whatever kube-apiserver had under way.
+        etcd.etcdctl("put", "last", "1")
+        stored = contents(etcd)
+        stop_all(etcd)
+        swap(etcd)
+        etcd.wait()
+        self.assertEqual(contents(etcd), stored)
+        serve()
+        self.assertEqual(objects(), listed)
+        kubectl("create", "configmap", "after")
+
+    def test_a_snapshot_of_etcd_is_restored_for_one_member(self):
+        etcd = Etcd(members=1)
+        self.addCleanup(etcd.close)
+        etcd.start()
+        etcd.etcdctl("put", "key", "value")
+        etcd.etcdctl("snapshot", "save", etcd.path("saved.db"))
+        before = contents(etcd)
+        stop_all(etcd)
+        pathlib.Path(etcd.path("m0")).rename(etcd.path("old"))
+        peer = before[3][0][2][0]
+        run([MARTLET, "store", "snapshot", "restore", etcd.path("saved.db"), "--name", "m0",
+             "--data-dir", etcd.path("m0"), "--initial-cluster", f"m0={peer}",
+             "--initial-advertise-peer-urls", peer])
+        swap(etcd)
+        etcd.wait()
+        self.assertEqual(contents(etcd), before)
