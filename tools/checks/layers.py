@@ -17,8 +17,10 @@ FOLDERS = {
                          "CustomResources Rewinding History",
     "Kubernetes/Access": "Identity Tokens SignIn RBAC Audit Encryption Fairness GateCalls "
                          "NodeGate",
-    "Kubernetes/PluginKit": "ObjectCache HostState PluginSettings ClusterView Reconciling",
-    "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Dashboard",
+    "Kubernetes/PluginKit": "ObjectCache HostState PluginSettings AddressRecords ClusterView "
+                            "Reconciling",
+    "Plugins": "APIServer Controllers Scheduler ServiceProxy ClusterDNS Ingress Addresses "
+               "Dashboard",
     "Plugins/NodeAgent": "WireMessages Resources AgentCore CRIClient PodRuntime Volumes CRI "
                          "ProcessRuntime DriverClient CSI Devices NodeAgent",
     "Sandbox": "Sandbox Planning",
@@ -40,7 +42,7 @@ LAYERS = [
     "CEL PodRules GatewayKinds Identity Journal FieldManagement",
     "CustomSchemas",
     "Kinds",
-    "ObjectCache HostState PluginSettings Audit Encryption Migration Rewinding",
+    "ObjectCache HostState PluginSettings AddressRecords Audit Encryption Migration Rewinding",
     "Pipeline GateCalls ClusterView",
     "Admission CustomResources Tokens SignIn Fairness",
     "RBAC",
@@ -52,7 +54,7 @@ LAYERS = [
     "Volumes DriverClient",
     "CSI Devices CRI ProcessRuntime",
     # Plugins share one layer, so none can import another.
-    "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Dashboard",
+    "APIServer Controllers Scheduler NodeAgent ServiceProxy ClusterDNS Ingress Addresses Dashboard",
     "MartletStore MartletPlugin Supervisor Sandbox",
     "MartletTesting Planning Settings",
     "Joining",

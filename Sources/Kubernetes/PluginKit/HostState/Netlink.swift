@@ -1,9 +1,10 @@
-import Basics
+package import Basics
 import Glibc
 
-/// Asks the kernel one question over netlink. It never waits: the kernel answers as it is read.
-enum Netlink {
-    enum Family: Int32 {
+/// Sends the kernel one request over netlink. It never waits: the kernel answers as it is read.
+package enum Netlink {
+    package enum Family: Int32 {
+        case route = 0
         case socketDiagnostics = 4
         case netfilter = 12
     }
@@ -45,8 +46,30 @@ enum Netlink {
         return nil
     }
 
+    /// Has the kernel make a change. Returns 0 or an error number.
+    package static func tell(_ family: Family, type: UInt16, flags: UInt16, _ request: Bytes)
+        -> Int32
+    {
+        let kind = Int32(SOCK_RAW.rawValue | SOCK_CLOEXEC.rawValue | SOCK_NONBLOCK.rawValue)
+        let descriptor: Int32 = socket(AF_NETLINK, kind, family.rawValue)
+        guard descriptor >= 0 else { return errno }
+        defer { close(descriptor) }
+        // NLM_F_REQUEST and NLM_F_ACK
+        var message: Bytes = bytes(UInt32(headerBytes + request.count)) + bytes(type)
+        message += bytes(flags | 5) + bytes(UInt64(0)) + request
+        guard unsafe send(descriptor, message, message.count, 0) >= 0 else { return errno }
+        var answer = Bytes(repeating: 0, count: 1_024)
+        guard unsafe recv(descriptor, &answer, answer.count, 0) >= 0 else { return errno }
+        return 0 &- Int32(truncatingIfNeeded: number(answer[headerBytes..<headerBytes + 4]))
+    }
+
+    /// The length of the value must be a multiple of four.
+    package static func attribute(_ type: UInt16, _ value: Bytes) -> Bytes {
+        bytes(UInt16(4 + value.count)) + bytes(type) + value
+    }
+
     /// In the byte order of x86-64 and arm64.
-    static func bytes(_ value: some FixedWidthInteger) -> Bytes {
+    package static func bytes(_ value: some FixedWidthInteger) -> Bytes {
         (0..<value.bitWidth / 8).map { UInt8(truncatingIfNeeded: value >> (8 * $0)) }
     }
 

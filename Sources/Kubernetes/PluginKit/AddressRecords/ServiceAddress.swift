@@ -1,0 +1,127 @@
+package import Basics
+package import Documents
+package import Kinds
+package import Objects
+
+/// What a Service has of the pool in one IP family. It is kept as a condition of the Service's
+/// status, which the Service's owner cannot write. See docs/internals/formats/addresses.md.
+package struct ServiceAddress: Sendable, Hashable {
+    /// The reason of the condition.
+    package enum State: String, Sendable {
+        // Without an address.
+        case pending = "Pending"
+        case noPool = "NoPool"
+        case invalidPool = "InvalidPool"
+        case exhausted = "PoolExhausted"
+        case notUsable = "AddressNotUsable"
+        // With one.
+        case assigned = "Assigned"
+        case announced = "Announced"
+        case local = "Local"
+        case unannounced = "Unannounced"
+        case inUse = "AddressInUse"
+    }
+
+    /// On a Service: the addresses that it asks for, separated by commas.
+    package static let wishAnnotation: String = "martlet.io/addresses"
+    /// The `loadBalancerClass` of the Service that holds a Gateway's addresses.
+    package static let gatewayClass: String = "martlet.io/gateway"
+
+    package let family: IPFamily
+    package let state: State
+    package let address: IPAddress?
+    /// It starts with the address, if there is one.
+    package let message: String
+
+    package init(_ family: IPFamily, lacking state: State, _ message: String) {
+        self.family = family
+        self.state = state
+        address = nil
+        self.message = message
+    }
+
+    /// The note continues a sentence about the address.
+    package init(_ address: IPAddress, _ state: State, _ note: String) {
+        family = address.family
+        self.state = state
+        self.address = address
+        message = "\(address) \(note)"
+    }
+
+    package init(_ address: IPAddress, announcedBy holder: String) {
+        self.init(address, .announced, "is announced by \(holder)")
+    }
+
+    private init?(condition: JSON) {
+        guard let family = Self.family(of: condition),
+            let state = State(rawValue: condition["reason"]?.stringValue ?? "")
+        else { return nil }
+        self.family = family
+        self.state = state
+        message = condition["message"]?.stringValue ?? ""
+        let first: IPAddress? = IPAddress(String(message.prefix { $0 != " " }))
+        address = condition["status"] == "True" && first?.family == family ? first : nil
+    }
+
+    package static func all(of service: Object) -> [ServiceAddress] {
+        (service.status["conditions"]?.elements ?? []).compactMap(ServiceAddress.init(condition:))
+    }
+
+    /// The addresses that a Service asks for, as its owner wrote them.
+    package static func wishes(of service: Object) -> [String] {
+        let text: String =
+            service.annotation(wishAnnotation) ?? service.spec["loadBalancerIP"]?.stringValue ?? ""
+        return text.split { $0 == "," || $0.isWhitespace }.map(String.init)
+    }
+
+    package static func isForGateway(_ service: Object) -> Bool {
+        service.spec["loadBalancerClass"] == .string(gatewayClass)
+    }
+
+    /// The Service with these in place of its earlier ones, and with the served addresses as those
+    /// of its load balancer.
+    package static func recording(_ all: [ServiceAddress], in service: Object, now: WallTime)
+        -> JSON
+    {
+        let earlier: [JSON] = service.status["conditions"]?.elements ?? []
+        let own: [JSON] = all.map { $0.condition(after: earlier, now: now) }
+        let conditions: [JSON] = earlier.filter { family(of: $0) == nil } + own
+        var json: JSON = service.json
+        if own != earlier.filter({ family(of: $0) != nil }) {
+            json.set(conditions.isEmpty ? nil : .array(conditions), at: "status", "conditions")
+        }
+        let points: [JSON] = all.filter(\.isServed).compactMap(\.address).map {
+            ["ip": .string($0.description), "ipMode": "VIP"]
+        }
+        if points != json.path("status", "loadBalancer", "ingress")?.elements ?? [] {
+            json.set(points.isEmpty ? [:] : ["ingress": .array(points)], at: "status", "loadBalancer")
+        }
+        return json
+    }
+
+    /// Whether clients can reach the address.
+    package var isServed: Bool { state == .announced || state == .local }
+
+    /// The Node that announces the address.
+    package var holder: String? {
+        state == .announced ? message.split(separator: " ").last.map(String.init) : nil
+    }
+
+    private static func type(_ family: IPFamily) -> JSON {
+        .string("martlet.io/\(family.rawValue)Address")
+    }
+
+    private static func family(of condition: JSON) -> IPFamily? {
+        IPFamily.allCases.first { condition["type"] == type($0) }
+    }
+
+    private func condition(after earlier: [JSON], now: WallTime) -> JSON {
+        let status: JSON = address == nil ? "False" : "True"
+        let old: JSON? = earlier.first { Self.family(of: $0) == family && $0["status"] == status }
+        var json: JSON = old ?? ["type": Self.type(family), "status": status]
+        json["lastTransitionTime"] = old?["lastTransitionTime"] ?? .string(now.rfc3339)
+        json["reason"] = .string(state.rawValue)
+        json["message"] = .string(message)
+        return json
+    }
+}

@@ -1,0 +1,178 @@
+package import AddressRecords
+package import Basics
+import Documents
+import Kinds
+import ObjectCache
+package import Objects
+package import Reconciling
+import Views
+
+/// Gives LoadBalancer Services, and the Services of Gateways, their addresses from the pool. It
+/// publishes an address while a Ready host announces it.
+package struct AddressAllocator: Reconciler {
+    private struct NodeState: Equatable {
+        let isReady: Bool
+        let addresses: [IPAddress]
+    }
+
+    /// One key for all Services, because they compete for the same addresses.
+    private static let key: ObjectReference = ObjectReference(.service, namespace: "", name: "")
+    /// An address stays in the status while it moves to another host.
+    private static let moveMilliseconds: UInt64 = 5_000
+    /// A new address is reported as unannounced after this long. A host takes less to find out that
+    /// another machine has it.
+    private static let startMilliseconds: UInt64 = 15_000
+    /// How long such an address is passed over.
+    private static let avoidMilliseconds: UInt64 = 600_000
+
+    package let component: String = "address-allocator"
+
+    private let source: PoolSource
+    private let clusterRanges: [IPNetwork]
+    private let apiAddress: IPAddress?
+    private let servesLoadBalancers: Bool
+    /// The LoadBalancer Services, and those that still have a record of an address.
+    private var services: Set<ObjectReference> = []
+    private var nodes: [String: NodeState] = [:]
+    private var leases: [IPAddress: AddressLease] = [:]
+    private var apiLeases: Set<IPAddress> = []
+    /// Since when an assigned address has had no host.
+    private var silences: [IPAddress: MonotonicTime] = [:]
+    /// Until when an address is taken to be another machine's.
+    private var foreign: [IPAddress: MonotonicTime] = [:]
+
+    /// Without `servesLoadBalancers`, only Gateways get addresses.
+    package init(
+        _ source: PoolSource, clusterRanges: [IPNetwork] = [], apiAddress: IPAddress? = nil,
+        servesLoadBalancers: Bool = true
+    ) {
+        self.source = source
+        self.clusterRanges = clusterRanges
+        self.apiAddress = apiAddress
+        self.servesLoadBalancers = servesLoadBalancers
+    }
+
+    package var observedKinds: [ResourceKind]? { [.service, .node, .lease, .configMap] }
+
+    package mutating func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        switch change.kind {
+        case .service:
+            let isWanted: Bool =
+                change.new.map {
+                    $0.spec["type"] == "LoadBalancer" || !ServiceAddress.all(of: $0).isEmpty
+                } == true
+            if isWanted {
+                services.insert(change.reference)
+            } else if services.remove(change.reference) == nil {
+                return
+            }
+        case .node:
+            let state: NodeState? = change.new.map(Self.state)
+            guard state != nodes[change.latest.name] else { return }
+            nodes[change.latest.name] = state
+        case .lease:
+            let (old, new) = (change.old.flatMap(AddressLease.init), change.new.flatMap(AddressLease.init))
+            guard old != new else { return }
+            if let old, old.scope == .pool { leases[old.address] = nil }
+            if let new, new.scope == .pool { leases[new.address] = new }
+            // The API's address stays reserved while it moves.
+            if let new, new.scope == .api { apiLeases.insert(new.address) }
+        default:
+            guard AddressPool.isStored(in: change.latest) else { return }
+        }
+        if !services.isEmpty { dirty.mark(Self.key) }
+    }
+
+    package mutating func reconcile(
+        _ key: ObjectReference, _ context: inout ReconcileContext
+    ) -> Plan {
+        var plan = Plan()
+        let view: ClusterView = context.view
+        let configMap: Object? = view.object(.configMap, AddressPool.namespace, AddressPool.name)
+        let objects: [Object] = services.compactMap { view[$0] }.sorted(by: Self.precedes)
+        var assignment: Assignment = makeAssignment(objects, uptime: view.uptime)
+        let earlierSilences: [IPAddress: MonotonicTime] = silences
+        silences = [:]
+        for service in objects {
+            let old: [ServiceAddress] = ServiceAddress.all(of: service)
+            var new: [ServiceAddress] = []
+            if servesLoadBalancers || ServiceAddress.isForGateway(service),
+                source.serves(service, configMap: configMap)
+            {
+                new = assignment.choose(for: service, from: source.pool(for: service, configMap: configMap))
+            } else if old.isEmpty {
+                continue
+            }
+            new = new.map { one in
+                guard let address = one.address else { return one }
+                let since: MonotonicTime = earlierSilences[address] ?? view.uptime
+                return progress(of: one, address, silentSince: since, view.uptime, &plan)
+            }
+            for one in new where !old.contains(one) && Self.isProblem(one.state) {
+                plan.record(
+                    EventRecord(.warning, "SyncLoadBalancerFailed", one.message, about: service))
+            }
+            plan.update(service, to: ServiceAddress.recording(new, in: service, now: context.now))
+        }
+        if let end = foreign.values.min() { _ = plan.isDue(end, uptime: view.uptime) }
+        return plan
+    }
+
+    private mutating func makeAssignment(_ services: [Object], uptime: MonotonicTime) -> Assignment {
+        foreign = foreign.filter { $0.value > uptime }
+        for lease in leases.values {
+            foreign[lease.address] =
+                lease.answeredBy == nil ? nil : uptime.advanced(milliseconds: Self.avoidMilliseconds)
+        }
+        var assignment = Assignment(services)
+        assignment.foreign = Set(foreign.keys)
+        assignment.api = apiLeases.union(apiAddress.map { [$0] } ?? [])
+        guard source == .stored else { return assignment }
+        assignment.clusterRanges = clusterRanges
+        for (name, node) in nodes.sorted(by: { $0.key > $1.key }) {
+            for address in node.addresses { assignment.nodes[address] = name }
+        }
+        return assignment
+    }
+
+    /// The record of an address as its lease now has it.
+    private mutating func progress(
+        of record: ServiceAddress, _ address: IPAddress, silentSince since: MonotonicTime,
+        _ uptime: MonotonicTime, _ plan: inout Plan
+    ) -> ServiceAddress {
+        guard source == .stored else { return ServiceAddress(address, .local, "is on this machine") }
+        if let lease = leases[address], nodes[lease.holder]?.isReady == true {
+            guard let other = lease.answeredBy else {
+                return ServiceAddress(address, announcedBy: lease.holder)
+            }
+            return ServiceAddress(address, .inUse, "is in use: the machine \(other) answers for it")
+        }
+        silences[address] = since
+        let patience: UInt64 =
+            record.state == .announced ? Self.moveMilliseconds : Self.startMilliseconds
+        if record.state != .unannounced,
+            !plan.isDue(since.advanced(milliseconds: patience), uptime: uptime)
+        {
+            return record
+        }
+        return ServiceAddress(
+            address, .unannounced, "is not announced: no Ready host on its subnet can serve it")
+    }
+
+    private static func isProblem(_ state: ServiceAddress.State) -> Bool {
+        ![.pending, .assigned, .announced, .local].contains(state)
+    }
+
+    private static func precedes(_ one: Object, _ other: Object) -> Bool {
+        (one.creationTimestamp?.seconds ?? 0, ObjectReference(one))
+            < (other.creationTimestamp?.seconds ?? 0, ObjectReference(other))
+    }
+
+    private static func state(of object: Object) -> NodeState {
+        NodeState(
+            isReady: Candidacy.isReady(object),
+            addresses: CoreV1.Node(object).status.addresses.compactMap { IPAddress($0.address) })
+    }
+}

@@ -1,0 +1,131 @@
+import AddressRecords
+import Basics
+import Kinds
+import Objects
+import Reconciling
+
+/// One round of choosing addresses. Pure.
+///
+/// An address that a Service gives up is free only in a later round, when the view shows that.
+struct Assignment {
+    /// No Service keeps one of these.
+    var api: Set<IPAddress> = []
+    var nodes: [IPAddress: String] = [:]
+    var clusterRanges: [IPNetwork] = []
+    /// Other machines answer for these.
+    var foreign: Set<IPAddress> = []
+    private var owners: [IPAddress: ObjectReference] = [:]
+    /// They are given only to those who ask for them.
+    private var wished: Set<IPAddress> = []
+
+    /// Of two Services that have one address, the earlier keeps it.
+    init(_ services: [Object]) {
+        for service in services.reversed() {
+            for address in ServiceAddress.all(of: service).compactMap(\.address) {
+                owners[address] = ObjectReference(service)
+            }
+            let wishes: [String] = ServiceAddress.wishes(of: service)
+            wished.formUnion(wishes.prefix(2).compactMap { IPAddress($0) })
+        }
+    }
+
+    /// The Service's records: those that it keeps, new ones, or the reason why it gets none.
+    mutating func choose(
+        for service: Object, from given: Result<AddressPool, AddressPool.Invalid>?
+    ) -> [ServiceAddress] {
+        let reference = ObjectReference(service)
+        let families: [IPFamily] = service.clusterIPs.map(\.family)
+        let first: IPFamily = families.first ?? .ipv4
+        let held: [ServiceAddress] = ServiceAddress.all(of: service).filter {
+            $0.address.map { owners[$0] == reference && !isReserved($0) } == true
+        }
+        switch given {
+        case nil: return [ServiceAddress(first, lacking: .noPool, "the cluster has no address pool")]
+        case .failure(let error): return held.isEmpty ? [Self.lacking(first, error)] : held
+        case .success(let pool):
+            let wishes: [String] = ServiceAddress.wishes(of: service)
+            if !wishes.isEmpty { return grant(wishes, to: reference, families, held, pool) }
+            let served: [IPFamily] = families.filter(pool.has)
+            return (served.isEmpty ? [first] : served).map { family in
+                let kept: ServiceAddress? = held.first { one in
+                    guard let address = one.address, one.family == family else { return false }
+                    // An address that clients may know stays, even if another machine takes it.
+                    return pool.contains(address)
+                        && !(one.state == .assigned && foreign.contains(address))
+                }
+                return kept ?? take(family, for: reference, from: pool)
+            }
+        }
+    }
+
+    private mutating func take(
+        _ family: IPFamily, for service: ObjectReference, from pool: AddressPool
+    ) -> ServiceAddress {
+        do { try pool.check(against: clusterRanges, nodes: nodes) } catch {
+            return Self.lacking(family, error)
+        }
+        let free: IPAddress? = pool.firstFree(family) {
+            owners[$0] != nil || api.contains($0) || foreign.contains($0) || wished.contains($0)
+        }
+        guard let free else {
+            let others: [String] = foreign.filter(pool.contains).sorted().prefix(8).map { "\($0)" }
+            let note: String =
+                others.isEmpty ? "" : "; other machines answer for " + others.joined(separator: ", ")
+            return ServiceAddress(
+                family, lacking: .exhausted,
+                "the address pool is used up: it has no free \(family.rawValue) address" + note)
+        }
+        owners[free] = service
+        return Self.assigned(free)
+    }
+
+    /// All wishes or none.
+    private mutating func grant(
+        _ wishes: [String], to service: ObjectReference, _ families: [IPFamily],
+        _ held: [ServiceAddress], _ pool: AddressPool
+    ) -> [ServiceAddress] {
+        var granted: [IPAddress] = []
+        for wish in wishes {
+            let address: IPAddress? = IPAddress(wish)
+            var problem: String? = address.map { self.problem(of: $0, for: service, pool) }
+                ?? "is not an IP address"
+            if let address, problem == nil, !families.contains(address.family) {
+                problem = "is not of the Service's IP families"
+            } else if problem == nil, granted.contains(where: { $0.family == address?.family }) {
+                problem = "is the second address of its IP family"
+            }
+            guard let address, problem == nil else {
+                let message: String = "the address \(wish.prefix(64)) \(problem ?? "")"
+                return [ServiceAddress(families.first ?? .ipv4, lacking: .notUsable, message)]
+            }
+            granted.append(address)
+        }
+        for address in granted { owners[address] = service }
+        return granted.map { address in
+            held.first { $0.address == address } ?? Self.assigned(address)
+        }
+    }
+
+    private func problem(of address: IPAddress, for service: ObjectReference, _ pool: AddressPool)
+        -> String?
+    {
+        if !pool.contains(address) { return "is not in the pool \(pool)" }
+        if isReserved(address) { return "belongs to the API, a node or a range of the cluster" }
+        // The owner may be of another tenant, so it is not named.
+        return owners[address, default: service] == service ? nil : "belongs to another Service"
+    }
+
+    private func isReserved(_ address: IPAddress) -> Bool {
+        api.contains(address) || nodes[address] != nil
+            || clusterRanges.contains { $0.contains(address) }
+    }
+
+    private static func assigned(_ address: IPAddress) -> ServiceAddress {
+        ServiceAddress(address, .assigned, "waits for a host to announce it")
+    }
+
+    private static func lacking(_ family: IPFamily, _ error: AddressPool.Invalid) -> ServiceAddress
+    {
+        ServiceAddress(family, lacking: .invalidPool, "the address pool \(error)")
+    }
+}

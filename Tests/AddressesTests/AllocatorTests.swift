@@ -1,0 +1,262 @@
+import AddressRecords
+import Addresses
+import Basics
+import ClusterView
+import Documents
+import Kinds
+import Objects
+import Pipeline
+import Reconciling
+import Testing
+
+/// An allocator over objects in memory, with two Ready nodes.
+private struct World {
+    var allocator: AddressAllocator
+    var objects: [ObjectReference: Object] = [:]
+    var view = ClusterView(kinds: [.service, .endpointSlice, .node, .lease, .configMap])
+    var events: [String] = []
+    var revision: Int64 = 0
+
+    init(pool: String?, source: PoolSource = .stored) {
+        allocator = AddressAllocator(
+            source, clusterRanges: [IPNetwork("10.96.0.0/16")].compactMap { $0 },
+            apiAddress: ip("192.0.2.100"))
+        for number in 1...2 { setNode(number, isReady: true) }
+        if let pool { setPool(pool) }
+    }
+
+    mutating func setNode(_ number: Int, isReady: Bool) {
+        let status: JSON = [
+            "conditions": [["type": "Ready", "status": isReady ? "True" : "Unknown"]],
+            "addresses": [["type": "InternalIP", "address": .string("192.0.2.\(number)")]],
+        ]
+        put(Object(kind: .node, json: ["metadata": ["name": .string("s\(number)")], "status": status]))
+    }
+
+    mutating func setPool(_ text: String) {
+        var json = AddressPool([]).configMap
+        json["data"] = ["ranges": .string(text)]
+        put(Object(kind: .configMap, json: json))
+    }
+
+    /// Keeps the status.
+    mutating func setService(_ name: String, _ more: JSON = [:], wishes: String? = nil) {
+        var service = objects[reference(name)] ?? Object(kind: .service, json: [:])
+        service.metadata = ["name": .string(name), "namespace": "n"]
+        service.spec = MergePatch.apply(more, to: ["type": "LoadBalancer", "clusterIP": "10.96.0.9"])
+        service.setAnnotation(ServiceAddress.wishAnnotation, wishes)
+        put(service)
+    }
+
+    mutating func hold(_ address: String, by host: String?, answeredBy: String? = nil) {
+        let lease = AddressLease(.pool, ip(address), holder: host ?? "", answeredBy: answeredBy)
+        let object = lease.object(uid: "u", now: WallTime(seconds: 0))
+        if host == nil { delete(ObjectReference(object)) } else { put(object) }
+    }
+
+    mutating func put(_ object: Object) {
+        store(object)
+        settle()
+    }
+
+    mutating func delete(_ reference: ObjectReference) {
+        objects[reference] = nil
+        settle()
+    }
+
+    mutating func wait(seconds: UInt64) {
+        view.uptime = view.uptime.advanced(milliseconds: seconds * 1_000)
+        settle()
+    }
+
+    private mutating func store(_ object: Object) {
+        revision += 1
+        objects[ObjectReference(object)] = Object(
+            kind: object.kind, json: object.json, revision: revision)
+    }
+
+    private mutating func settle() {
+        for _ in 0..<5 {
+            var dirty = DirtyKeys()
+            let now = WallTime(seconds: 0)
+            for change in view.reset(to: Array(objects.values), revision: revision)
+            where allocator.observes(change.kind) {
+                allocator.observe(change, in: view, now: now, dirty: &dirty)
+            }
+            var context = ReconcileContext(view: view, now: now, random: SeededRandom(seed: 0))
+            let plan = allocator.reconcile(reference(""), &context)
+            events += plan.events.map(\.message)
+            if plan.writes.isEmpty { return }
+            for case .replace(let old, let json) in plan.writes {
+                store(Object(kind: old.kind, json: json))
+            }
+        }
+        Issue.record("the allocator does not come to rest")
+    }
+
+    func reference(_ name: String) -> ObjectReference {
+        ObjectReference(.service, namespace: "n", name: name)
+    }
+
+    func records(_ name: String) -> [ServiceAddress] {
+        objects[reference(name)].map(ServiceAddress.all) ?? []
+    }
+
+    func summary(_ name: String) -> [String] {
+        records(name).map { $0.state.rawValue + ($0.address.map { " \($0)" } ?? "") }
+    }
+
+    func published(_ name: String) -> [String] {
+        let points = objects[reference(name)]?.status.path("loadBalancer", "ingress")
+        return (points?.elements ?? []).compactMap { $0["ip"]?.stringValue }
+    }
+}
+
+struct AllocatorTests {
+    @Test func `An address is published while a Ready host announces it`() {
+        var world = World(pool: "192.0.2.100/30")
+        world.setService("web")
+        #expect(world.summary("web") == ["Assigned 192.0.2.101"] && world.published("web") == [])
+        world.hold("192.0.2.101", by: "s1")
+        #expect(world.published("web") == ["192.0.2.101"])
+        world.hold("192.0.2.101", by: nil)
+        world.wait(seconds: 3)
+        #expect(world.published("web") == ["192.0.2.101"])
+        world.hold("192.0.2.101", by: "s2")
+        #expect(world.records("web").map(\.holder) == ["s2"] && world.events == [])
+        world.setNode(2, isReady: false)
+        world.wait(seconds: 5)
+        #expect(world.summary("web") == ["Unannounced 192.0.2.101"] && world.published("web") == [])
+        #expect(world.events.count == 1)
+    }
+
+    @Test(
+        arguments: [
+            ("", "is empty"), ("192.0.2.0/28", "overlaps the address 192.0.2.1 of node s1"),
+            ("10.96.5.0/24", "overlaps the cluster's range 10.96.0.0/16"),
+            ("192.0.2.100", "is used up"),
+        ])
+    func `A bad pool gives a condition and one event`(pool: String, cause: String) {
+        var world = World(pool: pool)
+        world.setService("web")
+        world.wait(seconds: 60)
+        #expect(world.records("web").map(\.message) == world.events)
+        #expect(world.events.count == 1 && world.events[0].contains(cause))
+    }
+
+    @Test func `A slip in the pool takes no address away, but its deletion does`() {
+        var world = World(pool: "192.0.2.104/31")
+        world.setService("web")
+        world.hold("192.0.2.104", by: "s1")
+        for text in ["192.0.2.104/", "192.0.2.0/24"] {
+            world.setPool(text)
+            #expect(world.published("web") == ["192.0.2.104"])
+        }
+        world.delete(ObjectReference(.configMap, namespace: "kube-system", name: AddressPool.name))
+        #expect(world.summary("web") == [] && world.published("web") == [])
+    }
+
+    @Test func `Another machine's address is passed over, unless it is asked for or known`() {
+        var world = World(pool: "192.0.2.104/30")
+        world.setService("auto")
+        world.setService("asks", ["loadBalancerIP": "192.0.2.107"])
+        for address in ["192.0.2.104", "192.0.2.107"] {
+            world.hold(address, by: "s1", answeredBy: "02:00:00:00:00:01")
+        }
+        #expect(world.summary("auto") == ["Assigned 192.0.2.105"])
+        #expect(world.summary("asks") == ["AddressInUse 192.0.2.107"])
+        world.hold("192.0.2.105", by: "s1")
+        world.hold("192.0.2.105", by: "s2", answeredBy: "02:00:00:00:00:01")
+        #expect(world.summary("auto") == ["AddressInUse 192.0.2.105"])
+        #expect(world.published("auto") + world.published("asks") == [])
+    }
+
+    @Test(
+        arguments: [
+            "192.0.2.100", "192.0.2.101", "198.51.100.1", "nonsense", "192.0.2.102,192.0.2.103",
+            "2001:db8::1",
+        ])
+    func `A wish that cannot be granted gives no other address`(wish: String) {
+        var world = World(pool: "192.0.2.100/30,2001:db8::/120")
+        world.setService("old")
+        world.setService("new", wishes: wish)
+        #expect(world.summary("old") == ["Assigned 192.0.2.101"])
+        #expect(world.summary("new") == ["AddressNotUsable"])
+    }
+
+    @Test func `A Service gets one address of each of its families`() {
+        var world = World(pool: "192.0.2.104/31,2001:db8::/120")
+        world.setService("both", ["clusterIPs": ["10.96.0.9", "fd00::9"]])
+        #expect(world.summary("both") == ["Assigned 192.0.2.104", "Assigned 2001:db8::1"])
+    }
+
+    @Test func `Other Services are left alone`() {
+        var world = World(pool: nil)
+        world.setService("plain")
+        #expect(world.objects[world.reference("plain")]?.json["status"] == nil)
+        world.setPool("192.0.2.104/31")
+        world.setService("classed", ["loadBalancerClass": "example.com/other"])
+        world.setService("node", ["loadBalancerIP": "192.0.2.1"])
+        #expect(["plain", "classed", "node"].map { world.records($0).count } == [1, 0, 0])
+    }
+
+    @Test func `Local addresses need no lease, and go to Gateways and to those who ask`() {
+        let pools = ["10.244.0.128/25", "127.25.43.0/24"].map {
+            AddressPool([IPNetwork($0)].compactMap { $0 })
+        }
+        var world = World(pool: "192.0.2.104/31", source: .local(services: pools[0], gateways: pools[1]))
+        world.setService("plain")
+        world.setService("asks", ["loadBalancerIP": "10.244.0.200"])
+        world.setService("gateway", ["loadBalancerClass": .string(ServiceAddress.gatewayClass)])
+        #expect(
+            ["plain", "asks", "gateway"].map(world.published) == [[], ["10.244.0.200"], ["127.25.43.1"]])
+    }
+
+    @Test(arguments: 0..<4 as Range<UInt64>)
+    func `No address has two owners, and none moves unasked`(seed: UInt64) {
+        var random = SeededRandom(seed: seed)
+        var world = World(pool: "192.0.2.104/30")
+        let names = (0..<6).map { "s\($0)" }
+        var given = 0
+        for _ in 0..<150 {
+            let before = names.map { world.records($0).first?.address }
+            let index = random.below(names.count)
+            switch random.below(4) {
+            case 0: world.delete(world.reference(names[index]))
+            case 1: world.setService(names[index], ["type": "ClusterIP"])
+            case 2: world.setService(names[index], wishes: "192.0.2.\(103 + random.below(5))")
+            default: world.setService(names[index])
+            }
+            let after = names.map { world.records($0).first?.address }
+            let held = after.compactMap { $0 }
+            #expect(Set(held).count == held.count)
+            #expect(held.allSatisfy { (104...107).contains($0.value & 255) })
+            for other in names.indices where other != index && before[other] != nil {
+                #expect(after[other] == before[other])
+            }
+            given += held.count
+        }
+        #expect(given > 0)
+    }
+
+    @Test func `A host is a candidate while it can serve`() {
+        var world = World(pool: "192.0.2.104/30")
+        world.setService("any")
+        world.setService("local", ["externalTrafficPolicy": "Local"])
+        world.setService("gateway", ["loadBalancerClass": .string(ServiceAddress.gatewayClass)])
+        var slice = Object(
+            kind: .endpointSlice,
+            json: ["metadata": ["name": "x", "namespace": "n"], "endpoints": [["nodeName": "s2"]]])
+        slice.setLabel(ServiceLabels.serviceName, "local")
+        world.put(slice)
+        func served(_ node: String, hasIngress: Bool) -> [UInt128] {
+            var candidacy = Candidacy(node: node, servesServices: true, servesGateways: hasIngress)
+            _ = candidacy.observe(world.view, world.objects.values.map { Change(old: nil, new: $0) })
+            return candidacy.addresses.map { $0.value & 255 }.sorted()
+        }
+        #expect(served("s1", hasIngress: true) == [104, 106])
+        #expect(served("s2", hasIngress: false) == [104, 105])
+        world.setNode(1, isReady: false)
+        #expect(served("s1", hasIngress: true) == [])
+    }
+}
