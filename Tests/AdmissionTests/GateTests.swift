@@ -1,3 +1,4 @@
+import AddressRecords
 import Basics
 import Documents
 import Kinds
@@ -161,6 +162,46 @@ struct GateTests {
                 try await gate.transaction(
                     TransactionRequest(compares: [], success: [], failure: []))
             }
+        }
+    }
+
+    @Test func aHostLeasesOnlyAddressesOfThePoolAndOnlyInItsOwnName() async throws {
+        try await withGate { agent, f in
+            let (one, other) = (
+                GatedStore(f.pipeline, for: .network(host: "n1")),
+                GatedStore(f.pipeline, for: .network(host: "n2"))
+            )
+            func lease(_ last: UInt32, _ scope: AddressLease.Scope = .pool) -> Object {
+                AddressLease(scope, IPAddress(v4: 0xc000_0200 + last), holder: "n1")
+                    .object(uid: "u", now: .now())
+            }
+            try await f.create(.namespace, AddressPool.namespace)
+            let session = try await one.leaseGrant(id: 0, ttlSeconds: 10).id
+            let claim = put(lease(100), lease: session)
+            #expect(await failure(one, claim) == .permissionDenied)
+            try await f.create(
+                .configMap, AddressPool.name,
+                "metadata: {namespace: kube-system}, data: {ranges: 192.0.2.100/31}")
+            for (gate, mutation) in [
+                (agent, claim), (other, claim), (one, put(lease(100))),
+                (one, put(lease(102), lease: session)), (one, put(lease(100, .api), lease: session)),
+            ] {
+                #expect(await failure(gate, mutation) == .permissionDenied)
+            }
+            #expect(await failure(one, claim) == nil)
+            let listed = try await other.range(RangeRequest(AddressLease.Scope.pool.range))
+            #expect(listed.keyValues.map(\.lease) == [session])
+            #expect(try await one.leaseKeepAlive(id: session).id == session)
+            let foreign = try await f.store.leaseGrant(id: 0, ttlSeconds: 10).id
+            _ = try await f.store.commit(
+                CommitRequest(mutations: [.put(key: [1], value: [], lease: foreign)]))
+            for (gate, id) in [(agent, session), (one, foreign)] {
+                await #expect(throws: StoreError.permissionDenied) {
+                    try await gate.leaseKeepAlive(id: id)
+                }
+            }
+            #expect(await failure(other, .delete(key: lease(100).key)) == .permissionDenied)
+            #expect(await failure(one, .delete(key: lease(100).key)) == nil)
         }
     }
 

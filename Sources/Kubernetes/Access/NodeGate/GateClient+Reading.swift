@@ -1,3 +1,4 @@
+import AddressRecords
 import Basics
 import GateCalls
 import Kinds
@@ -32,7 +33,11 @@ extension GateClient {
         if range == .prefix(Bytes("/martlet/servers/".utf8)) { return .everything }
         switch self {
         case .agent: if range == .key(TunnelParking.key(of: host)) { return .everything }
-        case .network: if range == .key(Self.gatewayDefinitionKey) { return .everything }
+        case .network:
+            let ranges: [KeyRange] = [
+                .key(Self.gatewayDefinitionKey), .key(Self.poolKey), AddressLease.Scope.pool.range,
+            ]
+            if ranges.contains(range) { return .everything }
         }
         if readableKinds.contains(where: { Self.lies(range, in: $0) }) { return .everything }
         if case .agent = self, Self.lies(range, in: .pod) { return .boundPods }

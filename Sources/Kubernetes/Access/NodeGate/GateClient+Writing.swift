@@ -10,6 +10,12 @@ import Views
 extension GateClient {
     /// Whether the client can ever make this change. It is checked before anything is read.
     func mayAttempt(_ mutation: CommitRequest.Mutation, on kind: ResourceKind) -> Bool {
+        if case .network = self, kind == .lease {
+            switch mutation {
+            case .put(let key, _, let lease): return Self.isAddressLease(key) && lease != 0
+            case .delete(let key): return Self.isAddressLease(key)
+            }
+        }
         guard case .put(let key, _, let lease) = mutation else {
             guard case .agent = self else { return false }
             return kind == .pod || kind == .persistentVolume || kind == .resourceSlice
@@ -56,6 +62,8 @@ extension GateClient {
             guard old.isBeingDeleted || StaticPod.mirrored(by: old) != nil,
                 CoreV1.Pod(old).spec.nodeName == host
             else { return nil }
+        } else if old.kind == .lease {
+            return .delete(old, .remove)
         } else if old.kind == .resourceSlice {
             guard old.spec["nodeName"]?.stringValue == host else { return nil }
         } else {

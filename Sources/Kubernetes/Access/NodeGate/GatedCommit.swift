@@ -139,7 +139,9 @@ struct GatedCommit: Sendable {
         let old: Object? = stored.flatMap { try? Object.decode($0, as: kind) }
         if stored != nil, old == nil { return nil }
         guard case .put(let key, let value, let lease) = mutation else {
-            guard let old, let write = try client.delete(old, now: now) else { return nil }
+            guard let old, kind != .lease || client.mayRelease(old, attachedTo: stored?.lease ?? 0),
+                let write = try client.delete(old, now: now)
+            else { return nil }
             return try await pipeline.admit(write, client.writeOptions, session, now: now)
         }
         guard value.count <= Limits.requestBytesMax else { throw .tooLarge("object is too large") }
@@ -153,6 +155,9 @@ struct GatedCommit: Sendable {
         if GateClient.hasGatewayStatus(kind) {
             guard let write = GateClient.gatewayWrite(new, over: old) else { return nil }
             return try await pipeline.admit(write, client.writeOptions, session, now: now)
+        }
+        if case .network = client, kind == .lease {
+            guard old == nil, await client.mayClaim(new, pipeline.cache) else { return nil }
         }
         guard let write = client.put(new, over: old) else { return nil }
         var admitted = try await pipeline.admit(

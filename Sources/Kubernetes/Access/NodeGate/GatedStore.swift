@@ -141,7 +141,7 @@ public final class GatedStore: Store {
         done(.failure(.permissionDenied))
     }
 
-    /// Leases are for events, which go with them; which lease another has, an agent cannot see.
+    /// Leases are for Events and addresses, which go with them. No client can see another's.
     public func leaseGrant(
         id: Int64, ttlSeconds: Int64, _ done: @escaping Completion<LeaseStatus>
     ) {
@@ -155,7 +155,14 @@ public final class GatedStore: Store {
         done(.failure(.permissionDenied))
     }
     public func leaseKeepAlive(id: Int64, _ done: @escaping Completion<LeaseStatus>) {
-        done(.failure(.permissionDenied))
+        guard case .network? = client else { return done(.failure(.permissionDenied)) }
+        store.leaseTimeToLive(id: id, keys: true) { [store] result in
+            guard case .success(let lease) = result else { return done(result) }
+            guard GateClient.isAddressSession(lease) else {
+                return done(.failure(.permissionDenied))
+            }
+            store.leaseKeepAlive(id: id, done)
+        }
     }
     public func leaseTimeToLive(
         id: Int64, keys: Bool, _ done: @escaping Completion<LeaseStatus>

@@ -1,0 +1,42 @@
+import AddressRecords
+import Basics
+import Kinds
+import ObjectCache
+import Objects
+import Store
+
+/// What the network process may do to announce the addresses of a pool. In a cluster without a
+/// pool it can claim none.
+extension GateClient {
+    static let poolKey: Bytes = ResourceKind.configMap.key(
+        namespace: AddressPool.namespace, name: AddressPool.name)
+
+    static func isAddressLease(_ key: Bytes) -> Bool {
+        key.hasPrefix(AddressLease.Scope.pool.range.start)
+    }
+
+    /// A host creates a Lease in its own name, for an address of the pool or one that a Service
+    /// still has while the pool is invalid.
+    func mayClaim(_ object: Object, _ cache: ObjectCache) async -> Bool {
+        guard let lease = AddressLease(object), lease.scope == .pool, lease.holder == host,
+            let stored = try? await cache.object(
+                .configMap, namespace: AddressPool.namespace, name: AddressPool.name, .local)?.object
+        else { return false }
+        if let pool = try? AddressPool(configMap: stored) { return pool.contains(lease.address) }
+        let services: CachedList? = try? await cache.list(ObjectSelector(.service), .local)
+        return (services?.objects ?? []).compactMap(\.object).contains { service in
+            ServiceAddress.all(of: service).contains { $0.address == lease.address }
+        }
+    }
+
+    /// It deletes its own Leases, and those that would never expire.
+    func mayRelease(_ object: Object, attachedTo session: Int64) -> Bool {
+        session == 0 || AddressLease(object)?.holder == host
+    }
+
+    /// It renews a short lease of the store that holds nothing but the Leases of addresses. An etcd
+    /// may grant a few seconds more than were asked for.
+    static func isAddressSession(_ lease: LeaseStatus) -> Bool {
+        lease.grantedTTLSeconds <= AddressLease.seconds + 10 && lease.keys.allSatisfy(isAddressLease)
+    }
+}
