@@ -1,4 +1,5 @@
 import Basics
+import AddressRecords
 import Controllers
 import Documents
 import Kinds
@@ -119,6 +120,21 @@ struct EndpointsTests {
         cluster.delete(.service, "old")
         cluster.settle()
         #expect(cluster.ingress(of: "new") == ["10.244.1.1"])
+    }
+
+    @Test func aSecondLoadBalancerIsHandedToTheLocalPool() throws {
+        let pool = try AddressPool(parsing: "10.244.0.128/25")
+        var cluster = TestCluster([LoadBalancerController(pool: .local(services: pool, gateways: pool))])
+        var node = cluster.create(.node, ["metadata": ["name": "node-1"]], in: "")
+        node.status = [
+            "conditions": [["type": "Ready", "status": "True"]],
+            "addresses": [["type": "InternalIP", "address": "10.244.1.1"]],
+        ]
+        cluster.put(node)
+        for name in ["a", "b"] { cluster.addService(name, ["type": "LoadBalancer"]) }
+        #expect(["a", "b"].map(cluster.ingress) == [["10.244.1.1"], []])
+        #expect(cluster.all(.service).flatMap(ServiceAddress.all).map(\.state) == [.pending])
+        #expect(cluster.events.isEmpty)
     }
 
     @Test func aLoadBalancerGetsNoPortOfAHost() {

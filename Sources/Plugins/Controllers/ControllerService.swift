@@ -1,3 +1,4 @@
+package import AddressRecords
 import Basics
 import Documents
 import Kinds
@@ -25,6 +26,8 @@ public struct ControllerService: Sendable {
         public var podRanges: PodRanges?
         /// Whether a proxy answers on the node addresses.
         public var servesLoadBalancers: Bool = false
+        /// Its Services get no node addresses.
+        package var addressPool: PoolSource = .stored
         /// Without it, autoscalers report that they have no metrics.
         public var podMetrics: PodMetricsSource?
         /// Without it, there are no custom or external metrics, and the garbage collector leaves
@@ -101,7 +104,9 @@ public struct ControllerService: Sendable {
         var all: [any Reconciler] = [Autoscaler { feed.poll($0, $1) }]
         if let ranges = configuration.podRanges { all.append(PodRangeController(ranges)) }
         all += [ServiceCIDRController(), IPAddressController()]
-        if configuration.servesLoadBalancers { all.append(LoadBalancerController()) }
+        if configuration.servesLoadBalancers {
+all.append(LoadBalancerController(pool: configuration.addressPool))
+}
         return all
     }
 

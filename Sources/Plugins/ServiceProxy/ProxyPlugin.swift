@@ -41,6 +41,7 @@ public final class ProxyPlugin: Sendable {
 
     private static let checkInterval: Duration = .seconds(5)
 
+    public let poolAddresses: PoolAddresses = PoolAddresses()
     private let metrics: ProxyMetrics
     private let health: ProxyHealth
     private let family: IPFamily
@@ -103,6 +104,7 @@ public final class ProxyPlugin: Sendable {
         for (index, node) in own.enumerated() {
             topology.nodes[index].zone = node?.label(ServiceLabels.zone)
         }
+        if poolAddresses.observe(changes) { topology.poolAddresses = poolAddresses.all }
         health.setEligible(own.isEmpty || !own.allSatisfy(Self.isLeaving))
         for change in changes
         where change.kind == .node && !old.nodes.contains(where: { $0.name == change.latest.name })
@@ -296,7 +298,7 @@ public final class ProxyPlugin: Sendable {
         taken.add(
             served: topology.servedPorts + servers().map { HostPort($0.port, at: $0.address) },
             listening: HostPort.listening(),
-            at: addresses.filter { $0.family == family } + topology.nodes.map(\.address))
+            at: addresses.filter { $0.family == family && !topology.poolAddresses.contains($0) } + topology.nodes.map(\.address))
         for ports in remotePorts.withLock({ $0 }).values { taken.formUnion(ports) }
         return taken
     }

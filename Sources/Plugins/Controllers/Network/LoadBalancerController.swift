@@ -1,3 +1,4 @@
+package import AddressRecords
 public import Basics
 import Documents
 import HostState
@@ -11,7 +12,8 @@ import Views
 ///
 /// The proxy serves the Service's ports on whatever the status lists. One port of one address
 /// belongs to one Service, so a second Service that needs it stays pending. So does one that
-/// needs a port which the node's host uses itself.
+/// needs a port which the node's host uses itself. Services that an address pool serves are left
+/// to its allocator.
 public struct LoadBalancerController: Reconciler {
     public let component: String = "service-controller"
 
@@ -27,11 +29,15 @@ public struct LoadBalancerController: Reconciler {
     /// The last warning for each pending Service, by uid, so that it is recorded once.
     private var warnings: [String: String] = [:]
 
-    public init() {}
+    private let pool: PoolSource
+
+    public init() { pool = .stored }
+
+    package init(pool: PoolSource) { self.pool = pool }
 
     public var indexes: [ResourceKind: [ObjectIndex]] { [.endpointSlice: [.label]] }
 
-    public var observedKinds: [ResourceKind]? { [.service, .endpoints, .endpointSlice, .node] }
+    public var observedKinds: [ResourceKind]? { [.service, .endpoints, .endpointSlice, .node, .configMap] }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
@@ -52,6 +58,8 @@ public struct LoadBalancerController: Reconciler {
             let ports: Set<String>? = change.new.flatMap(Self.hostPorts)
             if hostPorts[change.latest.name] != ports { dirty.mark(Self.key) }
             hostPorts[change.latest.name] = ports
+        } else if AddressPool.isStored(in: change.latest) {
+            dirty.mark(Self.key)
         }
     }
 
@@ -60,7 +68,10 @@ public struct LoadBalancerController: Reconciler {
     ) -> Plan {
         var plan = Plan()
         let view: ClusterView = context.view
-        let objects: [Object] = services.sorted().compactMap { view[$0] }
+        let configMap: Object? = view.object(.configMap, AddressPool.namespace, AddressPool.name)
+        let objects: [Object] = services.sorted().compactMap { view[$0] }.filter {
+            !pool.serves($0, configMap: configMap) && ServiceAddress.all(of: $0).isEmpty
+        }
         guard !objects.isEmpty else { return plan }
         // A Service keeps the ports that it has, whatever the others ask for.
         var holders: [String: ObjectReference] = [:]
@@ -102,6 +113,12 @@ public struct LoadBalancerController: Reconciler {
                 for slot in slots { holders[slot] = reference }
                 granted.append(address)
             }
+            if granted.isEmpty, wish.isEmpty, !isTooLarge,
+                let json = problem.flatMap({ handedOver(object, because: $0, now: context.now) })
+            {
+                plan.update(object, to: json)
+                continue
+            }
             if granted.isEmpty, let problem {
                 pending[object.uid] = problem
                 if warnings[object.uid] != problem {
@@ -117,6 +134,15 @@ public struct LoadBalancerController: Reconciler {
         }
         warnings = pending
         return plan
+    }
+
+    /// The Service as it waits for an address of the local pool; nil if it can get none.
+    private func handedOver(_ service: Object, because problem: String, now: WallTime) -> JSON? {
+        guard case .local(let local, _) = pool,
+            let family = service.clusterIPs.map(\.family).first(where: local.has)
+        else { return nil }
+        let record = ServiceAddress(family, lacking: .pending, problem)
+        return ServiceAddress.recording([record], in: service, now: now)
     }
 
     /// With the policy `Local`, only nodes that have a serving endpoint can answer.

@@ -18,6 +18,13 @@ public struct HostGuard: Sendable {
 
     /// Writes the table for the topology's served ports and these addresses of servers.
     public func install(servers: [AddressPort]) async throws(ProxyError) {
+        try await install(servers: servers, except: [])
+    }
+
+    /// A Service may use any port of its address from the pool, also on the host that has it.
+    private func install(servers: [AddressPort], except pooled: Set<IPAddress>)
+        async throws(ProxyError)
+    {
         let target: String = host.family.nft + " daddr"
         let ports: [HostPort] = host.servedPorts.filter { $0.address?.family != host.family.other }
         var rules: [String] = ports.map { port in
@@ -29,6 +36,10 @@ public struct HostGuard: Sendable {
         rules += servers.filter { $0.address.family == host.family }.map {
             "\(target) \($0.address) tcp dport \($0.port) dnat to \($0)"
         }
+        if !pooled.isEmpty {
+            let list: String = pooled.sorted().map(\.description).joined(separator: ", ")
+            rules.insert("\(target) { \(list) } return", at: 0)
+        }
         var lines: [String] = removal + ["table \(table) {"]
         for hook in ["prerouting", "output"] {
             lines += ["chain \(hook) {", "type nat hook \(hook) priority -150;"] + rules + ["}"]
@@ -36,13 +47,22 @@ public struct HostGuard: Sendable {
         try await run(lines + ["}"])
     }
 
-    /// Writes the table again when the servers change or another program has removed it, until
-    /// the task is cancelled.
-    public func keep(servers: () -> [AddressPort]) async {
+    /// Writes the table again when the servers or the pool's addresses change or another program
+    /// has removed it, until the task is cancelled.
+    public func keep(pool: PoolAddresses, servers: () -> [AddressPort]) async {
         var installed: Set<AddressPort>?
+        var excepted: Set<IPAddress> = []
         var ruleset = RulesetWatch()
-        while (try? await Task.sleep(for: .seconds(5))) != nil {
+        let timer: Task<Void, Never> = Task {
+            while (try? await Task.sleep(for: .seconds(5))) != nil {
+                pool.wakeups.continuation.yield()
+            }
+        }
+        defer { timer.cancel() }
+        for await _ in pool.wakeups.stream {
             let wanted: [AddressPort] = servers().filter { $0.address.family == host.family }
+            let pooled: Set<IPAddress> = pool.ofServices.filter { $0.family == host.family }
+            if pooled != excepted { (installed, excepted) = (nil, pooled) }
             guard ruleset.isDue() || installed != Set(wanted) else { continue }
             let hasNoRules: Bool =
                 wanted.isEmpty
@@ -52,7 +72,8 @@ public struct HostGuard: Sendable {
                 listing.split(whereSeparator: \.isWhitespace).contains("dnat")
                 || hasNoRules && !listing.isEmpty
             guard !isIntact || installed != Set(wanted) else { continue }
-            installed = (try? await install(servers: wanted)) == nil ? nil : Set(wanted)
+            let isDone: Bool = (try? await install(servers: wanted, except: pooled)) != nil
+            installed = isDone ? Set(wanted) : nil
         }
     }
 

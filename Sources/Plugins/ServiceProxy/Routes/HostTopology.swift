@@ -32,6 +32,8 @@ public struct HostTopology: Sendable, Hashable {
     public var nodePortRanges: [IPNetwork] = []
     /// Those addresses, as the proxy last found them.
     var nodePortAddresses: [IPAddress] = []
+    /// Those that Services and Gateways have from the pool, as the proxy last found them.
+    package var poolAddresses: Set<IPAddress> = []
     /// The ranges of the ServiceCIDRs, as the proxy last found them.
     package var addedServiceRanges: [IPNetwork] = []
     /// Takes the traffic for the `kubernetes` Service, because it knows which servers answer.

@@ -65,7 +65,7 @@ public struct RouteCompiler {
             addExternal(route, endpoints, .loadBalancer, loadBalancerAddresses, number)
             let external: [IPAddress] = spec.externalIPs.compactMap {
                 IPAddress(routable: $0, host.family)
-            }
+            }.filter { !host.poolAddresses.contains($0) }
             addExternal(route, endpoints, .externalIP, external, number)
             guard let nodePort = UInt16(port: port.nodePort) else { continue }
             addExternal(route, endpoints, .nodePort, entrances.map { $0.address }, nodePort)
@@ -145,7 +145,7 @@ public struct RouteCompiler {
     private var entrances: [Entrance] {
         var all: [Entrance] = host.nodes.map { ($0.address, [$0]) }
         if let address = host.externalAddress { all.append((address, host.nodes)) }
-        for address in host.nodePortAddresses where !all.contains(where: { $0.address == address })
+        for address in host.nodePortAddresses where !host.poolAddresses.contains(address) && !all.contains(where: { $0.address == address })
         {
             all.append((address, host.nodes))
         }

@@ -49,7 +49,9 @@ struct FamilyNetwork: Sendable {
         report: @escaping @Sendable (ProxyError?) -> Void
     ) async {
         await withDiscardingTaskGroup { tasks in
-            tasks.addTask { await hostGuard?.keep { process.serverPorts } }
+            tasks.addTask {
+await hostGuard?.keep(pool: proxy?.poolAddresses ?? PoolAddresses()) { process.serverPorts }
+}
             tasks.addTask { await forwarding?.keep() }
             guard let proxy, let interface else { return }
             tasks.addTask { await proxy.followServiceRanges(cache, interface: interface) }
