@@ -1,3 +1,4 @@
+import AddressRecords
 public import ArgumentParser
 import Basics
 import Glibc
@@ -130,6 +131,18 @@ struct ServerJoinFlags: ParsableArguments {
     @Option(help: "Further name or address for the API's certificate; repeatable.")
     var tlsSan: [String] = []
 
+    @Option(
+        help: ArgumentHelp(
+            "Free IPv4 address on the servers' subnet at which one of them answers, or `none`."
+                + " Servers that join later take it over.", valueName: "ip"))
+    var apiAddress: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Free addresses on the hosts' subnet for LoadBalancer Services and Gateways."
+                + " Replaces the cluster's pool.", valueName: "cidr,..."))
+    var addressPool: String?
+
     @Option(help: "Pod traffic between hosts, fixed at --cluster-init. By default vxlan.")
     var podNetwork: PodNetworkMode?
 
@@ -149,7 +162,8 @@ struct ServerJoinFlags: ParsableArguments {
         let flags: KeyValuePairs<String, Bool> = [
             "--cluster-init": clusterInit, "--tls-san": !tlsSan.isEmpty,
             "--pod-network": podNetwork != nil, "--store-port": storePort != nil,
-            "--manifests": manifests != nil,
+            "--manifests": manifests != nil, "--api-address": apiAddress != nil,
+            "--address-pool": addressPool != nil,
         ]
         return flags.first { $0.value }?.key ?? host.given
     }
@@ -171,6 +185,7 @@ struct ServerJoinFlags: ParsableArguments {
         if let storePort, storePort == 0 || storePort == .max {
             throw ValidationError("--store-port is 1 to 65534, not \(storePort)")
         }
+        _ = (try movingAddress(), try pool())
         for name in tlsNames where IPAddress(name) == nil {
             guard NameRules.dnsSubdomain(String(name.trimmingPrefix("*."))).isEmpty else {
                 throw ValidationError("--tls-san \(name) is not a DNS name or an IP address")
@@ -181,11 +196,28 @@ struct ServerJoinFlags: ParsableArguments {
     func options() throws -> HostOptions {
         var options: HostOptions = try host.options(.server)
         options.tlsNames = tlsNames
+        options.apiAddress = try movingAddress()
+        options.addressPool = try pool()
         options.podNetwork = podNetwork
         options.storePort = storePort
         options.manifestFolder = manifests
         options.restore = restore.request
         return options
+    }
+
+    private func movingAddress() throws -> IPAddress?? {
+        guard let apiAddress else { return .none }
+        if apiAddress == "none" { return .some(nil) }
+        guard let address = IPAddress(apiAddress), !address.isIPv6, AddressPool.isUnicast(address)
+        else { throw ValidationError("--api-address is an IPv4 unicast address, not \(apiAddress)") }
+        return address
+    }
+
+    private func pool() throws -> AddressPool? {
+        guard let addressPool else { return nil }
+        do { return try AddressPool(parsing: addressPool) } catch {
+            throw ValidationError("--address-pool \(error)")
+        }
     }
 
     private var tlsNames: [String] { commaSeparated(tlsSan).map { $0.lowercased() } }

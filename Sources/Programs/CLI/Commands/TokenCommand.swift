@@ -49,7 +49,7 @@ struct TokenCommand: ParsableCommand {
                 print(token)
                 guard isatty(STDOUT_FILENO) == 1 else { return }
                 print("\nOn the new host:")
-                print("  martlet \(role) --server \(cluster.server) --token \(token)")
+                print("  martlet \(role) --server \(cluster.entrance) --token \(token)")
             }
         }
     }

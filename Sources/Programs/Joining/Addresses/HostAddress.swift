@@ -20,10 +20,11 @@ package struct HostAddress {
         interface = link["ifname"]?.stringValue ?? ""
     }
 
-    /// The first global address of an interface; nil if it has none.
+    /// The first global address of an interface; nil if it has none. One that the host only
+    /// announces is marked as deprecated.
     static func first(on interface: String) -> HostAddress? {
         query(["address", "show", "dev", interface, "scope", "global"])
-            .flatMap { $0["addr_info"]?.elements ?? [] }
+            .flatMap { $0["addr_info"]?.elements ?? [] }.filter { $0["deprecated"] != true }
             .compactMap { IPAddress($0["local"]?.stringValue ?? "") }.first
             .flatMap { HostAddress($0) }
     }

@@ -64,6 +64,7 @@ package struct ClusterPKI {
         let joined: HostSettings? = try HostSettings.read(directory)
         var apiNames: [String] = try NetworkSettings.read(directory).apiServerNames
         if let joined { apiNames += joined.tlsNames + layout.nodes }
+        if let address = joined?.apiAddress { apiNames.append(address.description) }
         for replica in layout.replicas {
             let folder = directory.pkiPath + "/" + replica.name
             try Files.ensureDirectory(folder, mode: 0o700)
@@ -106,7 +107,8 @@ package struct ClusterPKI {
                 isClient: true),
             now: now)
         let text = Kubeconfig(
-            layout: layout, caPEM: try directory.apiTrust(), admin: admin, servers: servers
+            layout: layout, caPEM: try directory.apiTrust(), admin: admin, servers: servers,
+            shared: try HostSettings.read(directory)?.sharedServer
         ).text
         try Files.save(directory.kubeconfigPath, text: text, mode: 0o600)
     }
@@ -131,15 +133,22 @@ struct Kubeconfig {
     var admin: CertificatePair
     /// All servers of a joined cluster, whose layout has only this host.
     var servers: [ServerAddress] = []
+    /// The API at the address that moves. Its context is the current one.
+    var shared: ServerAddress?
 
     private var contexts: [(name: String, url: String)] {
-        layout.replicas.map { ("martlet-\($0.number)", "https://\($0.host):\($0.apiPort)") }
+        let moving: [(String, String)] = shared.map { [("martlet", "\($0)")] } ?? []
+        let own: [(String, String)] = layout.replicas.map {
+            ("martlet-\($0.number)", "https://\($0.host):\($0.apiPort)")
+        }
+        return moving + own
             + servers.filter { !$0.name.isEmpty }.map { ("server-\($0.name)", "\($0)") }
             .sorted { $0.0 < $1.0 }
     }
 
     var text: String {
-        var out = "apiVersion: v1\nkind: Config\ncurrent-context: martlet-1\nclusters:\n"
+        let current: String = shared == nil ? "martlet-1" : "martlet"
+        var out = "apiVersion: v1\nkind: Config\ncurrent-context: \(current)\nclusters:\n"
         for (name, url) in contexts {
             out += "- name: \(name)\n  cluster:\n"
             out += "    server: \(url)\n"

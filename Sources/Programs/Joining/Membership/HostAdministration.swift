@@ -8,16 +8,19 @@ import Supervisor
 /// Manages tokens and hosts with the keys in a server's data directory.
 package struct HostAdministration {
     package let server: ServerAddress
+    /// For the command with which a host joins.
+    package let entrance: ServerAddress
     let servers: [ServerAddress]
     package let tls: TLSClientOptions
 
     package init(_ directory: DataDirectory) throws {
-        guard let own = try HostSettings.read(directory)?.ownServer else {
+        guard let host = try HostSettings.read(directory), let own = host.ownServer else {
             throw CommandError(
                 "\(directory.path) is not the data directory of a server that was started with"
                     + " --cluster-init or --server; run this on one, as root")
         }
         server = own
+        entrance = host.sharedServer ?? own
         servers = try KnownServers(directory).all.filter { !$0.name.isEmpty }
         let authority: CertificateAuthority = try ClusterPKI(directory, now: .now()).api
         let request = CertificateRequest(

@@ -89,6 +89,7 @@ extension HostSetup {
                 "\(flag) \(range) overlaps the node address \(host.identity.address)")
         }
         try checkIPv6()
+        try checkMovingAddresses()
         guard host.podNetwork != .cni || runtime.kind != .process else {
             throw CommandError("--pod-network cni needs --runtime containerd or cri")
         }

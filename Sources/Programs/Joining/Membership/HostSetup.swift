@@ -49,6 +49,7 @@ package struct HostSetup {
         host.mtu = found.mtu
         host.interface = found.interface
         host.apiPort = options.apiPort ?? host.apiPort
+        if let address = options.apiAddress { host.apiAddress = address }
         if !options.tlsNames.isEmpty { host.tlsNames = options.tlsNames }
         host.server = options.server ?? host.server
         host.cniConfiguration = options.cniConfiguration ?? host.cniConfiguration
@@ -79,6 +80,7 @@ package struct HostSetup {
         try network.write(to: directory)
         try runtime.write(to: directory)
         try directory.write(layout)
+        if let pool = options.addressPool { try PoolRequest(directory).write(pool) }
         try host.write(to: directory)
         Files.remove(pendingPath)
         Files.remove(rejoinPath)
@@ -95,6 +97,7 @@ package struct HostSetup {
         host.podNetwork = options.podNetwork ?? .vxlan
         try check(hasReplica: options.externalStore == nil)
         try checkRoutes()
+        try checkAPIAddressIsFree()
         try Files.save(pendingPath, try JoinCoding.encode(host.identity), mode: 0o600)
         let credentials = HostCredentials(try ClusterPKI(directory, now: .now()).api)
         _ = try AccessKeys(directory: directory).tokenKey()
@@ -167,6 +170,7 @@ package struct HostSetup {
         host.podNetwork = cluster.podNetwork
         if options.role == .agent { host.disabled = cluster.disabled }
         if host.tlsNames.isEmpty { host.tlsNames = cluster.tlsNames }
+        try adoptAPIAddress(cluster)
         try checkEncryption(hasKey: cluster.encryptsSecrets)
         try check(hasReplica: cluster.storeEndpoints.isEmpty)
         return layout(clusterID: id)

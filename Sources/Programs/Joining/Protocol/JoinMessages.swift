@@ -24,6 +24,8 @@ public struct ClusterDescription: Codable, Sendable {
     public var proxyMode: String = ""
     public var disabled: [String] = []
     public var tlsNames: [String] = []
+    /// The API at the address that moves between the servers, if it has one.
+    public var apiAddress: ServerAddress?
     public var encryptsSecrets: Bool = false
     /// Empty when the servers hold the state themselves.
     public var storeEndpoints: [String] = []

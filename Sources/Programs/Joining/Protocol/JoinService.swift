@@ -1,3 +1,4 @@
+import AddressRecords
 import Basics
 public import HTTP
 import Identity
@@ -169,6 +170,7 @@ public final class JoinService: Sendable {
     private func register(_ request: JoinRequest) async throws -> JoinResponse {
         try await authenticate(request)
         let host: HostIdentity = request.host
+        if request.token != nil { try await requireOutsidePool(host) }
         let isNewServer: Bool = request.token != nil && host.role == .server
         var files: [String: Bytes] = isNewServer ? try sharedKeys.read() : [:]
         files.merge(try credentials.files(for: host, now: .now())) { _, new in new }
@@ -200,6 +202,16 @@ public final class JoinService: Sendable {
             servers: servers.isEmpty ? [own] : servers, files: files,
             rotation: rotation.running.serial, authorities: authorities,
             memberID: member.map { hexadecimal($0.id) })
+    }
+
+    private func requireOutsidePool(_ host: HostIdentity) async throws {
+        let key: Bytes = ResourceKind.configMap.key(
+            namespace: AddressPool.namespace, name: AddressPool.name)
+        guard let stored = try await store.record(key),
+            let pool = try? AddressPool(configMap: Object.decode(stored, as: .configMap)),
+            pool.contains(host.address)
+        else { return }
+        throw rejection(422, "the address pool \(pool) overlaps this host's address \(host.address)")
     }
 
     /// The member is a learner until it has caught up, so a failed join cannot cost the quorum.

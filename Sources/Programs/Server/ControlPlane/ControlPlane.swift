@@ -100,6 +100,7 @@ struct ControlPlane {
         if let join { Task { await stop.run(join.run) } }
         if join != nil { Task { await stop.run(keepKubeconfigCurrent) } }
         Task { await stop.run(server.followConfiguration) }
+        try await serveAddresses(server.pipeline, until: stop)
         return port
     }
 

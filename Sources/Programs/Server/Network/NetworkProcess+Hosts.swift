@@ -56,6 +56,9 @@ extension NetworkProcess {
                 found += ports.sorted().map { AddressPort(address, $0) }
             }
         }
+        if let address = joined?.apiAddress {
+            found += Set(servers.all.map(\.port)).sorted().map { AddressPort(address, $0) }
+        }
         for endpoint in storeEndpoints {
             let port = UInt16(clamping: endpoint.port)
             found += names.addresses(of: endpoint.host).map { AddressPort($0, port) }

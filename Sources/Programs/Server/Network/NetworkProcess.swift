@@ -1,3 +1,5 @@
+import AddressRecords
+import Addresses
 import Basics
 import ClusterDNS
 import HTTP
@@ -55,8 +57,12 @@ package struct NetworkProcess: Sendable {
             numberOfThreads: System.coreCount)
         let channel: GRPCChannel = try servers.channel(try clientTLS(), group)
         let overlay: Overlay? = try makeOverlay(settings)
+        let remote = RemoteStore(channel: channel)
+        let announcer: Announcer? = joined.map {
+            Announcer(.pool, host: $0.identity.name, store: remote, log: log)
+        }
         let store = LastKnownStore(
-            RemoteStore(channel: channel), folder: "\(directory.path)/\(Self.name)/last-known",
+            remote, folder: "\(directory.path)/\(Self.name)/last-known",
             nodes: nodeDirectories, log: log)
         let cache = ObjectCache(
             store: store, scope: .perKind, log: log)
@@ -76,7 +82,8 @@ package struct NetworkProcess: Sendable {
                 tasks.addTask { await followNodes(cache, overlay, stop) }
                 tasks.addTask { await ingress?.run() }
                 tasks.addTask { await serveMetrics(settings, network, ingress?.recorder) }
-                tasks.addTask { await follow(cache, network) }
+                tasks.addTask { await announcer?.run() }
+                tasks.addTask { await follow(cache, network, announcer) }
             }
         }
         await network.remove()
@@ -148,17 +155,24 @@ package struct NetworkProcess: Sendable {
         return ingress
     }
 
-    private func follow(_ cache: ObjectCache, _ network: HostNetwork) async {
+    private func follow(_ cache: ObjectCache, _ network: HostNetwork, _ announcer: Announcer?) async {
         let follower = ViewFollower(
             cache: cache, kinds: [.service, .endpointSlice, .node],
             indexes: [.endpointSlice: [.label]])
         var isFirst: Bool = true
+        var candidacy = Candidacy(
+            node: joined?.identity.name ?? "",
+            servesServices: kubernetes.isEnabled(.proxy) && !network.proxies.isEmpty,
+            servesGateways: kubernetes.isEnabled(.ingress))
         await follower.run { view, changes in
             await network.dns?.observe(view, changes)
             if kubernetes.isEnabled(.proxy) {
                 for proxy in network.proxies { proxy.observe(view, changes) }
             } else if isFirst {
                 for proxy in network.proxies { proxy.observe(ClusterView(kinds: []), []) }
+            }
+            if let announcer, candidacy.observe(view, changes) {
+                announcer.want(candidacy.addresses)
             }
             if isFirst, network.proxies.isEmpty { link?.send(.ready) }
             isFirst = false

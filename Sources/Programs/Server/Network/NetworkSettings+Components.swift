@@ -1,4 +1,5 @@
 package import APIServer
+import AddressRecords
 import Basics
 import CMartlet
 import ClusterDNS
@@ -45,6 +46,18 @@ extension NetworkSettings {
         host.hasForeignPodInterfaces = first.hasForeignPodInterfaces
         host.servedPorts = first.servedPorts
         return host
+    }
+
+    /// Under `martlet up`, Services get addresses of the pod range's first /24, which no node has,
+    /// and Gateways get loopback addresses. The API's port keeps two clusters' apart.
+    func poolSource(_ directory: DataDirectory) throws(CommandError) -> PoolSource {
+        if directory.isJoinedHost { return .stored }
+        let port = UInt32(UInt16(clamping: try directory.readLayout().replicas.first?.apiPort ?? 1))
+        let loopback = IPNetwork(IPAddress(v4: 127 << 24 | port << 8), prefixLength: 24)
+        let routed = IPNetwork(clusterRange.host(128), prefixLength: 25)
+        return .local(
+            services: AddressPool([routed].compactMap { $0 }),
+            gateways: AddressPool([loopback].compactMap { $0 }))
     }
 
     /// What a node's runtime needs beside its IPv4 pod range.

@@ -1,3 +1,5 @@
+import AddressRecords
+import Addresses
 import Basics
 import Controllers
 import Glibc
@@ -67,6 +69,19 @@ package struct PluginsProcess: Sendable {
         await stop.run { [environment] in await runPlugins(server.store, environment, server) }
     }
 
+    private func addAllocator(to controllers: inout ControllerService.Configuration)
+        throws(CommandError)
+    {
+        let network: NetworkSettings = try NetworkSettings.read(directory)
+        let pool: PoolSource = try network.poolSource(directory)
+        controllers.addressPool = pool
+        controllers.guests.append(
+            AddressAllocator(
+                pool, clusterRanges: network.clusterRanges + network.serviceRanges,
+                apiAddress: try HostSettings.read(directory)?.apiAddress,
+                servesLoadBalancers: controllers.servesLoadBalancers))
+    }
+
     private func runPlugins(
         _ store: any Store, _ environment: PluginEnvironment, _ server: ServerLink
     ) async {
@@ -85,14 +100,17 @@ package struct PluginsProcess: Sendable {
         } catch {
             log.error("cannot sign certificates or tokens: \(error)")
         }
-        controllers.serverURL = (try? directory.readLayout())?.replicas.first.map {
-            "https://\($0.host):\($0.apiPort)"
-        }
+        controllers.serverURL =
+            (try? HostSettings.read(directory))?.sharedServer?.description
+            ?? (try? directory.readLayout())?.replicas.first.map { "https://\($0.host):\($0.apiPort)" }
         controllers.podRanges = (try? NetworkSettings.read(directory))?.podRanges
         controllers.servesLoadBalancers =
             NetworkSettings.hasHostAddress && kubernetes.isEnabled(.proxy)
             && kubernetes.isEnabled(.loadBalancer)
         controllers.guests = [AddressController()]
+        do { try addAllocator(to: &controllers) } catch {
+            log.error("cannot assign the addresses of a pool: \(error)")
+        }
         controllers.providesLocalStorage = kubernetes.isEnabled(.localStorage)
         var scheduler = SchedulerService.Configuration()
         scheduler.environment = environment

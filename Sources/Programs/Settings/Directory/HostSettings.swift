@@ -19,6 +19,8 @@ package struct HostSettings: Codable, Sendable {
     /// That interface, whose address the host follows.
     package var interface: String?
     package var apiPort: UInt16 = 6443
+    /// The address of the API that moves between the servers.
+    package var apiAddress: IPAddress?
     package var tlsNames: [String] = []
     /// The value of `--server`, which is tried after the known servers.
     package var server: ServerAddress?
@@ -50,6 +52,12 @@ package struct HostSettings: Codable, Sendable {
     package var ownServer: ServerAddress? {
         guard identity.role == .server, !isWitness else { return nil }
         return ServerAddress(name: identity.name, host: "\(identity.address)", port: apiPort)
+    }
+
+    /// The API at the address that moves. Nil without one, and on an agent.
+    package var sharedServer: ServerAddress? {
+        guard identity.role == .server, let apiAddress else { return nil }
+        return ServerAddress(name: "", host: "\(apiAddress)", port: apiPort)
     }
 
     /// Nil for a directory of `martlet up`.

@@ -12,7 +12,8 @@ package struct RememberedFlags: Sendable {
         "no-backup-consistent", "replicas",
         "nodes", "runtime", "container-runtime-endpoint", "registry-mirror", "service-cidr",
         "cluster-cidr", "proxy-mode", "secrets-encryption", "write-cni-config",
-        "cluster-init", "server", "token", "token-file", "rejoin", "node-name",
+        "cluster-init", "server", "token", "token-file", "rejoin", "node-name", "api-address",
+        "address-pool",
     ]
     /// How the names of the flags end whose value is a path.
     private static let pathEndings: [String] = [

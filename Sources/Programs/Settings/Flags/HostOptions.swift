@@ -1,3 +1,4 @@
+package import AddressRecords
 package import Basics
 package import Host
 
@@ -26,6 +27,9 @@ package struct HostOptions: Sendable {
     package var podNetwork: PodNetworkMode?
     package var tlsNames: [String] = []
     package var apiPort: UInt16?
+    /// `.some(nil)` takes the address away.
+    package var apiAddress: IPAddress??
+    package var addressPool: AddressPool?
     package var storePort: UInt16?
     package var externalStore: ExternalStore?
     package var manifestFolder: String?

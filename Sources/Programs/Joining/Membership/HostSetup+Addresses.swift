@@ -1,0 +1,64 @@
+import AddressRecords
+import Addresses
+import Basics
+import Host
+import Settings
+
+/// The checks of `--api-address` and `--address-pool`.
+extension HostSetup {
+    func checkMovingAddresses() throws(CommandError) {
+        var nodes: [IPAddress: String] = [:]
+        for server in try KnownServers(directory).all where !server.name.isEmpty {
+            if let address = IPAddress(server.host) { nodes[address] = server.name }
+        }
+        for case let address? in [host.identity.address, host.ipv6Address] {
+            nodes[address] = host.identity.name
+        }
+        let ranges: [IPNetwork] = network.clusterRanges + network.serviceRanges
+        if let pool = options.addressPool {
+            do { try pool.check(against: ranges, nodes: nodes) } catch {
+                throw CommandError("--address-pool \(pool) \(error)")
+            }
+            guard network.ipv6 != nil || !pool.has(.ipv6) else {
+                throw CommandError("--address-pool \(pool): IPv6 needs a dual-stack cluster")
+            }
+        }
+        guard let address = host.apiAddress else { return }
+        if let name = nodes[address] {
+            throw CommandError("--api-address \(address) is the address of node \(name)")
+        }
+        if let range = ranges.first(where: { $0.contains(address) }) {
+            throw CommandError("--api-address \(address) is in the cluster's range \(range)")
+        }
+        guard options.apiAddress == nil || link(reaching: address) != nil else {
+            throw CommandError("--api-address \(address) is not in a subnet of this host")
+        }
+    }
+
+    /// Only for a new cluster: later, one of its own servers answers.
+    func checkAPIAddressIsFree() throws(CommandError) {
+        guard let address = host.apiAddress, let link = link(reaching: address) else { return }
+        let machine: String?
+        do { machine = try Neighbours.machine(with: address, on: link) } catch {
+            throw CommandError("--api-address \(address): cannot use \(link.name): \(error)")
+        }
+        if let machine {
+            throw CommandError("--api-address \(address) is in use: \(machine) answers for it")
+        }
+    }
+
+    /// Takes over the API's address, unless the flag names one. Clients use one port there.
+    mutating func adoptAPIAddress(_ cluster: ClusterDescription) throws(CommandError) {
+        guard options.apiAddress == nil, let shared = cluster.apiAddress else { return }
+        guard options.role == .agent || shared.port == host.apiPort else {
+            throw CommandError(
+                "the API has the address \(shared); pass --api-port \(shared.port), or"
+                    + " --api-address none")
+        }
+        host.apiAddress = IPAddress(shared.host)
+    }
+
+    private func link(reaching address: IPAddress) -> Link? {
+        Link.all()?.first { $0.reaches(address) }
+    }
+}

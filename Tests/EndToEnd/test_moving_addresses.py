@@ -1,0 +1,134 @@
+"""The API's address and those of a pool, on hosts that are cut off or lose power."""
+
+import json
+import shutil
+import subprocess
+import threading
+import unittest
+
+from cluster import KUBECTL, run, wait_for
+from hosts import SWITCH, Lan
+from network import HOST
+
+API, POOL = "192.0.2.100", "192.0.2.96/29"
+STRANGER, BALANCER = "192.0.2.96", "192.0.2.97"
+EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
+PROCESS = "--runtime", "process"
+
+
+class MovingAddresses(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.lan = Lan()
+        cls.addClassCleanup(cls.lan.close)
+        HOST.run("ip", "address", "add", STRANGER + "/24", "dev", "switch")
+        cls.servers = {name: cls.lan.add(name) for name in ("s1", "s2", "s3")}
+        cls.agent = cls.lan.add("agent")
+        first, *others = cls.servers.values()
+        cls.refusals = [
+            first.run("martlet", "server", "--cluster-init", *PROCESS, *flags, check=False)
+            for flags in [("--address-pool", "192.0.2.0/28"), ("--address-pool", "10.96.1.0/24"),
+                          ("--address-pool", ","), ("--api-address", STRANGER),
+                          ("--api-address", "198.51.100.1")]]
+        first.start("server", "--cluster-init", *PROCESS, "--api-address", API,
+                    "--address-pool", POOL).ready()
+        for machine in *others, cls.agent:
+            role = "agent" if machine is cls.agent else "server"
+            machine.start(role, "--server", f"https://{API}:6443", "--token", first.token(role),
+                          *PROCESS).ready()
+        wait_for("three voters", lambda: len(first.voters()) == 3, every=0.5)
+        kubeconfig = shutil.copy(first.data / "kubeconfig", cls.lan.folder / "kubeconfig")
+        cls.command = [KUBECTL, f"--kubeconfig={kubeconfig}",
+                       f"--cache-dir={cls.lan.folder}/cache", "--request-timeout=5s"]
+        first.pod("web", "agent")
+        first.kubectl("label", "node", "agent", EXCLUDED + "=")
+
+    def kubectl(self, *arguments, **options):
+        """From outside the cluster, at the API's address. It is repeated while that moves."""
+        return wait_for(" ".join(arguments), lambda: run([*self.command, *arguments], **options))
+
+    def get(self, *arguments):
+        return json.loads(self.kubectl("get", *arguments, "-o", "json").out)
+
+    def apply(self, *items):
+        self.kubectl("apply", "--server-side", "--validate=false", "-f", "-",
+                     input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
+
+    def balance(self, name, **spec):
+        self.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": {
+            "type": "LoadBalancer", "selector": {"app": "web"},
+            "ports": [{"port": 80, "targetPort": 8080}], **spec}})
+
+    def published(self, name):
+        points = self.get("service", name)["status"]["loadBalancer"].get("ingress", [])
+        return [point["ip"] for point in points]
+
+    def holders(self, address):
+        return [machine.name for machine in self.lan.machines
+                if f" {address}/32 " in machine.run("ip", "-oneline", "address").out]
+
+    def holder(self, address, unlike=None):
+        def check():
+            names = self.holders(address)
+            return len(names) == 1 and names[0] != unlike and names[0]
+        return wait_for("one host with " + address, check)
+
+    def test_0_bad_flags_name_their_cause(self):
+        causes = ["overlaps the address 192.0.2.1 of node s1", "overlaps the cluster's range",
+                  "is empty", "is in use: 02:00:00:00:00:fe answers", "not in a subnet"]
+        for refusal, cause in zip(self.refusals, causes, strict=True):
+            self.assertNotEqual(refusal.code, 0)
+            self.assertIn(cause, refusal.err)
+
+    def test_1_a_service_gets_a_free_address_and_a_port_of_the_ingress(self):
+        server = self.kubectl("config", "view", "--minify", "-o", "jsonpath={..server}").out
+        self.assertEqual(server, f"https://{API}:6443")
+        self.balance("web")
+        self.assertEqual(wait_for("its address", lambda: self.published("web")), [BALANCER])
+        HOST.wait("web", BALANCER)
+        self.assertEqual(self.holders(STRANGER), [])
+
+    def test_2_a_local_policy_draws_the_address_to_the_endpoint(self):
+        self.kubectl("label", "node", "agent", EXCLUDED + "-")
+        self.addCleanup(self.kubectl, "label", "node", "agent", EXCLUDED + "=")
+        self.balance("near", externalTrafficPolicy="Local", loadBalancerIP="192.0.2.103")
+        self.assertEqual(HOST.wait("web", "192.0.2.103")[1], SWITCH)
+        self.assertEqual(self.holders("192.0.2.103"), ["agent"])
+        self.kubectl("delete", "service", "near")
+        wait_for("the address to go", lambda: not self.holders("192.0.2.103"))
+
+    def test_4_clients_carry_on_when_the_announcing_host_is_lost(self):
+        seen, done = set(), threading.Event()
+
+        def watch():
+            while not done.is_set():
+                with subprocess.Popen([*self.command, "get", "configmaps", "--watch", "-o", "name"],
+                                      stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                                      text=True) as process:
+                    for line in process.stdout:
+                        seen.add(line.strip())
+
+        watcher = threading.Thread(target=watch)
+        watcher.start()
+        self.addCleanup(watcher.join)
+        self.addCleanup(done.set)
+        for fault in "partition", "power":
+            victim = self.servers[self.holder(API)]
+            others = [name for name in self.servers if name != victim.name]
+            self.kubectl("label", "node", *others, EXCLUDED + "=")
+            wait_for("both on one host", lambda v=victim: self.holders(BALANCER) == [v.name])
+            self.kubectl("label", "node", *others, EXCLUDED + "-")
+            HOST.wait("web", BALANCER)
+            if fault == "partition":
+                victim.connect(False)
+            else:
+                victim.reboot()
+            for address in API, BALANCER:
+                self.holder(address, unlike=victim.name)
+            HOST.wait("web", BALANCER)
+            self.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": fault}})
+            wait_for("the watch", lambda name=fault: "configmap/" + name in seen)
+            wait_for("the same address", lambda: self.published("web") == [BALANCER])
+            if fault == "partition":
+                victim.connect(True)
+                wait_for("its return", lambda v=victim: all(v.nodes().values()))
