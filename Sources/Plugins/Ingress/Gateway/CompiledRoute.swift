@@ -19,9 +19,20 @@ struct CompiledRoute: Sendable {
         /// In milliseconds; 0 for none.
         var requestTimeout: Int64?
         var backendTimeout: Int64?
+        var retry: Retry?
+    }
+
+    /// When a request is sent again: after a lost connection, a backend's timeout or one of these
+    /// status codes.
+    struct Retry: Sendable {
+        let codes: Set<Int>
+        /// Beside the first.
+        let attempts: Int
+        let backoffMilliseconds: Int64
     }
 
     private static let weights: ClosedRange<Int> = 0...1_000_000
+    private static let retryAttempts: ClosedRange<Int> = 0...32
 
     private(set) var rules: [Rule] = []
     /// Of the first rule that is invalid.
@@ -37,7 +48,7 @@ struct CompiledRoute: Sendable {
             var rule = Rule()
             do {
                 rule.matches = try Self.matches(json.items("matches"), object.kind)
-                rule = try Self.completed(rule, json, object.namespace)
+                rule = try Self.completed(rule, json, of: object)
                 hasValidRule = true
             } catch {
                 let place: String = "spec.rules[\(index)]: \(error.message)"
@@ -64,11 +75,13 @@ struct CompiledRoute: Sendable {
         return all
     }
 
-    private static func completed(_ begun: Rule, _ json: JSON, _ namespace: String) throws(Fault)
+    private static func completed(_ begun: Rule, _ json: JSON, of route: Object) throws(Fault)
         -> Rule
     {
         var rule: Rule = begun
-        let known: Set<String> = ["name", "matches", "filters", "backendRefs", "timeouts"]
+        let namespace: String = route.namespace
+        var known: Set<String> = ["name", "matches", "filters", "backendRefs", "timeouts"]
+        if route.kind == GatewayAPI.httpRoute { known.insert("retry") }
         if let other = json.objectValue?.keys.first(where: { !known.contains($0) }) {
             throw .unsupported("\(other) is not supported")
         }
@@ -91,7 +104,22 @@ struct CompiledRoute: Sendable {
         }
         rule.requestTimeout = try milliseconds(json.path("timeouts", "request"))
         rule.backendTimeout = try milliseconds(json.path("timeouts", "backendRequest"))
+        if let given = json["retry"] { rule.retry = try retry(given) }
         return rule
+    }
+
+    private static func retry(_ json: JSON) throws(Fault) -> Retry {
+        let codes: [Int] = json.items("codes").map { Int(clamping: $0.intValue ?? 0) }
+        guard codes.allSatisfy((400...599).contains) else {
+            throw .unsupported("retry.codes must be from 400 to 599")
+        }
+        let attempts: Int = json.number("attempts") ?? 1
+        guard retryAttempts.contains(attempts) else {
+            throw .unsupported("retry.attempts must be from 0 to \(retryAttempts.upperBound)")
+        }
+        return Retry(
+            codes: Set(codes), attempts: attempts,
+            backoffMilliseconds: try milliseconds(json["backoff"]) ?? 25)
     }
 
     /// Up to four parts such as `1m30s`, each of up to five digits.
@@ -101,7 +129,7 @@ struct CompiledRoute: Sendable {
         guard numbers.count <= 4,
             numbers.allSatisfy({ $0.count <= 5 && $0.allSatisfy(\.isNumber) }),
             text != "0", let timeout = Duration(parsing: text)
-        else { throw .unsupported("invalid timeout \(json ?? "")") }
+        else { throw .unsupported("invalid duration \(json ?? "")") }
         return timeout.wholeMilliseconds
     }
 }

@@ -20,7 +20,8 @@ extension GatewayPlan {
         HTTPRoutePathRedirect HTTPRoutePathRewrite HTTPRoutePortRedirect \
         HTTPRouteQueryParamMatching HTTPRouteRequestMirror HTTPRouteRequestMultipleMirrors \
         HTTPRouteRequestPercentageMirror HTTPRouteRequestTimeout \
-        HTTPRouteResponseHeaderModification HTTPRouteSchemeRedirect ReferenceGrant TLSRoute \
+        HTTPRouteResponseHeaderModification HTTPRouteRetry HTTPRouteRetryBackendTimeout \
+        HTTPRouteRetryConnectionError HTTPRouteSchemeRedirect ReferenceGrant TLSRoute \
         TLSRouteModeMixed TLSRouteModeTerminate
         """.split(separator: " ")
 

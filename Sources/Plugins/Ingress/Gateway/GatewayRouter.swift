@@ -9,7 +9,7 @@ final class GatewayRule: Sendable {
     let compiled: CompiledRoute.Rule
     /// For requests that reach no backend, and then one for each target.
     let names: [RouteName]
-    /// Whether it has no filters and no timeouts.
+    /// Whether it has no filters, timeouts or retries.
     let isPlain: Bool
     private let totalWeight: UInt64
     private let turn: Atomic<UInt64> = Atomic(UInt64.random(in: 0...UInt64.max))
@@ -23,7 +23,7 @@ final class GatewayRule: Sendable {
         }
         isPlain =
             rule.filters == nil && rule.targets.allSatisfy { $0.filters == nil }
-            && rule.requestTimeout == nil && rule.backendTimeout == nil
+            && rule.requestTimeout == nil && rule.backendTimeout == nil && rule.retry == nil
         totalWeight = rule.targets.reduce(0) { $0 + UInt64($1.weight) }
     }
 

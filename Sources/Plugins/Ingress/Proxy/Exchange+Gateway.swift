@@ -7,8 +7,12 @@ final class RuleState {
     var mirrors: [Mirror] = []
     var deadline: Scheduled<Void>?
     var backendDeadline: Scheduled<Void>?
+    var backoff: Scheduled<Void>?
     /// Whether the rule's timeouts replace the proxy's own.
     var hasTimeouts: Bool = false
+    var retry: CompiledRoute.Retry?
+    /// Those that the rule has caused so far.
+    var retries: Int = 0
 
     func cancelDeadlines() {
         deadline.take()?.cancel()
@@ -18,6 +22,7 @@ final class RuleState {
     /// Copies of a whole request go on by themselves.
     func end() {
         cancelDeadlines()
+        backoff.take()?.cancel()
         for mirror in mirrors where !mirror.hasRequestEnded { mirror.close() }
     }
 }
@@ -35,6 +40,7 @@ extension Exchange {
         if !rule.isPlain {
             let state: RuleState = ruleState ?? RuleState()
             ruleState = state
+            state.retry = rule.compiled.retry
             startTimeouts(of: rule.compiled, state)
             for case let filters? in [
                 rule.compiled.filters, index.flatMap { rule.compiled.targets[$0].filters },
@@ -93,15 +99,16 @@ extension Exchange {
     }
 
     private func startTimeouts(of rule: CompiledRoute.Rule, _ state: RuleState) {
-        func timer(_ milliseconds: Int64?) -> Scheduled<Void>? {
+        func timer(_ milliseconds: Int64?, mayRetry: Bool) -> Scheduled<Void>? {
             guard let milliseconds, milliseconds > 0 else { return nil }
             return worker.loop.assumeIsolated().scheduleTask(in: .milliseconds(milliseconds)) {
+                if mayRetry, self.isConnected, self.retryByRule() { return }
                 self.refuse(Refusal(504, "the backend did not answer within the rule's timeout"))
             }
         }
         state.hasTimeouts = rule.requestTimeout != nil || rule.backendTimeout != nil
-        state.deadline = state.deadline ?? timer(rule.requestTimeout)
+        state.deadline = state.deadline ?? timer(rule.requestTimeout, mayRetry: false)
         state.backendDeadline?.cancel()
-        state.backendDeadline = timer(rule.backendTimeout)
+        state.backendDeadline = timer(rule.backendTimeout, mayRetry: true)
     }
 }

@@ -123,6 +123,7 @@ final class Exchange {
     }
 
     var isOver: Bool { downstream == nil }
+    var isConnected: Bool { upstream != nil }
     /// Whether nothing of the body has arrived yet.
     var isUntouched: Bool { bodyBytes == 0 && !hasRequestEnded }
 
@@ -135,6 +136,7 @@ final class Exchange {
             if addedHeaders != nil || policy != nil || ruleState != nil {
                 (request, addedHeaders, policy) = (original, nil, nil)
                 ruleState?.responseHeaders = []
+                ruleState?.retry = nil
             }
             if let mirroredTo { return try connect(to: mirroredTo) }
             switch try worker.routes.choose(original, from: origin) {
@@ -186,7 +188,10 @@ final class Exchange {
         guard attempts > 0 else {
             return refuse(Refusal(503, "the backend Service is missing or has no ready endpoints"))
         }
-        guard !hasPaused else { return refuse(Refusal(502, "no endpoint of the backend answered")) }
+        guard !hasPaused else {
+            if !retryByRule() { refuse(Refusal(502, "no endpoint of the backend answered")) }
+            return
+        }
         // A pod can stop a moment before its replacement appears in the routes.
         hasPaused = true
         worker.loop.assumeIsolated().scheduleTask(in: .milliseconds(250)) { self.attempt() }
@@ -218,12 +223,31 @@ final class Exchange {
             deliveries += 1
             retries = retries && request.isIdempotent && deliveries < Self.deliveriesMax
         }
+        // A rule with retries counts the deliveries itself.
+        if failure == .lost, ruleState?.retry != nil { retries = false }
+        if !retries, failure != .invalidResponse, retryByRule() { return }
         let blamesEndpoint = failure == .unreachable || failure == .lost
         if blamesEndpoint { failed.append(endpoint) }
         if blamesEndpoint || !retries {
             worker.log.warning("\(request.host): \(endpoint): \(reason)")
         }
         if retries { attempt() } else { refuse(Refusal(502, "the backend failed: \(reason)")) }
+    }
+
+    /// Gives up the present attempt and starts another after the rule's backoff. False if the rule
+    /// allows no more, or the request cannot be sent again.
+    func retryByRule() -> Bool {
+        guard let state = ruleState, let retry = state.retry, state.retries < retry.attempts,
+            canReplay
+        else { return false }
+        state.retries += 1
+        state.backendDeadline.take()?.cancel()
+        upstream.take()?.abort()
+        (attempts, failed, hasPaused, idleSeconds) = (0, [], false, 0)
+        state.backoff = worker.loop.assumeIsolated().scheduleTask(
+            in: .milliseconds(retry.backoffMilliseconds)
+        ) { self.attempt() }
+        return true
     }
 
     // MARK: The request
@@ -265,6 +289,7 @@ final class Exchange {
     var wantsResponseBody: Bool { downstream?.isWritable ?? true }
 
     func responseHead(_ head: ResponseHead) {
+        if ruleState?.retry?.codes.contains(head.status) == true, retryByRule() { return }
         idleSeconds = 0
         hasResponse = true
         status = head.status

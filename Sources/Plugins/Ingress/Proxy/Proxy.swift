@@ -107,7 +107,7 @@ package final class Proxy: Sendable {
         for worker in workers { try? await worker.loop.submit { worker.update(router) }.get() }
     }
 
-    func update(_ gateways: GatewayRouter) async {
+    package func update(_ gateways: GatewayRouter) async {
         for worker in workers { try? await worker.loop.submit { worker.update(gateways) }.get() }
     }
 
