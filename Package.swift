@@ -207,7 +207,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "History": ["Basics", "Documents", "History", "Identity", "Journal", "Objects", "Pipeline", "Rewinding", "Store"],
     "HostState": ["Basics", "Documents", "Host", "HostState", "Kinds", "Objects", "Store", "TestSupport", "Views", logging],
     "Host": ["Basics", "Host"],
-    "Ingress": ["Basics", "Documents", "GatewayKinds", "HTTP", "Ingress", "Kinds", "ObjectCache", "Objects", "Reconciling", "Store", "Streams", "Views", nioCore, nioEmbedded, nioHTTP1, nioPosix],
+    "Ingress": ["Basics", "Documents", "GatewayKinds", "HTTP", "Ingress", "Kinds", "ObjectCache", "Objects", "PKI", "Reconciling", "Store", "Streams", "Views", nioCore, nioEmbedded, nioHTTP1, nioPosix],
     "Joining": ["Basics", "Host", "Joining", "PKI", "Settings", "Supervisor", "TestSupport"],
     "Keyspace": ["Basics", "Disks", "Host", "Keyspace", "LMDB", "Store", "TestSupport"],
     "Kinds": ["Basics", "Documents", "Kinds", "Objects", "PodRules", "Views"],

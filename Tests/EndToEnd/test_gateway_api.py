@@ -65,12 +65,15 @@ class Echo(http.server.BaseHTTPRequestHandler):
 
 
 class Backend(http.server.ThreadingHTTPServer):
-    def __init__(self, name, pair=None):
+    def __init__(self, name, pair=None, clients=None):
         super().__init__((BACKEND_ADDRESS, 0), Echo)
         self.name, self.seen, self.port = name, [], self.socket.getsockname()[1]
         if pair:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(*pair)
+            if clients:
+                context.load_verify_locations(clients)
+                context.verify_mode = ssl.CERT_REQUIRED
             self.socket = context.wrap_socket(
                 self.socket, server_side=True, do_handshake_on_connect=False
             )
@@ -223,12 +226,14 @@ class GatewayAPI(unittest.TestCase):
         for one in routes:
             self.conditions(one)
 
-    def connect(self, port=None, name=None):
-        connection = http.client.HTTPConnection("127.0.0.1", port or self.port, timeout=30)
+    def connect(self, port=None, name=None, pair=None, address="127.0.0.1"):
+        connection = http.client.HTTPConnection(address, port or self.port, timeout=30)
         self.addCleanup(connection.close)
         connection.connect()
         if name:
             context = ssl.create_default_context(cafile=self.authority[0])
+            if pair:
+                context.load_cert_chain(*pair)
             connection.sock = context.wrap_socket(connection.sock, server_hostname=name)
         return connection
 
@@ -832,6 +837,42 @@ class GatewayAPI(unittest.TestCase):
         self.call("DELETE", secret)
         self.listeners(renewed, "Programmed", https="False Invalid")
         self.assertRaises(ConnectionRefusedError, self.connect, port)
+
+    def test_client_certificates_in_both_directions(self):
+        port, stranger = next(self.ports), self.maker.authority("unknown")
+        backend = Backend("strict", self.issue("strict", "strict.test"), self.authority[0])
+        self.addCleanup(backend.shutdown)
+        check = {"validation": {"caCertificateRefs": [{"kind": "ConfigMap", "name": "clients"}]}}
+        mutual = gateway(
+            "mutual",
+            listener("https", port, "HTTPS", "mutual"),
+            tls={
+                "frontend": {"default": check},
+                "backend": {"clientCertificateRef": {"name": "mutual"}},
+            },
+        )
+        self.put(
+            {
+                "apiVersion": "v1",
+                "kind": "ConfigMap",
+                "metadata": {"name": "clients"},
+                "data": {"ca.crt": pathlib.Path(self.authority[0]).read_text()},
+            },
+            *service("strict", [backend.port], "https"),
+            self.secret("mutual", "mutual.test"),
+            mutual,
+        )
+        parents = [{"name": "mutual"}, {"name": "main", "sectionName": "http"}]
+        self.serve(route("mutual", rule("strict"), parentRefs=parents))
+        self.listeners(mutual, "Programmed", https="True Programmed")
+
+        def with_certificate(pair):
+            return self.reaches("mutual.test", on=self.connect(port, "mutual.test", pair))
+
+        self.assertEqual(with_certificate(self.issue("user", "user.test")), "strict")
+        for pair in None, self.maker.issue("outsider", stranger):
+            self.assertRaises(OSError, with_certificate, pair)
+        self.assertEqual(self.reaches("mutual.test"), 502, "the other Gateway shows no certificate")
 
     def test_backend_tls_policies(self):
         def policy(name, **validation):

@@ -64,6 +64,12 @@ extension GatewayPlan {
         statusUpdate(for: reference, now: WallTime(seconds: 0))?.status
     }
 
+    /// The reasons of the object's own conditions.
+    func ownReasons(_ object: Object) -> [String] {
+        let conditions = status(ObjectReference(object))?["conditions"]?.elements ?? []
+        return conditions.compactMap { $0["reason"]?.stringValue }
+    }
+
     /// The reasons of the conditions of a Gateway's first listener or a route's first parent.
     func reasons(_ object: Object) -> [String] {
         let status = status(ObjectReference(object))

@@ -31,7 +31,8 @@ extension GateClient {
         return .create(own)
     }
 
-    /// Whether a Gateway of Martlet's may use the Secret, or a policy names the ConfigMap.
+    /// Whether a Gateway of Martlet's may use the Secret or ConfigMap, or a policy names the
+    /// ConfigMap.
     static func gatewaysNeed(
         _ reference: Reference, _ cache: ObjectCache, _ freshness: ObjectCache.Freshness
     ) async throws(StoreError) -> Bool {
@@ -47,9 +48,11 @@ extension GateClient {
             named.isCore(reference.kind.kind) && named.namespace == reference.namespace
                 && named.name == reference.name
         }
-        if reference.kind == .configMap {
-            return try await all(GatewayAPI.backendTLSPolicy, in: reference.namespace)
-                .contains { GatewayAPI.authorities(of: $0).contains(where: isWanted) }
+        if reference.kind == .configMap,
+            try await all(GatewayAPI.backendTLSPolicy, in: reference.namespace)
+                .contains(where: { GatewayAPI.authorities(of: $0).contains(where: isWanted) })
+        {
+            return true
         }
         let classes: [JSON?] = try await all(GatewayAPI.gatewayClass)
             .filter(GatewayAPI.isServed).map { .string($0.name) }
@@ -58,10 +61,7 @@ extension GateClient {
         let gateways: [Object] = try await all(
             GatewayAPI.gateway, in: grants.isEmpty ? reference.namespace : nil)
         for gateway in gateways where classes.contains(gateway.spec["gatewayClassName"]) {
-            let named: [GatewayAPI.Reference] = (gateway.spec["listeners"]?.elements ?? []).flatMap
-            {
-                GatewayAPI.certificates(of: $0, in: gateway.namespace)
-            }
+            let named: [GatewayAPI.Reference] = GatewayAPI.credentials(of: gateway)
             guard let target = named.first(where: isWanted) else { continue }
             if GatewayAPI.permits(
                 target, from: GatewayAPI.gateway, in: gateway.namespace, grants: grants)

@@ -66,6 +66,34 @@ public enum GatewayAPI {
         }
     }
 
+    /// The certificate that a Gateway shows to backends.
+    public static func clientCertificate(of gateway: Object) -> Reference? {
+        gateway.spec.path("tls", "backend", "clientCertificateRef").map {
+            Reference($0, kind: "Secret", namespace: gateway.namespace)
+        }
+    }
+
+    /// The `caCertificateRefs` of one `validation` of a Gateway in this namespace.
+    public static func clientAuthorities(of validation: JSON, in namespace: String) -> [Reference] {
+        (validation["caCertificateRefs"]?.elements ?? []).prefix(16).map {
+            Reference($0, kind: "ConfigMap", namespace: namespace)
+        }
+    }
+
+    /// Every certificate and CA that a Gateway names.
+    public static func credentials(of gateway: Object) -> [Reference] {
+        let frontend: JSON = gateway.spec.path("tls", "frontend") ?? [:]
+        let settings: [JSON?] =
+            [frontend["default"]] + (frontend["perPort"]?.elements ?? []).map { $0["tls"] }
+        var all: [Reference] = settings.compactMap { $0?["validation"] }.flatMap {
+            clientAuthorities(of: $0, in: gateway.namespace)
+        }
+        for listener in gateway.spec["listeners"]?.elements ?? [] {
+            all += certificates(of: listener, in: gateway.namespace)
+        }
+        return all + [clientCertificate(of: gateway)].compactMap { $0 }
+    }
+
     /// The `caCertificateRefs` of a BackendTLSPolicy, which are always in its own namespace.
     public static func authorities(of policy: Object) -> [Reference] {
         (policy.spec.path("validation", "caCertificateRefs")?.elements ?? []).map {

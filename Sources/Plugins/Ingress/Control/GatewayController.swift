@@ -180,8 +180,7 @@ actor GatewayController {
             guard revision != stored?.modRevision ?? 0 else { return }
             let object: Object? = try stored.map { try Object.decode($0, as: reference.kind) }
             revision = stored?.modRevision ?? 0
-            plan.load(
-                object.map { .success($0) } ?? .failure(Fault("", "not found")), as: reference)
+            plan.load(found: object, as: reference)
             changed.continuation.yield()
         } fail: { error in
             guard revision == nil else { return }

@@ -1,6 +1,7 @@
 import Documents
 import GatewayKinds
 import Objects
+import Reconciling
 
 /// Where a listener is reached. At most one listener is served there.
 struct ListenerKey: Sendable, Hashable {
@@ -70,26 +71,36 @@ struct CompiledListener: Sendable, Equatable {
             refusal = .unsupported("the hostname is longer than 253 bytes")
         } else if mode == .https, passes {
             refusal = .unsupported("an HTTPS listener must terminate TLS")
-        } else if mode?.needsCertificate == true, Self.checksClients(gateway.spec, key.port) {
-            // Serving it would let in the clients that it is meant to keep out.
-            refusal = .unsupported("spec.tls.frontend: client certificates are not supported")
         }
     }
+}
 
-    private static func checksClients(_ spec: JSON, _ port: Int) -> Bool {
-        let frontend: JSON = spec.path("tls", "frontend") ?? [:]
-        let own: JSON? = frontend.items("perPort").first { $0.number("port") == port }?["tls"]
-        return (own ?? frontend["default"])?["validation"] != nil
+/// Which certificates a Gateway demands of the clients on a port.
+struct ClientCheck: Sendable {
+    let authorities: [GatewayAPI.Reference]
+    /// Whether a client is served without a valid one too.
+    let isOptional: Bool
+
+    init?(_ settings: JSON?, in namespace: String) {
+        guard let validation = settings?["validation"] else { return nil }
+        authorities = GatewayAPI.clientAuthorities(of: validation, in: namespace)
+        isOptional = validation["mode"] == "AllowInsecureFallback"
     }
 }
 
 /// One version of a Gateway's spec.
 struct CompiledGateway: Sendable {
+    let reference: ObjectReference
     let owner: RouteOwner
     /// Orders Gateways that were created within one second.
     private let createRevision: Int64
     let className: String
     let listeners: [CompiledListener]
+    /// Shown to backends.
+    let clientCertificate: GatewayAPI.Reference?
+    private let defaultCheck: ClientCheck?
+    /// A port that is listed does not have the default.
+    private let portChecks: [Int: ClientCheck?]
     private(set) var refusal: Fault?
     /// Names the fields that have no effect.
     private(set) var note: String = ""
@@ -97,9 +108,16 @@ struct CompiledGateway: Sendable {
     init(_ object: Object, createRevision: Int64) {
         self.createRevision = createRevision
         let spec: JSON = object.spec
+        reference = ObjectReference(object)
         owner = RouteOwner(object, usesNginxAnnotations: false)
         className = spec.text("gatewayClassName")
         listeners = spec.items("listeners").prefix(64).map { CompiledListener($0, of: object) }
+        clientCertificate = GatewayAPI.clientCertificate(of: object)
+        let frontend: JSON = spec.path("tls", "frontend") ?? [:]
+        defaultCheck = ClientCheck(frontend["default"], in: object.namespace)
+        let checks: [(Int, ClientCheck?)] = frontend.items("perPort").filter { $0["tls"] != nil }
+            .map { ($0.number("port") ?? 0, ClientCheck($0["tls"], in: object.namespace)) }
+        portChecks = Dictionary(checks) { first, _ in first }
         let asksForAddress: Bool = spec.items("addresses").contains {
             $0.text("type", or: "IPAddress") != "IPAddress" || !$0.text("value").isEmpty
         }
@@ -107,8 +125,6 @@ struct CompiledGateway: Sendable {
             refusal = Fault("InvalidParameters", "there are no parameters for Gateways")
         } else if asksForAddress {
             refusal = Fault("UnsupportedAddress", "every Gateway has the addresses of the hosts")
-        } else if spec.path("tls", "backend", "clientCertificateRef") != nil {
-            refusal = Fault("Invalid", "spec.tls.backend: client certificates are not supported")
         }
         let sets: JSON? = spec.path("allowedListeners", "namespaces", "from")
         let ignored: KeyValuePairs<String, Bool> = [
@@ -119,6 +135,12 @@ struct CompiledGateway: Sendable {
         let names: [String] = ignored.filter(\.value).map(\.key)
         if !names.isEmpty { note = "without effect: " + names.joined(separator: ", ") }
     }
+
+    var admitsAnyClient: Bool {
+        defaultCheck?.isOptional == true || portChecks.values.contains { $0?.isOptional == true }
+    }
+
+    func clientCheck(onPort port: Int) -> ClientCheck? { portChecks[port] ?? defaultCheck }
 
     func precedes(_ other: CompiledGateway) -> Bool {
         owner.createdSeconds == other.owner.createdSeconds && createRevision != other.createRevision

@@ -13,10 +13,22 @@ struct ListenerState: Sendable {
     var certificates: [ListenerCertificate] = []
     /// Whether a Secret is invalid and this host knows no earlier version. Another host may.
     var lacksCertificate: Bool = false
-    /// Whether a Secret has not been read yet.
+    /// The CAs of which a client needs a certificate, in PEM.
+    var clientAuthorities: String?
+    /// Set while the Gateway's check of clients has no CA.
+    var clientFault: Fault?
+    /// Whether a Secret or ConfigMap has not been read yet.
     var isPending: Bool = false
     /// Whether its routes are served where the port can be had.
     var isServing: Bool = false
+}
+
+/// What holds for all listeners of one Gateway.
+struct GatewayState: Sendable {
+    /// Shown to backends.
+    var identity: ListenerCertificate?
+    var unresolved: Fault?
+    var isPending: Bool = false
 }
 
 struct ListenerTable: Sendable {
@@ -24,6 +36,8 @@ struct ListenerTable: Sendable {
         let name: RouteTable.ListenerName
         let mode: CompiledListener.Mode
         let certificates: [ListenerCertificate]
+        let clientAuthorities: String?
+        let identity: ListenerCertificate?
     }
 
     /// Of all classes.
@@ -33,7 +47,9 @@ struct ListenerTable: Sendable {
     var outdated: [ObjectReference: ListenerCertificate?] = [:]
     /// Of Martlet's Gateways.
     var states: [ObjectReference: [ListenerState]] = [:]
-    var secrets: Set<ObjectReference> = []
+    var gatewayStates: [ObjectReference: GatewayState] = [:]
+    /// The Secrets and ConfigMaps that they may use.
+    var credentials: Set<ObjectReference> = []
     var open: [ListenerKey: Opening] = [:]
 }
 
@@ -43,7 +59,7 @@ private struct Claims {
     var shared: ListenerClaims = ListenerClaims()
     /// By namespace.
     var ports: [String: Set<Int>] = [:]
-    var secrets: [String: Set<ObjectReference>] = [:]
+    var credentials: CredentialUses = CredentialUses()
 }
 
 extension GatewayPlan {
@@ -55,11 +71,12 @@ extension GatewayPlan {
         let own = listeners.gateways.filter { classes[$0.value.className] != nil }
             .sorted { $0.value.precedes($1.value) }
         var claims = Claims()
-        (listeners.states, listeners.open) = ([:], [:])
+        (listeners.states, listeners.gatewayStates, listeners.open) = ([:], [:], [:])
         for (reference, gateway) in own {
+            listeners.gatewayStates[reference] = resolveIdentity(of: gateway, &claims.credentials)
             listeners.states[reference] = gateway.listeners.map { listener in
                 var state = ListenerState(listener: listener)
-                resolveCertificates(&state, of: reference, &claims)
+                resolveCertificates(&state, of: reference, &claims.credentials)
                 // While a listener moves to another Secret, it keeps its certificates.
                 if state.isPending,
                     let old = earlier[reference]?.first(where: { $0.listener.name == listener.name }
@@ -67,17 +84,19 @@ extension GatewayPlan {
                 {
                     state.certificates += old.certificates
                 }
+                resolveClientCheck(&state, of: gateway, &claims.credentials)
                 if refusal(of: gateway) == nil { admit(&state, of: gateway, &claims) }
                 return state
             }
         }
-        listeners.secrets = Set(claims.secrets.values.joined())
+        listeners.credentials = claims.credentials.all
         for (reference, states) in listeners.states {
             for state in states where state.isServing && state.portFault == nil {
                 guard let mode = state.listener.mode else { continue }
                 listeners.open[state.listener.key] = ListenerTable.Opening(
                     name: RouteTable.ListenerName(gateway: reference, name: state.listener.name),
-                    mode: mode, certificates: state.certificates)
+                    mode: mode, certificates: state.certificates,
+ clientAuthorities: state.clientAuthorities, identity: listeners.gatewayStates[reference]?.identity)
             }
         }
         for reference in Set(earlier.keys).union(listeners.states.keys) {
@@ -93,42 +112,6 @@ extension GatewayPlan {
 
     func refusal(of gateway: CompiledGateway) -> Fault? {
         gateway.refusal ?? classes[gateway.className].flatMap { $0 }
-    }
-
-    private func resolveCertificates(
-        _ state: inout ListenerState, of gateway: ObjectReference, _ claims: inout Claims
-    ) {
-        let invalid: String = "InvalidCertificateRef"
-        var faults: [Fault] = []
-        if state.listener.mode?.needsCertificate == true, state.listener.certificates.isEmpty {
-            faults.append(Fault(invalid, "the listener has no certificateRefs"))
-        }
-        for named in state.listener.certificates {
-            let secret = ObjectReference(.secret, namespace: named.namespace, name: named.name)
-            let name: String = "\(named.kind) \(named.namespace)/\(named.name)"
-            let known: Int = claims.secrets[gateway.namespace]?.count ?? 0
-            if !permits(named, from: gateway) {
-                faults.append(Fault("RefNotPermitted", "no ReferenceGrant allows \(name)"))
-            } else if !named.isCore("Secret") || name.count(where: { $0 == "/" }) != 1 {
-                faults.append(Fault(invalid, "\(name) is not a Secret"))
-            } else if known >= IngressLimits.secrets,
-                claims.secrets[gateway.namespace]?.contains(secret) != true
-            {
-                faults.append(Fault(invalid, "the namespace would exceed \(known) Secrets"))
-            } else {
-                claims.secrets[gateway.namespace, default: []].insert(secret)
-                switch listeners.loaded[secret] {
-                case nil: state.isPending = true
-                case .success(let certificate): state.certificates.append(certificate)
-                case .failure(let fault): faults.append(fault)
-                }
-                if let earlier = listeners.outdated[secret] {
-                    if let earlier { state.certificates.append(earlier) }
-                    state.lacksCertificate = state.lacksCertificate || earlier == nil
-                }
-            }
-        }
-        state.unresolved = faults.first ?? state.listener.unknownKinds
     }
 
     /// Listeners of one Gateway that conflict all lose. Between Gateways the older one wins.
@@ -163,7 +146,8 @@ extension GatewayPlan {
         } else {
             claims.ports[namespace, default: []].insert(key.port)
             claims.shared.add(key, isTLS: mode.isTLS, of: reference)
-            state.isServing = !mode.needsCertificate || !state.certificates.isEmpty
+            state.isServing =
+                !mode.needsCertificate || !state.certificates.isEmpty && state.clientFault == nil
             guard state.isServing else { return }
             state.portFault = owner(ofPort: key.port, before: gateway.owner).map {
                 Fault("PortUnavailable", "port \(key.port) belongs to \($0)")

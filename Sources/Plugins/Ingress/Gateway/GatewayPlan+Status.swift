@@ -9,7 +9,9 @@ package import Reconciling
 extension GatewayPlan {
     private static let features: [Substring] = """
         BackendTLSPolicy BackendTLSPolicySANValidation GRPCRoute GRPCRouteNamedRouteRule \
-        GRPCRouteRequestHeaderModifier Gateway GatewayAddressEmpty GatewayHTTPListenerIsolation \
+        GRPCRouteRequestHeaderModifier Gateway GatewayAddressEmpty \
+        GatewayBackendClientCertificate GatewayFrontendClientCertificateValidation \
+        GatewayFrontendClientCertificateValidationInsecureFallback GatewayHTTPListenerIsolation \
         GatewayHTTPSListenerDetectMisdirectedRequests GatewayPort8080 HTTPRoute \
         HTTPRoute303RedirectStatusCode HTTPRoute307RedirectStatusCode \
         HTTPRoute308RedirectStatusCode HTTPRouteBackendProtocolH2C \
@@ -108,6 +110,7 @@ extension GatewayPlan {
     /// A host that lacks a port withdraws its address, and says why only if no other host is left.
     private func gatewayStatus(_ reference: ObjectReference, _ draft: StatusDraft) -> JSON? {
         guard let gateway = listeners.gateways[reference], var states = listeners.states[reference],
+            let shared = listeners.gatewayStates[reference], !shared.isPending,
             !states.contains(where: \.isPending)
         else { return nil }
         for index in states.indices where states[index].isServing && states[index].portFault == nil
@@ -128,7 +131,7 @@ extension GatewayPlan {
             return status
         }
         let conditions: [Condition] = conditions(of: gateway, states)
-        var status: JSON = draft.with(conditions, draft.old)
+        var status: JSON = draft.with(conditions + tlsConditions(of: gateway, shared), draft.old)
         let own: [JSON] = (isHostReady ? host.statusAddresses : []).map {
             ["type": IPAddress($0) == nil ? "Hostname" : "IPAddress", "value": .string($0)]
         }
@@ -175,6 +178,19 @@ extension GatewayPlan {
         return [accepted, Condition("Programmed", unless: idle)]
     }
 
+    /// Only for a Gateway that has these settings.
+    private func tlsConditions(of gateway: CompiledGateway, _ state: GatewayState) -> [Condition] {
+        var conditions: [Condition] = []
+        if gateway.clientCertificate != nil {
+            conditions.append(Condition("ResolvedRefs", unless: state.unresolved))
+        }
+        if gateway.admitsAnyClient {
+            let cause = Fault("ConfigurationChanged", "clients need no valid certificate")
+            conditions.append(Condition("InsecureFrontendValidationMode", true, cause))
+        }
+        return conditions
+    }
+
     private func listenerStatus(
         _ state: ListenerState, of gateway: ObjectReference, _ draft: StatusDraft
     ) -> JSON {
@@ -202,7 +218,7 @@ extension GatewayPlan {
 }
 
 extension ListenerState {
-    fileprivate var refusal: Fault? { listener.refusal ?? conflict ?? portFault }
+    fileprivate var refusal: Fault? { listener.refusal ?? conflict ?? clientFault ?? portFault }
 }
 
 /// Derives a new status from the stored one.

@@ -64,8 +64,10 @@ package struct GatewayPlan: Sendable {
         for (key, opening) in listeners.open {
             let entrance = Entrance(
                 isNamed: !key.hostname.isEmpty, mode: opening.mode,
-                certificates: opening.certificates,
+                certificates: opening.certificates, clientAuthorities: opening.clientAuthorities,
+                identity: opening.identity,
                 tables: routes.tables[opening.name] ?? HostnameTable())
+            router.hasIdentities = router.hasIdentities || opening.identity != nil
             router.ports[key.port, default: GatewayRouter.Port(isTLS: opening.mode.isTLS)]
                 .entrances.set(entrance, for: key.hostname)
         }
@@ -78,7 +80,9 @@ package struct GatewayPlan: Sendable {
     }
 
     /// The Secrets and ConfigMaps that `load` should be given.
-    var wantedObjects: Set<ObjectReference> { listeners.secrets.union(backends.wantedConfigMaps) }
+    package var wantedObjects: Set<ObjectReference> {
+listeners.credentials.union(backends.wantedConfigMaps)
+}
 
     var isLoaded: Bool {
         wantedObjects.allSatisfy { listeners.loaded[$0] != nil || backends.authorities[$0] != nil }
@@ -157,7 +161,12 @@ package struct GatewayPlan: Sendable {
         if old != balancers[change.reference]?.ports { areListenersStale = true }
     }
 
-    /// Takes what was read of a wanted Secret or ConfigMap. Nil forgets it.
+    /// Takes a wanted Secret or ConfigMap; nil if it does not exist.
+    package mutating func load(found object: Object?, as reference: ObjectReference) {
+        load(object.map { .success($0) } ?? .failure(Fault("", "not found")), as: reference)
+    }
+
+    /// Takes what came of reading one. Nil forgets it.
     mutating func load(_ result: Result<Object, Fault>?, as reference: ObjectReference) {
         func fault(_ reason: String, _ cause: Fault) -> Fault {
             let name: String = "\(reference.kind.kind) \(reference.namespace)/\(reference.name)"
@@ -178,6 +187,7 @@ package struct GatewayPlan: Sendable {
             let bundle: Result<String, Fault>? = result?.flatMap(BackendVerification.bundle)
                 .mapError { fault("InvalidCACertificateRef", $0) }
             staleStatuses.formUnion(backends.load(bundle, as: reference))
+            if listeners.credentials.contains(reference) { areListenersStale = true }
         }
     }
 

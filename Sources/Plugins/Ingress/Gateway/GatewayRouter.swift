@@ -130,12 +130,18 @@ final class Entrance: Sendable {
     let isNamed: Bool
     let mode: CompiledListener.Mode
     let certificates: [ListenerCertificate]
+    /// The CAs of which a client needs a certificate, in PEM.
+    let clientAuthorities: String?
+    /// Shown to backends.
+    let identity: ListenerCertificate?
     let tables: HostnameTable<RuleTable>
 
     init(
         isNamed: Bool, mode: CompiledListener.Mode, certificates: [ListenerCertificate],
-        tables: HostnameTable<RuleTable>
+        clientAuthorities: String?, identity: ListenerCertificate?, tables: HostnameTable<RuleTable>
     ) {
+        self.clientAuthorities = clientAuthorities
+        self.identity = identity
         self.isNamed = isNamed
         self.mode = mode
         self.certificates = certificates
@@ -171,6 +177,12 @@ package struct GatewayRouter: Sendable {
             {
                 throw Refusal(421, "this host needs a connection of its own")
             }
+            // The handshake may have been an Ingress's, or older than the listener's CAs.
+            if found != nil, let needed = entrance.clientAuthorities,
+                origin.clientAuthorities != needed
+            {
+                throw Refusal(421, "this host needs a new connection with a client certificate")
+            }
             guard request.steps >= 0 else {
                 throw Refusal(414, "the request is too long for this host's rules")
             }
@@ -181,6 +193,8 @@ package struct GatewayRouter: Sendable {
     var ports: [Int: Port] = [:]
     /// By `BackendReference.id`, so that a change of endpoints touches no rule.
     var backends: [Int: Backend] = [:]
+    /// Whether any listener has an identity.
+    var hasIdentities: Bool = false
 
     /// The listeners on the socket at which a connection came in.
     func port(of origin: Origin) -> Port? {

@@ -32,6 +32,8 @@ package final class Origin: Sendable {
     let port: Int
     /// From the TLS handshake, on a port with Gateways.
     let serverName: String?
+    /// The CAs against which that handshake has checked the client, in PEM.
+    let clientAuthorities: String?
     let servesIngresses: Bool
     /// Whether each request needs `forwarding`.
     package let isTrustedProxy: Bool
@@ -40,12 +42,12 @@ package final class Origin: Sendable {
 
     convenience init(
         _ channel: any Channel, client: Client, isTLS: Bool, serverName: String? = nil,
-        servesIngresses: Bool
+        clientAuthorities: String? = nil, servesIngresses: Bool
     ) {
         self.init(
             client, local: channel.localAddress?.ipAddress ?? "localhost",
             port: channel.localAddress?.port ?? 0, isTLS: isTLS, serverName: serverName,
-            servesIngresses: servesIngresses)
+            clientAuthorities: clientAuthorities, servesIngresses: servesIngresses)
     }
 
     package convenience init(client: String, local: String, port: Int, isTLS: Bool) {
@@ -54,8 +56,9 @@ package final class Origin: Sendable {
 
     package init(
         _ client: Client, local: String, port: Int, isTLS: Bool, serverName: String? = nil,
-        servesIngresses: Bool = true
+        clientAuthorities: String? = nil, servesIngresses: Bool = true
     ) {
+        self.clientAuthorities = clientAuthorities
         self.client = client
         self.local = local
         self.port = port
@@ -100,7 +103,7 @@ package final class Origin: Sendable {
         }
         return Origin(
             next, local: local, port: port, isTLS: isTLS, serverName: serverName,
-            servesIngresses: servesIngresses)
+            clientAuthorities: clientAuthorities, servesIngresses: servesIngresses)
     }
 
     /// Some load balancers add the client's port.

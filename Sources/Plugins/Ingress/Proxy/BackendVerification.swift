@@ -8,13 +8,18 @@ import Objects
 
 /// Whom a backend's certificate must be from and for, as a BackendTLSPolicy says.
 final class BackendVerification: Sendable, Hashable {
+    private struct Use: Hashable {
+        /// For ALPN.
+        let name: String
+        let identity: ListenerCertificate?
+    }
+
     private let serverName: String
     /// Nil trusts the host's CAs.
     private let authorityPEM: String?
     private let hostnames: [String]
     private let uris: [String]
-    /// By ALPN name.
-    private let clients: Locked<[String: ClientTLS]> = Locked([:])
+    private let clients: Locked<[Use: ClientTLS]> = Locked([:])
 
     init(serverName: String, authorityPEM: String?, hostnames: [String], uris: [String]) {
         self.serverName = serverName
@@ -33,13 +38,18 @@ final class BackendVerification: Sendable, Hashable {
     }
 
     /// It checks the chain; `check` then checks the names. An empty ALPN name offers none.
-    func addTLS(to channel: any Channel, protocol name: String) throws {
+    func addTLS(to channel: any Channel, protocol name: String, as identity: ListenerCertificate?)
+        throws
+    {
+        let use = Use(name: name, identity: identity)
         let client: ClientTLS = try clients.withLock { clients in
-            if let known = clients[name] { return known }
+            if let known = clients[use] { return known }
+            // Each version of a Gateway's Secret is another identity.
+            if clients.count >= 64 { clients = [:] }
             let made = try ClientTLS(
-                trust: .bundle(authorityPEM), names: .unchecked,
+                trust: .bundle(authorityPEM), names: .unchecked, identity: identity?.pair,
                 applicationProtocols: name.isEmpty ? [] : [name])
-            clients[name] = made
+            clients[use] = made
             return made
         }
         try client.add(to: channel, serverName: serverName)

@@ -12,6 +12,7 @@ struct ServerCertificate: Sendable {
     }
 
     let chainPEM: String
+    let keyPEM: String
     fileprivate let chain: [NIOSSLCertificateSource]
     fileprivate let key: NIOSSLPrivateKeySource
 
@@ -34,6 +35,7 @@ struct ServerCertificate: Sendable {
         }
         guard let parsed else { throw Invalid(reason: "tls.key is not an unencrypted PEM key") }
         chainPEM = pair.certificatePEM
+        keyPEM = pair.keyPEM
         chain = all.map { .certificate($0) }
         key = .privateKey(parsed)
         let marker = "-----END CERTIFICATE-----"

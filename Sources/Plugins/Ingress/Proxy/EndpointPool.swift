@@ -28,6 +28,8 @@ final class EndpointPool: @unchecked Sendable {
     private var openChannels = 0
     private var penaltySeconds = 0
     private var http2IdleSeconds = 0
+    /// For an endpoint with an identity that is not verified.
+    private var ownClient: ClientTLS?
 
     init(_ endpoint: Endpoint, worker: Worker) {
         self.endpoint = endpoint
@@ -107,6 +109,19 @@ final class EndpointPool: @unchecked Sendable {
         for channel in Array(dialling.values) { channel.close(promise: nil) }
     }
 
+    private func addTLS(to channel: any Channel) throws {
+        guard let name = endpoint.tlsProtocol else { return }
+        if let verification = endpoint.verification {
+            return try verification.addTLS(to: channel, protocol: name, as: endpoint.identity)
+        }
+        if let identity = endpoint.identity, ownClient == nil {
+            ownClient = try ClientTLS(
+                trust: .anyServer, identity: identity.pair, applicationProtocols: [name],
+                allowsOldVersions: true)
+        }
+        try (ownClient ?? Self.tlsClients[name]?.get())?.add(to: channel, serverName: nil)
+    }
+
     /// Opens a connection that the caller owns. Nil waits for the usual time.
     func dial(
         seconds: Int?, _ done: @escaping (Result<any Channel, any Error>) -> Void
@@ -134,13 +149,7 @@ final class EndpointPool: @unchecked Sendable {
                 let id = ObjectIdentifier(channel)
                 self.dialling[id] = channel
                 channel.closeFuture.whenComplete { _ in self.dialling[id] = nil }
-                return channel.eventLoop.makeCompletedFuture {
-                    guard let name = self.endpoint.tlsProtocol else { return }
-                    if let verification = self.endpoint.verification {
-                        return try verification.addTLS(to: channel, protocol: name)
-                    }
-                    try Self.tlsClients[name]?.get().add(to: channel, serverName: nil)
-                }
+                return channel.eventLoop.makeCompletedFuture { try self.addTLS(to: channel) }
             }
             .connect(to: address)
         connected.flatMap { $0.closeFuture }.whenComplete { _ in self.openChannels -= 1 }

@@ -37,6 +37,9 @@ extension Exchange {
         draw = point
         let index: Int? = rule.target(at: point)
         if worker.recorder != nil { route = rule.names[(index ?? -1) + 1] }
+        if worker.routes.gateways.hasIdentities {
+            identity = worker.routes.gateways.port(of: origin)?.entrance(for: original.host)?.identity
+        }
         if !rule.isPlain {
             let state: RuleState = ruleState ?? RuleState()
             ruleState = state
@@ -92,7 +95,7 @@ extension Exchange {
     private func startMirrors(of filters: RouteFilters, _ state: RuleState) {
         for wanted in filters.mirrors where Double.random(in: 0..<1) < wanted.share {
             guard let id = wanted.backend.id, !request.isUpgrade,
-                let mirror = Mirror(request, to: id, at: origin, on: worker)
+                let mirror = Mirror(request, to: id, as: identity, at: origin, on: worker)
             else { continue }
             state.mirrors.append(mirror)
         }

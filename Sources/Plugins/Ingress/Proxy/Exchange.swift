@@ -77,6 +77,8 @@ final class Exchange {
     /// Chooses among the weighted backends of a rule.
     var draw: UInt64?
     var ruleState: RuleState?
+    /// The certificate of the request's Gateway, for backends with TLS.
+    var identity: ListenerCertificate?
     /// For the recorder, if the backend does not say.
     var route: RouteName?
     private var bodyBytes = 0
@@ -153,7 +155,7 @@ final class Exchange {
 
     private func attempt(_ backend: Backend) throws(Refusal) {
         self.backend = backend
-        policy = backend.policy
+        (policy, identity) = (backend.policy, nil)
         if backend.isClosed { throw RoutePolicy.closed }
         if policy != nil || backend.canary != nil {
             try attempt(annotated: backend)
@@ -165,7 +167,7 @@ final class Exchange {
     /// If there is none, the exchange is refused or tried again later.
     func nextPool(of backend: Backend, preferring wanted: Endpoint?) -> EndpointPool? {
         if let wanted, !failed.contains(wanted) { return worker.pool(for: wanted) }
-        let pool = worker.nextPool(of: backend, excluding: failed)
+        let pool = worker.nextPool(of: backend, as: identity, excluding: failed)
         if pool == nil { noEndpointLeft() }
         return pool
     }

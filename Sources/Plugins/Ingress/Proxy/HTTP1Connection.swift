@@ -30,6 +30,7 @@ class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised
     var wantsInput: Bool { true }
     func processInput() {}
     func becameWritable() {}
+    func received(event: Any) {}
     /// Called once. A clean close is the peer's orderly end of the stream.
     func closed(isClean: Bool) {}
 
@@ -71,6 +72,11 @@ class HTTP1Connection: ChannelDuplexHandler, RemovableChannelHandler, Supervised
         blockedSeconds = 0
         // This can be the middle of a flush, where a new request must not begin.
         context.eventLoop.assumeIsolated().execute { self.becameWritable() }
+    }
+
+    final func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+        received(event: event)
+        context.fireUserInboundEventTriggered(event)
     }
 
     final func channelInactive(context: ChannelHandlerContext) { detach(isClean: true) }

@@ -1,19 +1,24 @@
+import Basics
+import HTTP
 import NIOSSL
 import Objects
 import Views
 
-/// A certificate of a Gateway's listener, ready for handshakes.
-final class ListenerCertificate: Sendable {
-    let http: NIOSSLContext
-    /// Offers no application protocol.
-    let stream: NIOSSLContext
+/// A certificate of a Gateway, ready for handshakes. Each version of a Secret is one instance.
+final class ListenerCertificate: Sendable, Hashable {
+    private struct Use: Hashable {
+        let offersHTTP: Bool
+        let clientAuthorities: String?
+    }
+
+    private static let contextsMax: Int = 64
+
+    private let certificate: ServerCertificate
     private let names: Set<String>
+    private let contexts: Locked<[Use: NIOSSLContext]> = Locked([:])
 
     private init(_ certificate: ServerCertificate) throws {
-        var configuration: TLSConfiguration = certificate.configuration
-        http = try NIOSSLContext(configuration: configuration)
-        configuration.applicationProtocols = []
-        stream = try NIOSSLContext(configuration: configuration)
+        self.certificate = certificate
         let chain: [NIOSSLCertificate] = try NIOSSLCertificate.fromPEMBytes(
             Array(certificate.chainPEM.utf8))
         names = Set(chain.first?.alternativeNames(.dnsName).map { $0.lowercased() } ?? [])
@@ -26,6 +31,34 @@ final class ListenerCertificate: Sendable {
             let reason: String = (error as? ServerCertificate.Invalid)?.reason ?? "\(error)"
             return .failure(Fault("", "is invalid: " + reason))
         }
+    }
+
+    static func == (left: ListenerCertificate, right: ListenerCertificate) -> Bool { left === right }
+
+    func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+
+    /// For connections to backends.
+    var pair: TLSCertificate.Pair {
+        TLSCertificate(chainPEM: certificate.chainPEM, keyPEM: certificate.keyPEM).pair
+    }
+
+    /// With `clientAuthorities`, a handshake fails unless the client has a certificate of one.
+    func serverContext(offersHTTP: Bool, clientAuthorities: String?) throws -> NIOSSLContext {
+        let use = Use(offersHTTP: offersHTTP, clientAuthorities: clientAuthorities)
+        if let known = contexts.withLock({ $0[use] }) { return known }
+        var configuration: TLSConfiguration = certificate.configuration
+        if !offersHTTP { configuration.applicationProtocols = [] }
+        if let clientAuthorities {
+            configuration.certificateVerification = .noHostnameVerification
+            configuration.trustRoots = .certificates(
+                try NIOSSLCertificate.fromPEMBytes(Array(clientAuthorities.utf8)))
+        }
+        let made = try NIOSSLContext(configuration: configuration)
+        contexts.withLock { contexts in
+            if contexts.count >= Self.contextsMax { contexts = [:] }
+            contexts[use] = made
+        }
+        return made
     }
 
     func isFor(_ name: String) -> Bool {

@@ -36,9 +36,15 @@ struct TLSFrontend {
         else { return try serveHTTP(name, with: ingress?.context) }
         let fitting: ListenerCertificate? = entrance.certificates.first { $0.isFor(name) }
         let certificate: ListenerCertificate? = fitting ?? entrance.certificates.first
+        let authorities: String? = entrance.clientAuthorities
+        let context: NIOSSLContext? = try certificate?.serverContext(
+            offersHTTP: entrance.mode == .https, clientAuthorities: authorities)
         if entrance.mode == .https {
-            let isIngress: Bool = hasAnyName && fitting == nil
-            return try serveHTTP(name, with: isIngress ? ingress?.context : certificate?.http)
+            // The clients of an Ingress need no certificate.
+            if hasAnyName && fitting == nil || isIngressHost && authorities != nil {
+                return try serveHTTP(name, with: ingress?.context)
+            }
+            return try serveHTTP(name, with: context, clientAuthorities: authorities)
         }
         let table: RuleTable? = entrance.tables.first(matching: name) { $0 }
         let isNamed: Bool = entrance.isNamed || table?.isNamed == true
@@ -49,19 +55,21 @@ struct TLSFrontend {
             let backend = rule.compiled.targets[index].backend.id
         else { return false }
         let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
-        if let certificate {
-            try pipeline.addHandler(NIOSSLServerHandler(context: certificate.stream))
-        }
+        if let context { try pipeline.addHandler(NIOSSLServerHandler(context: context)) }
         let tunnel = Tunnel(worker: worker)
         try pipeline.addHandler(tunnel)
-        tunnel.connect(to: backend, isPassthrough: entrance.mode == .passthrough)
+        let target = Tunnel.Target(
+            backend: backend, isPassthrough: entrance.mode == .passthrough,
+            identity: entrance.identity)
+        // A client that fails the check must not get a connection to the backend.
+        if authorities == nil { tunnel.connect(to: target) } else { tunnel.awaitHandshake(target) }
         return true
     }
 
-    private func serveHTTP(_ name: String, with context: NIOSSLContext?) throws -> Bool {
+    private func serveHTTP(_ name: String, with context: NIOSSLContext?, clientAuthorities: String? = nil) throws -> Bool {
         guard let context else { return false }
         let origin = Origin(
-            channel, client: client, isTLS: true, serverName: name, servesIngresses: ingress != nil)
+            channel, client: client, isTLS: true, serverName: name, clientAuthorities: clientAuthorities, servesIngresses: ingress != nil)
         try channel.pipeline.syncOperations.addHandlers(
             NIOSSLServerHandler(context: context), HTTP1Downstream(origin: origin, worker: worker))
         return true

@@ -1,14 +1,24 @@
 import HTTP
 import Logging
 import NIOCore
+import NIOTLS
 
 /// One side of a TLSRoute's connection. It passes bytes to the other side as that has room.
 final class Tunnel: HTTP1Connection {
+    struct Target {
+        let backend: Int
+        /// Whether the backend gets the bytes as they are, whatever TLS policy it has.
+        let isPassthrough: Bool
+        let identity: ListenerCertificate?
+    }
+
     private static let attemptsMax: Int = 8
 
     private var peer: Tunnel?
     /// On the backend's side.
     private var endpoint: Endpoint?
+    /// Until the client's TLS handshake is complete.
+    private var awaited: Target?
     private var idleSeconds: Int = 0
 
     override init(worker: Worker) {
@@ -16,15 +26,24 @@ final class Tunnel: HTTP1Connection {
         reader.beginBody(.untilClose)
     }
 
+    /// Connects once the client's TLS handshake has succeeded.
+    func awaitHandshake(_ target: Target) { awaited = target }
+
+    override func received(event: Any) {
+        if case .handshakeCompleted = event as? TLSUserEvent, let target = awaited.take() {
+            connect(to: target)
+        }
+    }
+
     /// Finds the other side for a client, among the endpoints of a backend.
-    func connect(to backend: Int, isPassthrough: Bool, excluding failed: [Endpoint] = []) {
+    func connect(to target: Target, excluding failed: [Endpoint] = []) {
         guard !isClosing, failed.count < Self.attemptsMax,
-            let list = worker.routes.gateways.backends[backend],
-            let chosen = worker.nextPool(of: list, excluding: failed)
+            let list = worker.routes.gateways.backends[target.backend],
+            let chosen = worker.nextPool(of: list, as: target.identity, excluding: failed)
         else { return close() }
         let endpoint: Endpoint = chosen.endpoint
         let bare = Endpoint(address: endpoint.address, port: endpoint.port)
-        let pool: EndpointPool = isPassthrough ? worker.pool(for: bare) : chosen
+        let pool: EndpointPool = target.isPassthrough ? worker.pool(for: bare) : chosen
         pool.dial(seconds: nil) { [self] result in
             do {
                 let other = Tunnel(worker: worker)
@@ -36,7 +55,7 @@ final class Tunnel: HTTP1Connection {
                 resumeReading()
             } catch {
                 worker.log.warning("TLSRoute: \(endpoint): \(ConnectFailure.text(error))")
-                connect(to: backend, isPassthrough: isPassthrough, excluding: failed + [endpoint])
+                connect(to: target, excluding: failed + [endpoint])
             }
         }
     }
@@ -64,6 +83,7 @@ final class Tunnel: HTTP1Connection {
     override func tick() {
         super.tick()
         idleSeconds += 1
-        if idleSeconds > Timeouts.stream || endpoint.map(worker.hasRetired) == true { close() }
+        let limit: Int = awaited == nil ? Timeouts.stream : Timeouts.head
+        if idleSeconds > limit || endpoint.map(worker.hasRetired) == true { close() }
     }
 }

@@ -89,14 +89,15 @@ final class Worker: @unchecked Sendable {
     func hasRetired(_ endpoint: Endpoint) -> Bool { !retiring.isEmpty && retiring[endpoint] == 0 }
 
     /// Round robin. An endpoint that was just unreachable is the last resort.
-    func nextPool(of backend: Backend, excluding failed: [Endpoint]) -> EndpointPool? {
+    func nextPool(of backend: Backend, as identity: ListenerCertificate?, excluding failed: [Endpoint]) -> EndpointPool? {
         let endpoints = backend.endpoints
         guard !endpoints.isEmpty else { return nil }
         var lastResort: EndpointPool?
         // Other threads take turns too, so only the second pass is sure to see every endpoint.
         for step in 0..<2 * endpoints.count {
-            let endpoint = endpoints[
+            var endpoint = endpoints[
                 step < endpoints.count ? backend.nextTurn() : step - endpoints.count]
+            if let identity, endpoint.tlsProtocol != nil { endpoint.identity = identity }
             if failed.contains(endpoint) { continue }
             let pool = pool(for: endpoint)
             if !pool.isPenalized { return pool }

@@ -9,6 +9,8 @@ package struct Endpoint: Sendable, Hashable, CustomStringConvertible {
     var tlsProtocol: String?
     /// Without it, any certificate is accepted.
     var verification: BackendVerification?
+    /// The certificate that the proxy shows, which depends on the Gateway.
+    var identity: ListenerCertificate?
 
     package init(address: IPAddress, port: UInt16) {
         self.address = address
