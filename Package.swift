@@ -127,7 +127,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Encryption": ["Basics", "Documents", "Kinds", "Objects", "Store", crypto],
         "Fairness": ["Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Views"],
         "GateCalls": ["Basics", "Documents", "EtcdMessages", "HTTP", "Kinds", "ObjectCache", "Objects", "RemoteStore", "Store", nioCore],
-        "NodeGate": ["Basics", "Documents", "GateCalls", "GatewayKinds", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "PodRules", "Store", "Views"],
+        "NodeGate": ["AddressRecords", "Basics", "Documents", "GateCalls", "GatewayKinds", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "PodRules", "Store", "Views"],
     ],
     "Kubernetes/PluginKit": [
         "ObjectCache": ["Basics", "Documents", "Kinds", "Objects", "Store", logging],
@@ -138,11 +138,11 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     ],
     "Plugins": [
         "APIServer": ["Admission", "Audit", "Basics", "ClusterMutants", "CustomResources", "Documents", "DynamicAdmission", "Fairness", "FieldManagement", "GateCalls", "HTTP", "History", "HostState", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "RBAC", "Store", "Streams", "Tokens", "Views", crypto, logging, nioCore, nioPosix],
-        "Controllers": ["Basics", "ClusterMutants", "ClusterView", "Documents", "HostState", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings", "PodRules", "RBAC", "Reconciling", "Store", "Tokens", "Views", logging],
+        "Controllers": ["AddressRecords", "Basics", "ClusterMutants", "ClusterView", "Documents", "HostState", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings", "PodRules", "RBAC", "Reconciling", "Store", "Tokens", "Views", logging],
         "Scheduler": ["Basics", "CEL", "ClusterMutants", "ClusterView", "ConfigFiles", "Documents", "HTTP", "Host", "Kinds", "ObjectCache", "Objects", "PodRules", "Reconciling", "Store", "Streams", "Views", logging, nioCore, nioPosix],
-        "ServiceProxy": ["Basics", "ClusterMutants", "ClusterView", "Documents", "HTTP", "Host", "HostState", "Kinds", "ObjectCache", "Objects", "PluginSettings", "Reconciling", "Store", "Views", crypto, logging, nioCore, nioPosix],
+        "ServiceProxy": ["AddressRecords", "Basics", "ClusterMutants", "ClusterView", "Documents", "HTTP", "Host", "HostState", "Kinds", "ObjectCache", "Objects", "PluginSettings", "Reconciling", "Store", "Views", crypto, logging, nioCore, nioPosix],
         "ClusterDNS": ["Basics", "CLDNS", "ClusterView", "Objects", "PluginSettings", "Views", logging, nioCore, nioPosix],
-        "Ingress": ["Basics", "CCrypt", "ClusterView", "Documents", "GatewayKinds", "HTTP", "Kinds", "ObjectCache", "Objects", "PKI", "RE2", "Reconciling", "Store", "Streams", "Views", crypto, deque, logging, nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS],
+        "Ingress": ["AddressRecords", "Basics", "CCrypt", "ClusterView", "Documents", "GatewayKinds", "HTTP", "Kinds", "ObjectCache", "Objects", "PKI", "RE2", "Reconciling", "Store", "Streams", "Views", crypto, deque, logging, nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS],
         "Dashboard": ["Backup", "Basics", "BuiltInFiles", "Documents", "HTTP", "Host", "Identity", "Keyspace", "Kinds", "Objects", "Pipeline", "SignIn", "Store", crypto],
     ],
     "Plugins/NodeAgent": [
@@ -170,21 +170,21 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
     ],
     "Programs": [
         "Supervisor": ["Basics", "CMartlet", "Documents", "Host", logging],
-        "Settings": ["Audit", "Basics", "CMartlet", "ConfigFiles", "Documents", "HTTP", "Host", "Kinds", "Objects", "PKI", "PluginSettings", "ReplicaCore", "SignIn", "Store", "Supervisor", "Tokens", asn1, crypto, logging, nioCore, x509],
-        "Joining": ["Basics", "CMartlet", "CRI", "Documents", "Encryption", "GateCalls", "GatewayKinds", "HTTP", "Host", "Identity", "Kinds", "LocalStore", "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings", "RemoteStore", "ReplicaCore", "ServiceProxy", "Settings", "Store", "Supervisor", "Tokens", "Views", asn1, crypto, logging, nioCore, nioPosix, x509],
+        "Settings": ["AddressRecords", "Audit", "Basics", "CMartlet", "ConfigFiles", "Documents", "HTTP", "Host", "Kinds", "Objects", "PKI", "PluginSettings", "ReplicaCore", "SignIn", "Store", "Supervisor", "Tokens", asn1, crypto, logging, nioCore, x509],
+        "Joining": ["AddressRecords", "Addresses", "Basics", "CMartlet", "CRI", "Documents", "Encryption", "GateCalls", "GatewayKinds", "HTTP", "Host", "Identity", "Kinds", "LocalStore", "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings", "RemoteStore", "ReplicaCore", "ServiceProxy", "Settings", "Store", "Supervisor", "Tokens", "Views", asn1, crypto, logging, nioCore, nioPosix, x509],
         "Recovery": ["APIServer", "AgentCore", "Backup", "Basics", "CHost", "Disks", "Documents", "Encryption", "EtcdAPI", "HTTP", "Host", "Identity", "Joining", "Journal", "Keyspace", "Kinds", "Migration", "Objects", "PodRuntime", "Raft", "Replica", "ReplicaCore", "Resources", "Settings", "Store", "Supervisor", "WriteAheadLog", logging, nioCore, nioPosix],
         "ManifestFolder": ["Basics", "Documents", "HTTP", "History", "Host", "Joining", "Objects", "Settings", "Supervisor"],
         "Housekeeping": ["Basics", "Disks", "Documents", "EtcdAPI", "Host", "Keyspace", "LocalStore", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Settings", "Store", "Supervisor", logging],
-        "Server": ["APIServer", "AgentCore", "Basics", "BuiltInFiles", "CMartlet", "CRI", "ClusterDNS", "Controllers", "Dashboard", "Documents", "EtcdAPI", "EtcdMessages", "GateCalls", "HTTP", "History", "Host", "HostState", "Housekeeping", "Identity", "Ingress", "Joining", "Keyspace", "Kinds", "LocalStore", "ManifestFolder", "MartletPlugin", "NodeAgent", "NodeGate", "ObjectCache", "Objects", "PKI", "Pipeline", "Planning", "PluginSettings", "PodRuntime", "ProcessRuntime", "RBAC", "Reconciling", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "ServiceProxy", "Settings", "SignIn", "Store", "Supervisor", "Tokens", "Views", logging, nioCore, nioPosix],
+        "Server": ["APIServer", "AddressRecords", "Addresses", "AgentCore", "Basics", "BuiltInFiles", "CMartlet", "CRI", "ClusterDNS", "Controllers", "Dashboard", "Documents", "EtcdAPI", "EtcdMessages", "GateCalls", "HTTP", "History", "Host", "HostState", "Housekeeping", "Identity", "Ingress", "Joining", "Keyspace", "Kinds", "LocalStore", "ManifestFolder", "MartletPlugin", "NodeAgent", "NodeGate", "ObjectCache", "Objects", "PKI", "Pipeline", "Planning", "PluginSettings", "PodRuntime", "ProcessRuntime", "RBAC", "Reconciling", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "ServiceProxy", "Settings", "SignIn", "Store", "Supervisor", "Tokens", "Views", logging, nioCore, nioPosix],
         "Maintenance": ["Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds", "NodeAgent", "Objects", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Resources", "Server", "ServiceProxy", "Settings", "Store", "Supervisor", "Views", nioCore, nioPosix],
-        "CLI": ["APIServer", "AgentCore", "Backup", "Basics", "CMartlet", "ClusterDNS", "ConfigFiles", "Disks", "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "History", "Host", "Housekeeping", "Joining", "Keyspace", "Maintenance", "ManifestFolder", "Objects", "PKI", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "Server", "ServiceProxy", "Settings", "SignIn", "Store", "Streams", "Supervisor", arguments, logging, nioCore, nioPosix],
+        "CLI": ["APIServer", "AddressRecords", "AgentCore", "Backup", "Basics", "CMartlet", "ClusterDNS", "ConfigFiles", "Disks", "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "History", "Host", "Housekeeping", "Joining", "Keyspace", "Maintenance", "ManifestFolder", "Objects", "PKI", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "Server", "ServiceProxy", "Settings", "SignIn", "Store", "Streams", "Supervisor", arguments, logging, nioCore, nioPosix],
     ],
 ]
 
 /// The folders of `Tests`, without that suffix. Tests/EndToEnd drives the built programs instead.
 let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "APIServer": ["APIServer", "Audit", "Basics", "Documents", "GateCalls", "HTTP", "Host", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "RBAC", "SignIn", "Store", "TestSupport", "Tokens", crypto, cryptoExtras, logging, nioCore, nioPosix],
-    "Admission": ["Admission", "Audit", "Basics", "Controllers", "Documents", "Encryption", "GateCalls", "Host", "Identity", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline", "RBAC", "Reconciling", "Store", "TestSupport", "Tokens", "Views"],
+    "Admission": ["AddressRecords", "Admission", "Audit", "Basics", "Controllers", "Documents", "Encryption", "GateCalls", "Host", "Identity", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline", "RBAC", "Reconciling", "Store", "TestSupport", "Tokens", "Views"],
     "Backup": ["Backup", "Basics", "Keyspace", "Raft", "TestSupport", "WriteAheadLog"],
     "Basics": ["Basics"],
     "Bolt": ["Basics", "Bolt"],
@@ -192,7 +192,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "CLI": ["APIServer", "Admission", "Basics", "CLI", "Disks", "Documents", "Host", "Housekeeping", "Maintenance", "Pipeline", "ReplicaCore", "Server", "Settings", "SignIn", "Store", "Supervisor", "TestSupport"],
     "ClusterDNS": ["Basics", "ClusterDNS", "Documents", "PluginSettings", "Views"],
     "ConfigFiles": ["Basics", "ConfigFiles", "Documents"],
-    "Controllers": ["Admission", "Basics", "ClusterView", "Controllers", "Documents", "DynamicAdmission", "Host", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "PluginSettings", "Reconciling", "Scheduler", "Store", "TestSupport", "Tokens", "Views", logging],
+    "Controllers": ["AddressRecords", "Admission", "Basics", "ClusterView", "Controllers", "Documents", "DynamicAdmission", "Host", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "PluginSettings", "Reconciling", "Scheduler", "Store", "TestSupport", "Tokens", "Views", logging],
     "CustomSchemas": ["CEL", "CustomSchemas", "Documents", "Objects"],
     "Dashboard": ["Basics", "Dashboard", "Identity", "TestSupport"],
     "Disks": ["Basics", "Disks", "Host", "TestSupport"],
@@ -207,7 +207,7 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "History": ["Basics", "Documents", "History", "Identity", "Journal", "Objects", "Pipeline", "Rewinding", "Store"],
     "HostState": ["Basics", "Documents", "Host", "HostState", "Kinds", "Objects", "Store", "TestSupport", "Views", logging],
     "Host": ["Basics", "Host"],
-    "Ingress": ["Basics", "Documents", "GatewayKinds", "HTTP", "Ingress", "Kinds", "ObjectCache", "Objects", "PKI", "Reconciling", "Store", "Streams", "Views", nioCore, nioEmbedded, nioHTTP1, nioPosix],
+    "Ingress": ["AddressRecords", "Basics", "Documents", "GatewayKinds", "HTTP", "Ingress", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline", "Reconciling", "Store", "Streams", "Views", nioCore, nioEmbedded, nioHTTP1, nioPosix],
     "Joining": ["Basics", "Host", "Joining", "PKI", "Settings", "Supervisor", "TestSupport"],
     "Keyspace": ["Basics", "Disks", "Host", "Keyspace", "LMDB", "Store", "TestSupport"],
     "Kinds": ["Basics", "Documents", "Kinds", "Objects", "PodRules", "Views"],

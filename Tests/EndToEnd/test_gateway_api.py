@@ -738,6 +738,7 @@ class GatewayAPI(unittest.TestCase):
         )
         refused = {
             "addressed": {"addresses": [{"value": "192.0.2.1"}]},
+            "named": {"addresses": [{"type": "Hostname", "value": "x.test"}]},
             "tuned": {"infrastructure": {"parametersRef": {"name": "x"}}},
         }
         checking = gateway(
@@ -766,7 +767,7 @@ class GatewayAPI(unittest.TestCase):
             ["False InvalidRouteKinds", "False InvalidCertificateRef"],
         )
         for name, reason in [
-            ("addressed", "UnsupportedAddress"),
+            ("named", "UnsupportedAddress"),
             ("tuned", "InvalidParameters"),
             ("checking", "ListenersNotValid"),
         ]:
@@ -775,28 +776,30 @@ class GatewayAPI(unittest.TestCase):
                 {"Accepted": "False " + reason, "Programmed": "False Invalid"},
                 summary,
             )
+        self.expect(
+            gateway("addressed"),
+            {"Accepted": "True Accepted", "Programmed": "False AddressNotUsable"},
+            summary,
+        )
         holder.close()
         self.listeners(bad, "Accepted", **wanted | {"taken": "True Accepted"})
         self.assertEqual(self.reaches("x.test", on=self.connect(taken)), 404)
 
     def test_tls_routes_and_ingresses_share_a_port(self):
         port = self.cluster.tls_port
-        streams = gateway(
-            "streams",
+        self.addCleanup(self.extend_main)
+        streams = [
             listener("pass", port, "TLS", hostname="pass.test", tls={"mode": "Passthrough"}),
             listener("end", port, "TLS", "main", hostname="end.test"),
-        )
+        ]
         self.put(
-            streams,
             self.secret("classic", "classic.test"),
             ingress("classic", "c", tls=[{"secretName": "classic"}]),
         )
+        self.extend_main(*streams)
         self.serve(
-            route("pass", {"backendRefs": [to("safe")]}, kind="TLSRoute", parent="streams"),
-            route("end", {"backendRefs": [to("b")]}, kind="TLSRoute", parent="streams"),
-        )
-        self.listeners(
-            streams, "Programmed", **{"pass": "True Programmed", "end": "True Programmed"}
+            route("pass", {"backendRefs": [to("safe")]}, kind="TLSRoute"),
+            route("end", {"backendRefs": [to("b")]}, kind="TLSRoute"),
         )
         for name, backend in [("pass.test", "safe"), ("end.test", "b")]:
             answer = self.ask(
@@ -813,18 +816,46 @@ class GatewayAPI(unittest.TestCase):
         wait_for("the Ingress's certificate", classic)
         for protocol, mode in [("HTTPS", "Terminate"), ("TLS", "Passthrough")]:
             tls = {"mode": mode, "certificateRefs": [{"name": "main"}]}
-            wide = gateway("wide", listener("wide", port, protocol, hostname="*.test", tls=tls))
-            self.put(wide)
-            self.listeners(wide, "Programmed", wide="True Programmed")
+            self.extend_main(listener("wide", port, protocol, hostname="*.test", tls=tls))
             self.assertTrue(classic(), protocol)
-        self.call("DELETE", wide)
-        wait_for("the listener goes", lambda: self.answers_tls("calls.test"))
 
-    def answers_tls(self, name):
-        try:
-            return self.connect(self.cluster.tls_port, name)
-        except ssl.SSLCertVerificationError:
-            return None
+    def extend_main(self, *listeners):
+        own = [
+            listener("http", self.port, allowedRoutes=ALL),
+            listener("https", self.cluster.tls_port, "HTTPS", "main"),
+            *listeners,
+        ]
+        self.put(gateway("main", *own))
+        names = [one["name"] for one in own]
+        self.listeners(gateway("main"), "Programmed", **dict.fromkeys(names, "True Programmed"))
+
+    def address(self, item):
+        programmed = {"Accepted": "True Accepted", "Programmed": "True Programmed"}
+        return self.expect(item, programmed, summary)["addresses"][0]["value"]
+
+    def test_an_overlapping_gateway_gets_an_address_of_its_own(self):
+        inner = gateway("inner", listener("http", self.port))
+        self.put(inner)
+        self.serve(route("hidden", rule("a"), parent="inner"), route("shown", rule("b")))
+        address = self.address(inner)
+        answers = [
+            self.reaches(host, on=self.connect(address=at))
+            for at in ("127.0.0.1", address)
+            for host in ("hidden.test", "shown.test")
+        ]
+        self.assertEqual(answers, [404, "b", "a", 404])
+        fixed = address.rpartition(".")[0] + ".200"
+        extras = {"addresses": [{"value": fixed}], "infrastructure": {"labels": {"team": "y"}}}
+        self.put(gateway("inner", listener("http", self.port), **extras))
+        self.assertEqual(self.address(inner), fixed)
+        self.assertEqual(self.reaches("hidden.test", on=self.connect(address=fixed)), "a")
+
+        def services():
+            return self.cluster.kubectl("get", "services", "-l", "team=y", "-o", "name").out.split()
+
+        self.assertEqual(len(services()), 1)
+        self.call("DELETE", inner)
+        wait_for("its Service to go", lambda: not services(), every=0.5)
 
     def test_an_invalid_update_of_a_secret_keeps_the_certificate(self):
         port, secret = next(self.ports), self.secret("renewed", "renewed.test")

@@ -46,6 +46,14 @@ func route(
     return made
 }
 
+extension ClusterView {
+    /// Unlike `reset`, it also takes kinds that are in no registry.
+    mutating func fill(with objects: [Object]) {
+        let cached = objects.compactMap { change(nil, $0).cachedNew }
+        _ = apply(.snapshot(Dictionary(grouping: cached, by: \.kind), revision: 1))
+    }
+}
+
 extension GatewayPlan {
     /// The objects are created in this order, within one second.
     init(_ objects: [Object], host: ListenerHost = ListenerHost()) {

@@ -21,6 +21,8 @@ public struct IngressOptions: Sendable {
     public var reservedPorts: Set<Int> = []
     /// The address of a joined host; nil under `martlet up`, which has no other hosts.
     public var joinedAddress: String?
+    /// Whether a Gateway that cannot share the host's address gets one of a local pool.
+    public var hasLocalPool: Bool = false
     /// The load balancers whose word on a client's address and scheme is believed.
     public var trustedProxies: [IPNetwork] = []
     /// Whether their connections start with a header of the PROXY protocol.
@@ -187,6 +189,8 @@ public struct IngressPlugin: Sendable {
         host.address = options.joinedAddress
         host.statusAddresses = options.statusAddresses
         host.isOnlyHost = options.joinedAddress == nil
+        host.hasLocalPool = options.hasLocalPool
+        host.nodeName = options.joinedAddress == nil ? nil : options.hostName
         return host
     }
 

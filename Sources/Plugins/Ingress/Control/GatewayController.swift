@@ -140,17 +140,17 @@ actor GatewayController {
         var hasLoaded: Bool = false
         for await _ in changed.stream {
             settle()
-            let wanted: Set<Int> = plan.wantedPorts
+            let wanted: Set<ListenerSocket> = plan.wantedPorts
             // After a restart, no client gets the answer of a listener that is not meant for it.
             hasLoaded = hasLoaded || plan.isLoaded
             unpublished.formUnion(plan.takeStaleStatuses())
             await proxy.update(plan.router)
             guard hasLoaded else { continue }
-            let bindings: [Int: String?] = await ports.open(wanted)
+            let bindings: [ListenerSocket: String?] = await ports.open(wanted)
             if bindings != plan.bindings { changed.continuation.yield() }
             plan.setBindings(bindings)
             isReady = true
-            for reference in unpublished where isWriter {
+            for reference in unpublished where isWriter || plan.announces(reference) {
                 pending[reference.namespace, default: []].insert(reference)
             }
             unpublished = []

@@ -8,8 +8,8 @@ struct GatewayPorts {
     private let proxy: Proxy
     private let addresses: [String]
     private let log: Logger
-    private var channels: [Int: [any Channel]] = [:]
-    private var failures: [Int: (message: String, retry: MonotonicTime)] = [:]
+    private var channels: [ListenerSocket: [any Channel]] = [:]
+    private var failures: [ListenerSocket: (message: String, retry: MonotonicTime)] = [:]
 
     init(proxy: Proxy, addresses: [String], log: Logger) {
         self.proxy = proxy
@@ -19,7 +19,7 @@ struct GatewayPorts {
 
     /// Opens these ports and closes the others, whose connections go on. Returns each port's
     /// failure. A port that is taken is tried again by a call two seconds later.
-    mutating func open(_ wanted: Set<Int>) async -> [Int: String?] {
+    mutating func open(_ wanted: Set<ListenerSocket>) async -> [ListenerSocket: String?] {
         for port in channels.keys where !wanted.contains(port) {
             for channel in channels.removeValue(forKey: port) ?? [] { try? await channel.close() }
         }
@@ -31,22 +31,22 @@ struct GatewayPorts {
         return Dictionary(uniqueKeysWithValues: wanted.map { ($0, failures[$0]?.message) })
     }
 
-    private mutating func bind(_ port: Int) async {
+    private mutating func bind(_ socket: ListenerSocket) async {
         var bound: [any Channel] = []
         do {
-            for address in addresses {
+            for address in socket.address.map({ [$0.description] }) ?? addresses {
                 bound.append(
                     try await proxy.listen(
-                        host: address, port: port, isTLS: false, servesIngresses: false))
+                        host: address, port: socket.port, isTLS: false, servesIngresses: false))
             }
             for channel in bound { try await channel.setOption(.autoRead, value: true).get() }
-            (channels[port], failures[port]) = (bound, nil)
+            (channels[socket], failures[socket]) = (bound, nil)
         } catch {
             for channel in bound { try? await channel.close() }
             let reason: Substring = ConnectFailure.text(error).trimmingPrefix("connect: ")
-            let message: String = "cannot listen on port \(port): \(reason)"
-            if failures[port]?.message != message { log.warning("a Gateway \(message)") }
-            failures[port] = (message, .now().advanced(milliseconds: 2_000))
+            let message: String = "cannot listen on port \(socket.port): \(reason)"
+            if failures[socket]?.message != message { log.warning("a Gateway \(message)") }
+            failures[socket] = (message, .now().advanced(milliseconds: 2_000))
         }
     }
 }

@@ -96,14 +96,19 @@ struct CompiledGateway: Sendable {
     private let createRevision: Int64
     let className: String
     let listeners: [CompiledListener]
+    /// It holds the Gateway's own addresses, if there are any.
+    let service: ObjectReference
+    let wishes: [String]
+    /// Whether it has labels or annotations for that Service.
+    let hasInfrastructure: Bool
     /// Shown to backends.
     let clientCertificate: GatewayAPI.Reference?
     private let defaultCheck: ClientCheck?
     /// A port that is listed does not have the default.
     private let portChecks: [Int: ClientCheck?]
     private(set) var refusal: Fault?
-    /// Names the fields that have no effect.
-    private(set) var note: String = ""
+    /// The fields that have no effect.
+    let ignored: [String]
 
     init(_ object: Object, createRevision: Int64) {
         self.createRevision = createRevision
@@ -118,22 +123,25 @@ struct CompiledGateway: Sendable {
         let checks: [(Int, ClientCheck?)] = frontend.items("perPort").filter { $0["tls"] != nil }
             .map { ($0.number("port") ?? 0, ClientCheck($0["tls"], in: object.namespace)) }
         portChecks = Dictionary(checks) { first, _ in first }
-        let asksForAddress: Bool = spec.items("addresses").contains {
-            $0.text("type", or: "IPAddress") != "IPAddress" || !$0.text("value").isEmpty
+        service = GatewayAddresses.service(of: object)
+        wishes = GatewayAddresses.wishes(of: object)
+        hasInfrastructure = ["labels", "annotations"].contains {
+            spec.path("infrastructure", $0)?.objectValue?.isEmpty == false
+        }
+        let asksForName: Bool = spec.items("addresses").contains {
+            $0.text("type", or: "IPAddress") != "IPAddress"
         }
         if spec.path("infrastructure", "parametersRef") != nil {
             refusal = Fault("InvalidParameters", "there are no parameters for Gateways")
-        } else if asksForAddress {
-            refusal = Fault("UnsupportedAddress", "every Gateway has the addresses of the hosts")
+        } else if asksForName {
+            refusal = Fault("UnsupportedAddress", "an address must be of type IPAddress")
         }
         let sets: JSON? = spec.path("allowedListeners", "namespaces", "from")
-        let ignored: KeyValuePairs<String, Bool> = [
+        let unused: KeyValuePairs<String, Bool> = [
             "spec.allowedListeners": sets != nil && sets != "None",
-            "spec.infrastructure": spec["infrastructure"] != nil,
             "tls.options": spec.items("listeners").contains { $0.path("tls", "options") != nil },
         ]
-        let names: [String] = ignored.filter(\.value).map(\.key)
-        if !names.isEmpty { note = "without effect: " + names.joined(separator: ", ") }
+        ignored = unused.filter(\.value).map(\.key)
     }
 
     var admitsAnyClient: Bool {

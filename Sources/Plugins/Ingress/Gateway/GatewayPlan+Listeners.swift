@@ -1,3 +1,4 @@
+package import Basics
 import GatewayKinds
 import Kinds
 import Objects
@@ -25,13 +26,31 @@ struct ListenerState: Sendable {
 
 /// What holds for all listeners of one Gateway.
 struct GatewayState: Sendable {
+    /// Nil for a Gateway on the hosts' addresses.
+    var own: GatewayAddresses?
     /// Shown to backends.
     var identity: ListenerCertificate?
     var unresolved: Fault?
     var isPending: Bool = false
+
+    /// Where its listeners are opened. Nil stands for the addresses of the ingress.
+    var addresses: [IPAddress?] { own.map { $0.assigned.map(Optional.some) } ?? [nil] }
+}
+
+/// A socket that listeners need, beside those of the ingress.
+package struct ListenerSocket: Sendable, Hashable {
+    /// Nil stands for the addresses of the ingress.
+    package let address: IPAddress?
+    package let port: Int
 }
 
 struct ListenerTable: Sendable {
+    struct Place: Sendable, Hashable {
+        /// Nil stands for the addresses of the ingress.
+        let address: IPAddress?
+        let key: ListenerKey
+    }
+
     struct Opening: Sendable {
         let name: RouteTable.ListenerName
         let mode: CompiledListener.Mode
@@ -50,13 +69,15 @@ struct ListenerTable: Sendable {
     var gatewayStates: [ObjectReference: GatewayState] = [:]
     /// The Secrets and ConfigMaps that they may use.
     var credentials: Set<ObjectReference> = []
-    var open: [ListenerKey: Opening] = [:]
+    var open: [Place: Opening] = [:]
+    /// Those that are open at the addresses of the ingress.
+    var sharedPorts: Set<Int> = []
 }
 
 /// What older listeners have taken.
 private struct Claims {
-    /// On the hosts' addresses, which all Gateways share.
-    var shared: ListenerClaims = ListenerClaims()
+    /// By the Gateway that has addresses of its own; under nil, on the hosts' addresses.
+    var sites: [ObjectReference?: ListenerClaims] = [:]
     /// By namespace.
     var ports: [String: Set<Int>] = [:]
     var credentials: CredentialUses = CredentialUses()
@@ -73,7 +94,11 @@ extension GatewayPlan {
         var claims = Claims()
         (listeners.states, listeners.gatewayStates, listeners.open) = ([:], [:], [:])
         for (reference, gateway) in own {
-            listeners.gatewayStates[reference] = resolveIdentity(of: gateway, &claims.credentials)
+            var common: GatewayState = resolveIdentity(of: gateway, &claims.credentials)
+            if needsOwnAddress(gateway, claims) {
+                common.own = GatewayAddresses(pooled[gateway.service], wishes: gateway.wishes)
+            }
+            listeners.gatewayStates[reference] = common
             listeners.states[reference] = gateway.listeners.map { listener in
                 var state = ListenerState(listener: listener)
                 resolveCertificates(&state, of: reference, &claims.credentials)
@@ -90,15 +115,7 @@ extension GatewayPlan {
             }
         }
         listeners.credentials = claims.credentials.all
-        for (reference, states) in listeners.states {
-            for state in states where state.isServing && state.portFault == nil {
-                guard let mode = state.listener.mode else { continue }
-                listeners.open[state.listener.key] = ListenerTable.Opening(
-                    name: RouteTable.ListenerName(gateway: reference, name: state.listener.name),
-                    mode: mode, certificates: state.certificates,
- clientAuthorities: state.clientAuthorities, identity: listeners.gatewayStates[reference]?.identity)
-            }
-        }
+        openListeners()
         for reference in Set(earlier.keys).union(listeners.states.keys) {
             let (old, new) = (earlier[reference], listeners.states[reference])
             staleStatuses.insert(reference)
@@ -108,6 +125,49 @@ extension GatewayPlan {
                 staleRoutes.formUnion(routes.children[reference] ?? [])
             }
         }
+    }
+
+    /// The socket of a listener at one of its addresses; nil if it is one of the ingress.
+    func socket(for key: ListenerKey, at address: IPAddress?) -> ListenerSocket? {
+        let isIngress: Bool = host.ingressPorts[key.port] != nil
+        // A socket for all of the host's addresses gets the connections to a Gateway's too.
+        if address == nil
+            || host.listensEverywhere && (isIngress || listeners.sharedPorts.contains(key.port))
+        {
+            return isIngress ? nil : ListenerSocket(address: nil, port: key.port)
+        }
+        return ListenerSocket(address: address, port: key.port)
+    }
+
+    /// With a stored pool every Gateway has its own addresses. With a local one, a Gateway stays on
+    /// the host's address as long as it can, and does not move back.
+    private func needsOwnAddress(_ gateway: CompiledGateway, _ claims: Claims) -> Bool {
+        if !gateway.wishes.isEmpty || hasStoredPool == true { return true }
+        if hasStoredPool == nil, pooled[gateway.service] != nil { return true }
+        guard host.hasLocalPool else { return false }
+        return gateway.hasInfrastructure
+            || gateway.listeners.contains { listener in
+                guard listener.refusal == nil, let mode = listener.mode else { return false }
+                return claims.sites[nil]?.overlaps(listener.key, isTLS: mode.isTLS) == true
+            }
+    }
+
+    private mutating func openListeners() {
+        for (reference, states) in listeners.states {
+            let common: GatewayState = listeners.gatewayStates[reference] ?? GatewayState()
+            for state in states where state.isServing && state.portFault == nil {
+                guard let mode = state.listener.mode else { continue }
+                let opening = ListenerTable.Opening(
+                    name: RouteTable.ListenerName(gateway: reference, name: state.listener.name),
+                    mode: mode, certificates: state.certificates,
+                    clientAuthorities: state.clientAuthorities, identity: common.identity)
+                for address in common.addresses {
+                    listeners.open[ListenerTable.Place(address: address, key: state.listener.key)] =
+                        opening
+                }
+            }
+        }
+        listeners.sharedPorts = Set(listeners.open.keys.filter { $0.address == nil }.map(\.key.port))
     }
 
     func refusal(of gateway: CompiledGateway) -> Fault? {
@@ -124,16 +184,17 @@ extension GatewayPlan {
             $0.key.port == key.port && $0.name != listener.name && $0.refusal == nil
         }
         let namespace: String = gateway.owner.identity.namespace
-        let reference = ObjectReference(gateway.owner.identity)
+        let reference: ObjectReference = gateway.reference
+        let site: ObjectReference? = listeners.gatewayStates[reference]?.own == nil ? nil : reference
         if siblings.contains(where: { $0.mode?.isTLS != mode.isTLS }) {
             state.conflict = Fault(
                 "ProtocolConflict", "port \(key.port) is used with and without TLS")
         } else if siblings.contains(where: { $0.key == key }) {
             state.conflict = Fault(
                 "HostnameConflict", "another listener has this port and hostname")
-        } else if let fault = claims.shared.conflict(key, isTLS: mode.isTLS, of: reference) {
+        } else if let fault = claims.sites[site]?.conflict(key, isTLS: mode.isTLS, of: reference) {
             state.conflict = fault
-        } else if let isTLS = host.ingressPorts[key.port], isTLS != mode.isTLS {
+        } else if site == nil, let isTLS = host.ingressPorts[key.port], isTLS != mode.isTLS {
             state.portFault = Fault(
                 "PortUnavailable",
                 "the ingress serves port \(key.port) \(isTLS ? "with" : "without") TLS")
@@ -145,21 +206,21 @@ extension GatewayPlan {
             )
         } else {
             claims.ports[namespace, default: []].insert(key.port)
-            claims.shared.add(key, isTLS: mode.isTLS, of: reference)
+            claims.sites[site, default: ListenerClaims()].add(key, isTLS: mode.isTLS, of: reference)
             state.isServing =
                 !mode.needsCertificate || !state.certificates.isEmpty && state.clientFault == nil
             guard state.isServing else { return }
-            state.portFault = owner(ofPort: key.port, before: gateway.owner).map {
+            state.portFault = owner(ofPort: key.port, before: gateway.owner, isShared: site == nil).map {
                 Fault("PortUnavailable", "port \(key.port) belongs to \($0)")
             }
         }
     }
 
-    private func owner(ofPort port: Int, before gateway: RouteOwner) -> String? {
+    private func owner(ofPort port: Int, before gateway: RouteOwner, isShared: Bool) -> String? {
         if host.ingressPorts[port] != nil { return nil }
-        if host.reservedPorts.contains(port) { return "Martlet" }
+        if host.reservedPorts.contains(port), isShared || host.listensEverywhere { return "Martlet" }
         if Self.nodePorts.contains(port) { return "the range of node ports" }
-        let isBalanced: Bool = balancers.values.contains {
+        let isBalanced: Bool = isShared && balancers.values.contains {
             $0.ports.contains(port) && $0.owner.precedes(gateway)
         }
         return isBalanced ? "an older LoadBalancer Service" : nil

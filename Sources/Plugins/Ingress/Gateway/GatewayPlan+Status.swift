@@ -5,14 +5,16 @@ import ObjectCache
 package import Objects
 package import Reconciling
 
-/// Every server writes statuses. They agree on all but a Gateway's addresses and ports.
+/// Every server writes statuses. They agree on all but a Gateway's addresses and ports. The status
+/// of a Gateway with an address of its own is left to the host that announces it.
 extension GatewayPlan {
     private static let features: [Substring] = """
         BackendTLSPolicy BackendTLSPolicySANValidation GRPCRoute GRPCRouteNamedRouteRule \
         GRPCRouteRequestHeaderModifier Gateway GatewayAddressEmpty \
         GatewayBackendClientCertificate GatewayFrontendClientCertificateValidation \
         GatewayFrontendClientCertificateValidationInsecureFallback GatewayHTTPListenerIsolation \
-        GatewayHTTPSListenerDetectMisdirectedRequests GatewayPort8080 HTTPRoute \
+        GatewayHTTPSListenerDetectMisdirectedRequests GatewayInfrastructurePropagation \
+        GatewayPort8080 GatewayStaticAddresses HTTPRoute \
         HTTPRoute303RedirectStatusCode HTTPRoute307RedirectStatusCode \
         HTTPRoute308RedirectStatusCode HTTPRouteBackendProtocolH2C \
         HTTPRouteBackendProtocolWebSocket HTTPRouteBackendRequestHeaderModification \
@@ -109,16 +111,17 @@ extension GatewayPlan {
 
     /// A host that lacks a port withdraws its address, and says why only if no other host is left.
     private func gatewayStatus(_ reference: ObjectReference, _ draft: StatusDraft) -> JSON? {
-        guard let gateway = listeners.gateways[reference], var states = listeners.states[reference],
-            let shared = listeners.gatewayStates[reference], !shared.isPending,
-            !states.contains(where: \.isPending)
+        guard let gateway = listeners.gateways[reference],
+            let common = listeners.gatewayStates[reference], !common.isPending,
+            let states = boundStates(of: reference, common)
         else { return nil }
-        for index in states.indices where states[index].isServing && states[index].portFault == nil
-        {
-            let port: Int = states[index].listener.key.port
-            if host.ingressPorts[port] != nil { continue }
-            guard let failure = bindings[port] else { return nil }
-            states[index].portFault = failure.map { Fault("PortUnavailable", $0) }
+        if let own = common.own {
+            var status: JSON = summary(of: gateway, states, common, draft)
+            let addresses: [JSON] = own.served.map {
+                ["type": "IPAddress", "value": .string($0.description)]
+            }
+            status["addresses"] = Self.isWorking(status) ? .array(addresses) : nil
+            return status
         }
         let listed: [JSON] = draft.old.items("addresses")
         let others: [JSON] = listed.filter {
@@ -130,21 +133,62 @@ extension GatewayPlan {
             status["addresses"] = .array(others)
             return status
         }
-        let conditions: [Condition] = conditions(of: gateway, states)
-        var status: JSON = draft.with(conditions + tlsConditions(of: gateway, shared), draft.old)
+        var status: JSON = summary(of: gateway, states, common, draft)
         let own: [JSON] = (isHostReady ? host.statusAddresses : []).map {
             ["type": IPAddress($0) == nil ? "Hostname" : "IPAddress", "value": .string($0)]
         }
         let isListed: Bool =
             listed.count == others.count + own.count && own.allSatisfy(listed.contains)
-        if !conditions.allSatisfy(\.isTrue) {
+        if !Self.isWorking(status) {
             status["addresses"] = nil
         } else if !isListed, others.count + own.count <= 16 {
             status["addresses"] = .array(others + own)
         }
-        status["listeners"] = .array(states.map { listenerStatus($0, of: reference, draft) })
         // Hosts may lack the same port for different reasons.
         return lacksPort && StatusDraft.isAlike(status, draft.old) ? nil : status
+    }
+
+    /// Whether this host announces the address of a Gateway.
+    func announces(_ reference: ObjectReference) -> Bool {
+        host.nodeName != nil && listeners.gatewayStates[reference]?.own?.holder == host.nodeName
+    }
+
+    /// The listeners with this host's failures to open their ports. Nil while something is not known
+    /// yet, or if another host writes the status.
+    private func boundStates(of reference: ObjectReference, _ common: GatewayState)
+        -> [ListenerState]?
+    {
+        guard var states = listeners.states[reference], !states.contains(where: \.isPending) else {
+            return nil
+        }
+        if let own = common.own, host.nodeName != nil, own.holder != host.nodeName {
+            return own.holder == nil ? states : nil
+        }
+        for index in states.indices where states[index].isServing {
+            for address in common.addresses where states[index].portFault == nil {
+                guard let socket = socket(for: states[index].listener.key, at: address) else { continue }
+                guard let failure = bindings[socket] else { return nil }
+                states[index].portFault = failure.map { Fault("PortUnavailable", $0) }
+            }
+        }
+        return states
+    }
+
+    /// All of a Gateway's status but its addresses.
+    private func summary(
+        of gateway: CompiledGateway, _ states: [ListenerState], _ common: GatewayState,
+        _ draft: StatusDraft
+    ) -> JSON {
+        var status: JSON = draft.with(
+            conditions(of: gateway, states, common) + tlsConditions(of: gateway, common), draft.old)
+        status["listeners"] = .array(
+            states.map { listenerStatus($0, of: gateway.reference, common, draft) })
+        return status
+    }
+
+    /// Whether a summary says `Accepted` and `Programmed`.
+    private static func isWorking(_ status: JSON) -> Bool {
+        status.items("conditions").prefix(2).allSatisfy { $0["status"] == "True" }
     }
 
     /// Whether the status shows that other hosts still serve the last valid version of a Secret,
@@ -164,9 +208,12 @@ extension GatewayPlan {
         }
     }
 
-    private func conditions(of gateway: CompiledGateway, _ states: [ListenerState]) -> [Condition] {
+    private func conditions(of gateway: CompiledGateway, _ states: [ListenerState], _ common: GatewayState) -> [Condition] {
         let invalid: [String] = states.filter { $0.refusal != nil }.map(\.listener.name)
-        var accepted = Condition("Accepted", unless: refusal(of: gateway), note: gateway.note)
+        var ignored: [String] = gateway.ignored
+        if gateway.hasInfrastructure, common.own == nil { ignored.append("spec.infrastructure") }
+        let note: String = ignored.isEmpty ? "" : "without effect: " + ignored.joined(separator: ", ")
+        var accepted = Condition("Accepted", unless: refusal(of: gateway), note: note)
         if accepted.isTrue, !invalid.isEmpty {
             let cause = Fault(
                 "ListenersNotValid", "not accepted: " + invalid.joined(separator: ", "))
@@ -174,7 +221,7 @@ extension GatewayPlan {
         }
         let idle: Fault? =
             states.contains { $0.isServing && $0.refusal == nil }
-            ? nil : Fault("Invalid", "no listener is served")
+            ? common.own?.fault : Fault("Invalid", "no listener is served")
         return [accepted, Condition("Programmed", unless: idle)]
     }
 
@@ -192,13 +239,13 @@ extension GatewayPlan {
     }
 
     private func listenerStatus(
-        _ state: ListenerState, of gateway: ObjectReference, _ draft: StatusDraft
+        _ state: ListenerState, of gateway: ObjectReference, _ common: GatewayState, _ draft: StatusDraft
     ) -> JSON {
         let name: String = state.listener.name
         let cause: Fault? = state.refusal ?? state.unresolved
         let idle: Fault? =
             state.isServing && state.refusal == nil
-            ? nil : Fault("Invalid", cause?.message ?? "the Gateway is not accepted")
+            ? common.own?.fault.map { Fault("Pending", $0.message) } : Fault("Invalid", cause?.message ?? "the Gateway is not accepted")
         let conditions: [Condition] = [
             Condition("Accepted", unless: state.refusal), Condition("Programmed", unless: idle),
             Condition("ResolvedRefs", unless: state.unresolved),

@@ -1,3 +1,4 @@
+import AddressRecords
 import Basics
 import Documents
 import GatewayKinds
@@ -22,7 +23,15 @@ package struct ListenerHost: Sendable {
     /// Whether other addresses in a status are left over.
     package var isOnlyHost: Bool = false
 
+    /// Whether a Gateway that cannot share the host's address gets one of a local pool.
+    package var hasLocalPool: Bool = false
+    /// On a joined host. Such a host follows the cluster's pool.
+    package var nodeName: String?
+
     package init() {}
+
+    /// Whether the sockets of the ingress are bound to all addresses.
+    var listensEverywhere: Bool { nodeName != nil }
 }
 
 /// What the Gateway API's objects ask of one host: routes, ports, Secrets and statuses. Pure.
@@ -32,6 +41,9 @@ package struct ListenerHost: Sendable {
 package struct GatewayPlan: Sendable {
     package static let kinds: [ResourceKind] =
         GatewayAPI.kinds + [.service, .endpointSlice, .namespace]
+
+    private static let pool: ObjectReference = ObjectReference(
+        .configMap, namespace: AddressPool.namespace, name: AddressPool.name)
 
     let host: ListenerHost
     /// The objects that may need a status.
@@ -43,11 +55,15 @@ package struct GatewayPlan: Sendable {
     var namespaceLabels: [String: JSON] = [:]
     /// LoadBalancer Services that have this host's address.
     var balancers: [ObjectReference: (owner: RouteOwner, ports: Set<Int>)] = [:]
+    /// What each Service of a Gateway has of the pool.
+    var pooled: [ObjectReference: [ServiceAddress]] = [:]
+    /// Nil until that is known, and on a host that does not follow it.
+    private(set) var hasStoredPool: Bool?
     var listeners: ListenerTable = ListenerTable()
     var routes: RouteTable = RouteTable()
     var backends: BackendTable
-    /// The ports that the shell has tried to open, each with its failure.
-    var bindings: [Int: String?] = [:]
+    /// The sockets that the shell has tried to open, each with its failure.
+    var bindings: [ListenerSocket: String?] = [:]
     /// While the host's Node is not ready, no status lists its addresses.
     private(set) var isHostReady: Bool = true
     var areListenersStale: Bool = false
@@ -61,27 +77,29 @@ package struct GatewayPlan: Sendable {
 
     package var router: GatewayRouter {
         var router = GatewayRouter(backends: backends.backends)
-        for (key, opening) in listeners.open {
+        // Also while a Gateway is not served, no other is served at its address.
+        for address in pooled.values.joined().compactMap(\.address) { router.own[address] = [:] }
+        for (place, opening) in listeners.open {
+            let key: ListenerKey = place.key
             let entrance = Entrance(
                 isNamed: !key.hostname.isEmpty, mode: opening.mode,
                 certificates: opening.certificates, clientAuthorities: opening.clientAuthorities,
                 identity: opening.identity,
                 tables: routes.tables[opening.name] ?? HostnameTable())
             router.hasIdentities = router.hasIdentities || opening.identity != nil
-            router.ports[key.port, default: GatewayRouter.Port(isTLS: opening.mode.isTLS)]
-                .entrances.set(entrance, for: key.hostname)
+            router.add(entrance, for: key, at: place.address)
         }
         return router
     }
 
-    /// The ports to open, beside those of the ingress.
-    package var wantedPorts: Set<Int> {
-        Set(listeners.open.keys.map(\.port)).subtracting(host.ingressPorts.keys)
+    /// The sockets to open, beside those of the ingress.
+    package var wantedPorts: Set<ListenerSocket> {
+        Set(listeners.open.keys.compactMap { socket(for: $0.key, at: $0.address) })
     }
 
     /// The Secrets and ConfigMaps that `load` should be given.
     package var wantedObjects: Set<ObjectReference> {
-listeners.credentials.union(backends.wantedConfigMaps)
+listeners.credentials.union(backends.wantedConfigMaps).union(host.nodeName == nil ? [] : [Self.pool])
 }
 
     var isLoaded: Bool {
@@ -98,6 +116,7 @@ listeners.credentials.union(backends.wantedConfigMaps)
         case .service:
             staleStatuses.formUnion(backends.apply(change))
             applyBalancer(change)
+            applyAddresses(change)
         case .namespace:
             let labels: JSON? = change.new?.json.path("metadata", "labels")
             guard labels != namespaceLabels[reference.name] else { return }
@@ -161,8 +180,20 @@ listeners.credentials.union(backends.wantedConfigMaps)
         if old != balancers[change.reference]?.ports { areListenersStale = true }
     }
 
+    private mutating func applyAddresses(_ change: Change) {
+        let new: [ServiceAddress]? = change.new.flatMap {
+            ServiceAddress.isForGateway($0) ? ServiceAddress.all(of: $0) : nil
+        }
+        guard new != pooled[change.reference] else { return }
+        pooled[change.reference] = new
+        areListenersStale = true
+    }
+
     /// Takes a wanted Secret or ConfigMap; nil if it does not exist.
     package mutating func load(found object: Object?, as reference: ObjectReference) {
+        if reference == Self.pool, host.nodeName != nil {
+            (hasStoredPool, areListenersStale) = (object != nil, true)
+        }
         load(object.map { .success($0) } ?? .failure(Fault("", "not found")), as: reference)
     }
 
@@ -192,7 +223,7 @@ listeners.credentials.union(backends.wantedConfigMaps)
     }
 
     /// Takes the outcome for each of `wantedPorts`.
-    package mutating func setBindings(_ new: [Int: String?]) {
+    package mutating func setBindings(_ new: [ListenerSocket: String?]) {
         guard new != bindings else { return }
         bindings = new
         staleStatuses.formUnion(listeners.states.keys)

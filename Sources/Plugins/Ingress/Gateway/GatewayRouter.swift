@@ -190,7 +190,10 @@ package struct GatewayRouter: Sendable {
         }
     }
 
-    var ports: [Int: Port] = [:]
+    /// At the addresses of the ingress.
+    private(set) var ports: [Int: Port] = [:]
+    /// At the addresses that Gateways have of the pool.
+    var own: [IPAddress: [Int: Port]] = [:]
     /// By `BackendReference.id`, so that a change of endpoints touches no rule.
     var backends: [Int: Backend] = [:]
     /// Whether any listener has an identity.
@@ -198,10 +201,30 @@ package struct GatewayRouter: Sendable {
 
     /// The listeners on the socket at which a connection came in.
     func port(of origin: Origin) -> Port? {
-        guard !ports.isEmpty, let port = ports[origin.port], port.isTLS == origin.isTLS else {
-            return nil
-        }
+        guard let port = port(origin.port, at: origin.gatewayAddress), port.isTLS == origin.isTLS
+        else { return nil }
         return port
+    }
+
+    /// Nil stands for the addresses of the ingress.
+    func port(_ number: Int, at address: IPAddress?) -> Port? {
+        if let address { return own[address]?[number] }
+        return ports.isEmpty ? nil : ports[number]
+    }
+
+    /// The local address of a connection, if it is a Gateway's own.
+    func gatewayAddress(_ local: @autoclosure () -> String?) -> IPAddress? {
+        guard !own.isEmpty, let address = local().flatMap({ IPAddress($0) }) else { return nil }
+        return own[address] == nil ? nil : address
+    }
+
+    mutating func add(_ entrance: Entrance, for key: ListenerKey, at address: IPAddress?) {
+        let empty = Port(isTLS: entrance.mode.isTLS)
+        if let address {
+            own[address, default: [:]][key.port, default: empty].entrances.set(entrance, for: key.hostname)
+        } else {
+            ports[key.port, default: empty].entrances.set(entrance, for: key.hostname)
+        }
     }
 
     func routes(to endpoint: Endpoint) -> Bool {

@@ -31,6 +31,12 @@ struct ListenerClaims {
         }
     }
 
+    /// Whether the listener and an older one would conflict, or one take requests from the other.
+    func overlaps(_ key: ListenerKey, isTLS: Bool) -> Bool {
+        self.isTLS[key.port] == !isTLS || covered[key] != nil
+            || Self.covering(key).contains { holders[$0] != nil }
+    }
+
     mutating func add(_ key: ListenerKey, isTLS: Bool, of gateway: ObjectReference) {
         self.isTLS[key.port] = isTLS
         holders[key] = gateway

@@ -34,6 +34,8 @@ package final class Origin: Sendable {
     let serverName: String?
     /// The CAs against which that handshake has checked the client, in PEM.
     let clientAuthorities: String?
+    /// Set if the connection came in at an address that one Gateway has for itself.
+    let gatewayAddress: IPAddress?
     let servesIngresses: Bool
     /// Whether each request needs `forwarding`.
     package let isTrustedProxy: Bool
@@ -42,12 +44,12 @@ package final class Origin: Sendable {
 
     convenience init(
         _ channel: any Channel, client: Client, isTLS: Bool, serverName: String? = nil,
-        clientAuthorities: String? = nil, servesIngresses: Bool
+        clientAuthorities: String? = nil, gatewayAddress: IPAddress? = nil, servesIngresses: Bool
     ) {
         self.init(
             client, local: channel.localAddress?.ipAddress ?? "localhost",
             port: channel.localAddress?.port ?? 0, isTLS: isTLS, serverName: serverName,
-            clientAuthorities: clientAuthorities, servesIngresses: servesIngresses)
+            clientAuthorities: clientAuthorities, gatewayAddress: gatewayAddress, servesIngresses: servesIngresses)
     }
 
     package convenience init(client: String, local: String, port: Int, isTLS: Bool) {
@@ -56,14 +58,15 @@ package final class Origin: Sendable {
 
     package init(
         _ client: Client, local: String, port: Int, isTLS: Bool, serverName: String? = nil,
-        clientAuthorities: String? = nil, servesIngresses: Bool = true
+        clientAuthorities: String? = nil, gatewayAddress: IPAddress? = nil, servesIngresses: Bool = true
     ) {
         self.clientAuthorities = clientAuthorities
         self.client = client
         self.local = local
         self.port = port
         self.serverName = serverName
-        self.servesIngresses = servesIngresses
+        self.gatewayAddress = gatewayAddress
+        self.servesIngresses = servesIngresses && gatewayAddress == nil
         self.isTLS = isTLS
         let address: IPAddress? = IPAddress(client.addresses[0])
         self.address = address
@@ -103,7 +106,7 @@ package final class Origin: Sendable {
         }
         return Origin(
             next, local: local, port: port, isTLS: isTLS, serverName: serverName,
-            clientAuthorities: clientAuthorities, servesIngresses: servesIngresses)
+            clientAuthorities: clientAuthorities, gatewayAddress: gatewayAddress, servesIngresses: servesIngresses)
     }
 
     /// Some load balancers add the client's port.

@@ -43,6 +43,9 @@ package final class Proxy: Sendable {
             bootstrap = bootstrap.serverChannelOption(
                 ChannelOptions.Types.SocketOption(level: .ipv6, name: .ipv6_v6only), value: 1)
         }
+        if !servesIngresses {
+            bootstrap = bootstrap.serverChannelOption(.freeBind, value: 1)
+        }
         return
             try await bootstrap
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
@@ -89,14 +92,21 @@ package final class Proxy: Sendable {
         _ channel: any Channel, of client: Origin.Client, on worker: Worker, tls: NIOSSLContext?,
         _ servesIngresses: Bool
     ) throws {
-        if worker.routes.gateways.ports[channel.localAddress?.port ?? 0]?.isTLS == true {
+        let gateways: GatewayRouter = worker.routes.gateways
+        let address: IPAddress? = gateways.gatewayAddress(channel.localAddress?.ipAddress)
+        let port: GatewayRouter.Port? = gateways.port(channel.localAddress?.port ?? 0, at: address)
+        // A socket for all addresses also accepts at those of Gateways without this port.
+        if address != nil, port == nil { return channel.close(promise: nil) }
+        let tls: NIOSSLContext? = address == nil ? tls : nil
+        if port?.isTLS == true {
             return try TLSFrontend(
-                channel: channel, client: client, worker: worker,
+                channel: channel, client: client, gatewayAddress: address, worker: worker,
                 ingress: tls.map { ($0, certificates) }
             ).start()
         }
         let origin = Origin(
-            channel, client: client, isTLS: tls != nil, servesIngresses: servesIngresses)
+            channel, client: client, isTLS: tls != nil, gatewayAddress: address,
+            servesIngresses: servesIngresses)
         let pipeline = channel.pipeline.syncOperations
         if let tls { try pipeline.addHandler(NIOSSLServerHandler(context: tls)) }
         try pipeline.addHandler(HTTP1Downstream(origin: origin, worker: worker))
@@ -125,4 +135,10 @@ package final class Proxy: Sendable {
         let all = workers.map { worker in worker.loop.flatSubmit { worker.drain() } }
         for drained in all { try? await drained.get() }
     }
+}
+
+extension ChannelOption where Self == ChannelOptions.Types.SocketOption {
+    /// `IP_FREEBIND`, for both families: every host binds a Gateway's address, so that it is ready
+    /// when the address comes.
+    static var freeBind: Self { Self(level: .ip, name: NIOBSDSocket.Option(rawValue: 15)) }
 }

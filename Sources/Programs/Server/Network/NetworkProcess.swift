@@ -134,6 +134,7 @@ package struct NetworkProcess: Sendable {
             ? RequestRecorder(accessLog: kubernetes.logsIngressRequests ? log : nil) : nil
         var options: IngressOptions = joinedIngressOptions(settings) ?? local
         options.joinedAddress = joined == nil ? nil : host
+        options.hasLocalPool = joined == nil && kubernetes.isEnabled(.controllers)
         options.trustedProxies = kubernetes.network.trustedProxies
         options.readsProxyHeader = kubernetes.network.readsProxyHeader
         for port in settings.servedPorts(layout, joined, kubernetes)

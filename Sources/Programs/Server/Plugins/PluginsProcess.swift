@@ -75,6 +75,7 @@ package struct PluginsProcess: Sendable {
         let network: NetworkSettings = try NetworkSettings.read(directory)
         let pool: PoolSource = try network.poolSource(directory)
         controllers.addressPool = pool
+        controllers.guests.append(GatewayServiceController(pool))
         controllers.guests.append(
             AddressAllocator(
                 pool, clusterRanges: network.clusterRanges + network.serviceRanges,

@@ -1,0 +1,52 @@
+import AddressRecords
+import Basics
+import Documents
+import Objects
+import Reconciling
+
+/// What a Gateway has of the address pool. Its addresses are those of a Service that is made for it.
+struct GatewayAddresses: Sendable {
+    /// The reason of `Programmed` by which a Gateway asks for that Service.
+    static let waitingReason: String = "AddressNotAssigned"
+
+    /// Where its listeners are opened.
+    let assigned: [IPAddress]
+    /// Those that clients can reach.
+    let served: [IPAddress]
+    /// The Node that announces the first of them.
+    let holder: String?
+    /// Set unless there is an address and every one that was asked for is served.
+    let fault: Fault?
+
+    /// `records` is nil while there is no Service.
+    init(_ records: [ServiceAddress]?, wishes: [String]) {
+        let given: [IPAddress] = (records ?? []).compactMap(\.address)
+        // The Service follows a change of the Gateway a moment later.
+        let isCurrent: Bool = wishes.isEmpty || Set(wishes.map { IPAddress($0) }) == Set(given)
+        let usable: [ServiceAddress] = isCurrent ? (records ?? []).filter(\.isServed) : []
+        assigned = isCurrent ? given : []
+        served = usable.compactMap(\.address)
+        holder = usable.first?.holder
+        if served.count >= max(Set(wishes.map { IPAddress($0) }).count, 1) {
+            fault = nil
+        } else if let cause = records?.first(where: { !$0.isServed }) {
+            let isUnusable: Bool = [.notUsable, .inUse, .noPool].contains(cause.state)
+            fault = Fault(isUnusable ? "AddressNotUsable" : Self.waitingReason, cause.message)
+        } else {
+            fault = Fault(Self.waitingReason, "its Service has no address yet; see its events")
+        }
+    }
+
+    /// The addresses in a Gateway's spec.
+    static func wishes(of gateway: Object) -> [String] {
+        gateway.spec.items("addresses").prefix(16).map { $0.text("value") }.filter { !$0.isEmpty }
+    }
+
+    /// The name depends on the Gateway's UID, so no Service of the user's has it by chance.
+    static func service(of gateway: Object) -> ObjectReference {
+        let stem: String = String(gateway.name.prefix(44).map { $0 == "." ? "-" : $0 })
+        let checksum: String = String(CRC32C.checksum(Bytes(gateway.uid.utf8)), radix: 16)
+        return ObjectReference(
+            .service, namespace: gateway.namespace, name: "gateway-\(stem)-\(checksum)")
+    }
+}
