@@ -12,6 +12,8 @@ PLURALS = {
     "HTTPRoute": "httproutes",
     "GRPCRoute": "grpcroutes",
     "TLSRoute": "tlsroutes",
+    "TCPRoute": "tcproutes",
+    "UDPRoute": "udproutes",
     "ReferenceGrant": "referencegrants",
     "BackendTLSPolicy": "backendtlspolicies",
 }

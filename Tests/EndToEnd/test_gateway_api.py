@@ -727,7 +727,7 @@ class GatewayAPI(unittest.TestCase):
             listener(
                 "good", free, allowedRoutes={"kinds": [{"kind": "HTTPRoute"}, {"kind": "TCPRoute"}]}
             ),
-            listener("udp", free, "UDP"),
+            listener("sctp", free, "SCTP"),
             listener("plain", clash),
             listener("tls", clash, "HTTPS", "main"),
             listener("api", self.cluster.api_port),
@@ -754,7 +754,7 @@ class GatewayAPI(unittest.TestCase):
         wanted = {
             "good": "True Accepted",
             "keyless": "True Accepted",
-            "udp": "False UnsupportedProtocol",
+            "sctp": "False UnsupportedProtocol",
             **dict.fromkeys(["plain", "tls"], "False ProtocolConflict"),
             **dict.fromkeys(["api", "node", "taken", "ingress"], "False PortUnavailable"),
         }

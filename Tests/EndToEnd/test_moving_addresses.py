@@ -2,11 +2,13 @@
 
 import json
 import shutil
+import socket
 import subprocess
 import threading
 import unittest
 
 from cluster import KUBECTL, run, wait_for
+from gateway_objects import definitions, gateway, listener, route, to
 from hosts import SWITCH, Lan
 from network import HOST
 
@@ -96,6 +98,35 @@ class MovingAddresses(unittest.TestCase):
         self.assertEqual(self.holders("192.0.2.103"), ["agent"])
         self.kubectl("delete", "service", "near")
         wait_for("the address to go", lambda: not self.holders("192.0.2.103"))
+
+    def test_3_a_gateway_has_its_own_address_for_tcp_and_udp(self):
+        self.apply(*definitions())
+        self.kubectl("wait", "--for=condition=Established", "crd", "--all", "--timeout=4s")
+        ports = [{"name": "tcp", "port": 80, "targetPort": 8080},
+                 {"name": "udp", "port": 80, "targetPort": 8080, "protocol": "UDP"},
+                 {"name": "echo", "port": 81, "targetPort": 8081}]
+        self.apply(
+            {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "raw"},
+             "spec": {"selector": {"app": "web"}, "ports": ports}},
+            gateway("main", listener("tcp", 80, "TCP"), listener("udp", 80, "UDP"),
+                    listener("echo", 81, "TCP")),
+            *(route(name, {"backendRefs": [to("raw", port=port)]}, kind=kind, hostnames=[],
+                    parent={"name": "main", "sectionName": name})
+              for name, kind, port in [("tcp", "TCPRoute", 80), ("udp", "UDPRoute", 80),
+                                       ("echo", "TCPRoute", 81)]))
+        address = wait_for("its address", lambda: self.get(
+            "gateway", "main")["status"]["addresses"][0]["value"])
+        self.assertEqual(address, "192.0.2.98")
+        for kind in socket.SOCK_STREAM, socket.SOCK_DGRAM:
+            HOST.wait("web", address, 80, kind)
+        with HOST.open_socket() as client:
+            client.connect((address, 81))
+            client.sendall(bytes(1 << 20))
+            client.shutdown(socket.SHUT_WR)
+            with client.makefile("rb") as answer:
+                self.assertEqual(len(answer.read()), 1 << 20)
+        self.assertEqual(HOST.ask(address, 443), ["refused"], "the ingress is not served there")
+        self.assertEqual(HOST.ask(self.agent.address, 81), ["refused"])
 
     def test_4_clients_carry_on_when_the_announcing_host_is_lost(self):
         seen, done = set(), threading.Event()

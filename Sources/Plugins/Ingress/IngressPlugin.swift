@@ -17,8 +17,12 @@ public struct IngressOptions: Sendable {
     public var statusAddresses: [String]
     /// The `source.host` of Events. On a joined host, also the name of its Node.
     public var hostName: String
-    /// Martlet's own TCP ports at the listen addresses, which no Gateway gets.
+    /// Martlet's own TCP and UDP ports at the listen addresses, which no Gateway gets.
     public var reservedPorts: Set<Int> = []
+    public var reservedUDPPorts: Set<Int> = []
+    /// Where UDP listeners are opened, if not at the listen addresses. An answer must come from the
+    /// address that was asked, so these are no wildcards.
+    public var datagramAddresses: [String]?
     /// The address of a joined host; nil under `martlet up`, which has no other hosts.
     public var joinedAddress: String?
     /// Whether a Gateway that cannot share the host's address gets one of a local pool.
@@ -98,7 +102,7 @@ public struct IngressPlugin: Sendable {
         let watcher = ObjectWatcher(store: store)
         let secrets = SecretTracker(watcher: watcher, proxy: proxy)
         let gateways = GatewayController(
-            host: listenerHost, listenAddresses: options.listenAddresses, store: store,
+            host: listenerHost, listenAddresses: options.listenAddresses, datagramAddresses: options.datagramAddresses ?? options.listenAddresses, store: store,
             watcher: watcher, proxy: proxy, recorder: recorder, log: log)
         let status = StatusWriter(
             store: store, hosts: listeners.isEmpty ? [] : options.statusAddresses,
@@ -186,6 +190,7 @@ public struct IngressPlugin: Sendable {
         if let port { host.ingressPorts[port] = false }
         if let tlsPort { host.ingressPorts[tlsPort] = true }
         host.reservedPorts = options.reservedPorts
+        host.reservedUDPPorts = options.reservedUDPPorts
         host.address = options.joinedAddress
         host.statusAddresses = options.statusAddresses
         host.isOnlyHost = options.joinedAddress == nil

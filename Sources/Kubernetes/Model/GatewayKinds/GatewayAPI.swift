@@ -33,13 +33,17 @@ public enum GatewayAPI {
     public static let httpRoute: ResourceKind = kind("HTTPRoute", "httproutes")
     public static let grpcRoute: ResourceKind = kind("GRPCRoute", "grpcroutes")
     public static let tlsRoute: ResourceKind = kind("TLSRoute", "tlsroutes")
+    public static let tcpRoute: ResourceKind = kind("TCPRoute", "tcproutes")
+    public static let udpRoute: ResourceKind = kind("UDPRoute", "udproutes")
     public static let referenceGrant: ResourceKind = kind("ReferenceGrant", "referencegrants")
     public static let backendTLSPolicy: ResourceKind = kind(
         "BackendTLSPolicy", "backendtlspolicies")
 
-    public static let kinds: [ResourceKind] = [
-        gatewayClass, gateway, httpRoute, grpcRoute, tlsRoute, referenceGrant, backendTLSPolicy,
-    ]
+    /// The node gate of release 0.3 denies these.
+    public static let newerKinds: [ResourceKind] = [tcpRoute, udpRoute]
+    public static let kinds: [ResourceKind] =
+        [gatewayClass, gateway, httpRoute, grpcRoute, tlsRoute, referenceGrant, backendTLSPolicy]
+        + newerKinds
 
     /// The GatewayClass that the ingress creates whenever it is missing.
     public static var ownClass: JSON {

@@ -27,6 +27,7 @@ actor GatewayController {
     private let proxy: Proxy
     private let recorder: RequestRecorder?
     private let listenAddresses: [String]
+    private let datagramAddresses: [String]
     private let log: Logger
     private var plan: GatewayPlan
     private var followed: [ObjectReference: Task<Void, Never>] = [:]
@@ -43,11 +44,12 @@ actor GatewayController {
     private(set) var isReady: Bool = false
 
     init(
-        host: ListenerHost, listenAddresses: [String], store: any Store, watcher: ObjectWatcher,
+        host: ListenerHost, listenAddresses: [String], datagramAddresses: [String], store: any Store, watcher: ObjectWatcher,
         proxy: Proxy, recorder: RequestRecorder?, log: Logger
     ) {
         plan = GatewayPlan(host: host, rule: .forObjects)
         self.listenAddresses = listenAddresses
+        self.datagramAddresses = datagramAddresses
         self.store = store
         self.watcher = watcher
         self.proxy = proxy
@@ -63,23 +65,48 @@ actor GatewayController {
             await waitForDefinition()
         }
         guard !Task.isCancelled else { return }
+        let newer: [ResourceKind] = GatewayAPI.newerKinds
+        let hasNewer: Bool = await canRead(newer)
+        let kinds: [ResourceKind] = GatewayPlan.kinds.filter { hasNewer || !newer.contains($0) }
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await self.publish() }
             tasks.addTask { await self.writeStatuses() }
-            await ViewFollower(cache: cache, kinds: GatewayPlan.kinds).run { view, changes in
-                let isFirst: Bool = !hasView
-                for var change in changes {
-                    // The changes that fill the view come without their cached form.
-                    if isFirst { change.cachedNew = view.entry(change.reference) }
-                    plan.apply(change)
-                }
-                changed.continuation.yield()
-                if isFirst { tasks.addTask { await self.tick() } }
-                if isFirst, isWriter { tasks.addTask { await self.keepClass() } }
+            await ViewFollower(cache: cache, kinds: kinds).run { view, changes in
+                take(changes, of: view)
+                guard !hasView else { return }
+                tasks.addTask { await self.tick() }
+                if isWriter { tasks.addTask { await self.keepClass() } }
+                if !hasNewer { tasks.addTask { await self.follow(later: newer, cache) } }
                 hasView = true
             }
         }
         for task in followed.values { task.cancel() }
+    }
+
+    private func take(_ changes: [Change], of view: ClusterView) {
+        for var change in changes {
+            // The changes that fill a view come without their cached form.
+            if change.cachedNew == nil { change.cachedNew = view.entry(change.reference) }
+            plan.apply(change)
+        }
+        changed.continuation.yield()
+    }
+
+    /// False with a server of release 0.3, and without any server unless the host has a copy.
+    private func canRead(_ kinds: [ResourceKind]) async -> Bool {
+        for kind in kinds where (try? await store.range(RangeRequest(kind.prefix()))) == nil {
+            return false
+        }
+        return true
+    }
+
+    private func follow(later kinds: [ResourceKind], _ cache: ObjectCache) async {
+        repeat {
+            guard (try? await Task.sleep(for: .seconds(5))) != nil else { return }
+        } while await !canRead(kinds)
+        await ViewFollower(cache: cache, kinds: kinds).run { view, changes in
+            take(changes, of: view)
+        }
     }
 
     func setHostReady(_ isReady: Bool) {
@@ -136,7 +163,7 @@ actor GatewayController {
     // MARK: Routes and ports
 
     private func publish() async {
-        var ports = GatewayPorts(proxy: proxy, addresses: listenAddresses, log: log)
+        var ports = GatewayPorts(proxy: proxy, addresses: listenAddresses, datagramAddresses: datagramAddresses, log: log)
         var hasLoaded: Bool = false
         for await _ in changed.stream {
             settle()

@@ -7,13 +7,15 @@ import NIOCore
 struct GatewayPorts {
     private let proxy: Proxy
     private let addresses: [String]
+    private let datagramAddresses: [String]
     private let log: Logger
     private var channels: [ListenerSocket: [any Channel]] = [:]
     private var failures: [ListenerSocket: (message: String, retry: MonotonicTime)] = [:]
 
-    init(proxy: Proxy, addresses: [String], log: Logger) {
+    init(proxy: Proxy, addresses: [String], datagramAddresses: [String], log: Logger) {
         self.proxy = proxy
         self.addresses = addresses
+        self.datagramAddresses = datagramAddresses
         self.log = log
     }
 
@@ -34,10 +36,14 @@ struct GatewayPorts {
     private mutating func bind(_ socket: ListenerSocket) async {
         var bound: [any Channel] = []
         do {
-            for address in socket.address.map({ [$0.description] }) ?? addresses {
+            let shared: [String] = socket.isUDP ? datagramAddresses : addresses
+            for address in socket.address.map({ [$0.description] }) ?? shared {
                 bound.append(
-                    try await proxy.listen(
-                        host: address, port: socket.port, isTLS: false, servesIngresses: false))
+                    socket.isUDP
+                        ? try await proxy.relayDatagrams(
+                            host: address, port: socket.port, gatewayAddress: socket.address)
+                        : try await proxy.listen(
+                            host: address, port: socket.port, isTLS: false, servesIngresses: false))
             }
             for channel in bound { try await channel.setOption(.autoRead, value: true).get() }
             (channels[socket], failures[socket]) = (bound, nil)

@@ -7,7 +7,7 @@ import Streams
 
 /// The Service ports that routes use, with their endpoints and TLS policies. Pure.
 struct BackendTable: Sendable {
-    enum Use: Sendable, Comparable { case http, grpc, stream }
+    enum Use: Sendable, Comparable { case http, grpc, stream, datagram }
 
     struct Key: Sendable, Hashable {
         let service: ObjectReference
@@ -233,16 +233,26 @@ struct BackendTable: Sendable {
         guard !service.isExternalName else {
             return .unsupported("Service \(name) has type ExternalName")
         }
-        guard let port = service.ports[String(key.port)] else {
-            return Fault("BackendNotFound", "Service \(name) has no TCP port \(key.port)")
+        guard let port = Self.port(key, of: service) else {
+            let transport: String = key.use == .datagram ? "UDP" : "TCP"
+            return Fault("BackendNotFound", "Service \(name) has no \(transport) port \(key.port)")
         }
         setSize(service.endpointCount(of: port), of: key)
         return nil
     }
 
+    private static func port(_ key: Key, of service: CompiledService) -> CompiledService.Port? {
+        key.use == .datagram ? service.udpPorts[key.port] : service.ports[String(key.port)]
+    }
+
     private func backend(_ key: Key) -> Backend? {
-        guard let service = compiled[key.service], let port = service.ports[String(key.port)] else {
+        guard let service = compiled[key.service], let port = Self.port(key, of: service) else {
             return nil
+        }
+        let name: String = "\(key.service.namespace)/\(key.service.name):\(key.port)"
+        if key.use == .datagram {
+            let list = EndpointList(endpoints: service.endpoints(of: port))
+            return Backend(name: name, route: RouteName(), list: list)
         }
         let declared = BackendProtocol(key.use == .stream ? "" : port.appProtocol)
         var list = EndpointList(speaksHTTP2: declared.isHTTP2 || key.use == .grpc)
@@ -258,7 +268,6 @@ struct BackendTable: Sendable {
             endpoint.verification = verification
             list.endpoints.append(endpoint)
         }
-        let name: String = "\(key.service.namespace)/\(key.service.name):\(key.port)"
         return Backend(name: name, route: RouteName(), list: list)
     }
 }

@@ -3,19 +3,48 @@ import GatewayKinds
 import Objects
 import Reconciling
 
+struct ListenerPort: Sendable, Hashable {
+    let number: Int
+    let isUDP: Bool
+}
+
 /// Where a listener is reached. At most one listener is served there.
 struct ListenerKey: Sendable, Hashable {
     let port: Int
+    let isUDP: Bool
     let hostname: String
+
+    var transportPort: ListenerPort { ListenerPort(number: port, isUDP: isUDP) }
+}
+
+/// How the first bytes of a connection are read. Listeners on one port must agree on it.
+enum PortUse: Sendable {
+    case http, tls, raw
 }
 
 /// One listener of a Gateway, whatever the other objects are.
 struct CompiledListener: Sendable, Equatable {
     enum Mode: Sendable {
-        case http, https, terminate, passthrough
+        case http, https, terminate, passthrough, tcp, udp
 
-        var isTLS: Bool { self != .http }
         var needsCertificate: Bool { self == .https || self == .terminate }
+
+        var use: PortUse {
+            switch self {
+            case .http: .http
+            case .https, .terminate, .passthrough: .tls
+            case .tcp, .udp: .raw
+            }
+        }
+
+        var routeKinds: [ResourceKind] {
+            switch self {
+            case .http, .https: [GatewayAPI.httpRoute, GatewayAPI.grpcRoute]
+            case .terminate, .passthrough: [GatewayAPI.tlsRoute]
+            case .tcp: [GatewayAPI.tcpRoute]
+            case .udp: [GatewayAPI.udpRoute]
+            }
+        }
     }
 
     let name: String
@@ -33,17 +62,14 @@ struct CompiledListener: Sendable, Equatable {
     init(_ json: JSON, of gateway: Object) {
         name = json.text("name")
         key = ListenerKey(
-            port: json.number("port") ?? 0, hostname: json.text("hostname").lowercased())
+            port: json.number("port") ?? 0, isUDP: json["protocol"] == "UDP", hostname: json.text("hostname").lowercased())
         let passes: Bool = json.path("tls", "mode") == "Passthrough"
         let modes: [String: Mode] = [
-            "HTTP": .http, "HTTPS": .https, "TLS": passes ? .passthrough : .terminate,
+            "HTTP": .http, "HTTPS": .https, "TLS": passes ? .passthrough : .terminate, "TCP": .tcp, "UDP": .udp,
         ]
         let mode: Mode? = modes[json.text("protocol")]
         self.mode = mode
-        var possible: [ResourceKind] = mode == nil ? [] : [GatewayAPI.tlsRoute]
-        if mode == .http || mode == .https {
-            possible = [GatewayAPI.httpRoute, GatewayAPI.grpcRoute]
-        }
+        let possible: [ResourceKind] = mode?.routeKinds ?? []
         let asked: [ResourceKind?] = (json.path("allowedRoutes", "kinds")?.elements ?? []).map {
             one in
             let isKnown: Bool = one.text("group", or: GatewayAPI.group) == GatewayAPI.group
@@ -64,11 +90,13 @@ struct CompiledListener: Sendable, Equatable {
                 "InvalidRouteKinds", "a kind in allowedRoutes is not supported here")
         }
         if mode == nil {
-            refusal = Fault("UnsupportedProtocol", "the protocol must be HTTP, HTTPS or TLS")
+            refusal = Fault("UnsupportedProtocol", "the protocol must be HTTP, HTTPS, TLS, TCP or UDP")
         } else if !(1...65_535).contains(key.port) {
             refusal = Fault("PortUnavailable", "the port is invalid")
         } else if key.hostname.utf8.count > 253 {
             refusal = .unsupported("the hostname is longer than 253 bytes")
+        } else if mode?.use == .raw, !key.hostname.isEmpty || json["tls"] != nil {
+            refusal = .unsupported("a TCP or UDP listener has neither a hostname nor TLS")
         } else if mode == .https, passes {
             refusal = .unsupported("an HTTPS listener must terminate TLS")
         }

@@ -3,7 +3,7 @@ import Documents
 import GatewayKinds
 import Objects
 
-/// The rules of one version of an HTTPRoute, GRPCRoute or TLSRoute, whatever the other objects are.
+/// The rules of one version of a route of any kind, whatever the other objects are.
 struct CompiledRoute: Sendable {
     struct Target: Sendable {
         var backend: BackendReference
@@ -65,7 +65,7 @@ struct CompiledRoute: Sendable {
 
     private static func matches(_ items: [JSON], _ kind: ResourceKind) throws(Fault) -> [RouteMatch]
     {
-        if kind == GatewayAPI.tlsRoute { return [RouteMatch()] }
+        guard kind == GatewayAPI.httpRoute || kind == GatewayAPI.grpcRoute else { return [RouteMatch()] }
         var all: [RouteMatch] = []
         for item in items.isEmpty ? [[:]] : items {
             all.append(

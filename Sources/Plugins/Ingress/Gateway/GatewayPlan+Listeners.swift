@@ -42,6 +42,7 @@ package struct ListenerSocket: Sendable, Hashable {
     /// Nil stands for the addresses of the ingress.
     package let address: IPAddress?
     package let port: Int
+    package var isUDP: Bool = false
 }
 
 struct ListenerTable: Sendable {
@@ -70,7 +71,7 @@ struct ListenerTable: Sendable {
     /// The Secrets and ConfigMaps that they may use.
     var credentials: Set<ObjectReference> = []
     var open: [Place: Opening] = [:]
-    /// Those that are open at the addresses of the ingress.
+    /// The TCP ports that are open at the addresses of the ingress.
     var sharedPorts: Set<Int> = []
 }
 
@@ -129,6 +130,7 @@ extension GatewayPlan {
 
     /// The socket of a listener at one of its addresses; nil if it is one of the ingress.
     func socket(for key: ListenerKey, at address: IPAddress?) -> ListenerSocket? {
+        if key.isUDP { return ListenerSocket(address: address, port: key.port, isUDP: true) }
         let isIngress: Bool = host.ingressPorts[key.port] != nil
         // A socket for all of the host's addresses gets the connections to a Gateway's too.
         if address == nil
@@ -148,7 +150,7 @@ extension GatewayPlan {
         return gateway.hasInfrastructure
             || gateway.listeners.contains { listener in
                 guard listener.refusal == nil, let mode = listener.mode else { return false }
-                return claims.sites[nil]?.overlaps(listener.key, isTLS: mode.isTLS) == true
+                return claims.sites[nil]?.overlaps(listener.key, use: mode.use) == true
             }
     }
 
@@ -167,7 +169,7 @@ extension GatewayPlan {
                 }
             }
         }
-        listeners.sharedPorts = Set(listeners.open.keys.filter { $0.address == nil }.map(\.key.port))
+        listeners.sharedPorts = Set(listeners.open.keys.filter { $0.address == nil && !$0.key.isUDP }.map(\.key.port))
     }
 
     func refusal(of gateway: CompiledGateway) -> Fault? {
@@ -181,23 +183,23 @@ extension GatewayPlan {
         let (listener, key) = (state.listener, state.listener.key)
         guard listener.refusal == nil, let mode = listener.mode else { return }
         let siblings: [CompiledListener] = gateway.listeners.filter {
-            $0.key.port == key.port && $0.name != listener.name && $0.refusal == nil
+            $0.key.transportPort == key.transportPort && $0.name != listener.name && $0.refusal == nil
         }
         let namespace: String = gateway.owner.identity.namespace
         let reference: ObjectReference = gateway.reference
         let site: ObjectReference? = listeners.gatewayStates[reference]?.own == nil ? nil : reference
-        if siblings.contains(where: { $0.mode?.isTLS != mode.isTLS }) {
+        if siblings.contains(where: { $0.mode?.use != mode.use }) {
             state.conflict = Fault(
-                "ProtocolConflict", "port \(key.port) is used with and without TLS")
+                "ProtocolConflict", "port \(key.port) is used with another protocol")
         } else if siblings.contains(where: { $0.key == key }) {
             state.conflict = Fault(
                 "HostnameConflict", "another listener has this port and hostname")
-        } else if let fault = claims.sites[site]?.conflict(key, isTLS: mode.isTLS, of: reference) {
+        } else if let fault = claims.sites[site]?.conflict(key, use: mode.use, of: reference) {
             state.conflict = fault
-        } else if site == nil, let isTLS = host.ingressPorts[key.port], isTLS != mode.isTLS {
+        } else if site == nil, !key.isUDP, let isTLS = host.ingressPorts[key.port], mode.use != (isTLS ? .tls : .http) {
             state.portFault = Fault(
                 "PortUnavailable",
-                "the ingress serves port \(key.port) \(isTLS ? "with" : "without") TLS")
+                "the ingress serves \(isTLS ? "HTTPS" : "HTTP") on port \(key.port)")
         } else if claims.ports[namespace, default: []].union([key.port]).count
             > IngressLimits.listenerPorts
         {
@@ -206,20 +208,21 @@ extension GatewayPlan {
             )
         } else {
             claims.ports[namespace, default: []].insert(key.port)
-            claims.sites[site, default: ListenerClaims()].add(key, isTLS: mode.isTLS, of: reference)
+            claims.sites[site, default: ListenerClaims()].add(key, use: mode.use, of: reference)
             state.isServing =
                 !mode.needsCertificate || !state.certificates.isEmpty && state.clientFault == nil
             guard state.isServing else { return }
-            state.portFault = owner(ofPort: key.port, before: gateway.owner, isShared: site == nil).map {
+            state.portFault = owner(ofPort: key.transportPort, before: gateway.owner, isShared: site == nil).map {
                 Fault("PortUnavailable", "port \(key.port) belongs to \($0)")
             }
         }
     }
 
-    private func owner(ofPort port: Int, before gateway: RouteOwner, isShared: Bool) -> String? {
-        if host.ingressPorts[port] != nil { return nil }
-        if host.reservedPorts.contains(port), isShared || host.listensEverywhere { return "Martlet" }
-        if Self.nodePorts.contains(port) { return "the range of node ports" }
+    private func owner(ofPort port: ListenerPort, before gateway: RouteOwner, isShared: Bool) -> String? {
+        if !port.isUDP, host.ingressPorts[port.number] != nil { return nil }
+        let reserved: Set<Int> = port.isUDP ? host.reservedUDPPorts : host.reservedPorts
+        if reserved.contains(port.number), isShared || host.listensEverywhere { return "Martlet" }
+        if Self.nodePorts.contains(port.number) { return "the range of node ports" }
         let isBalanced: Bool = isShared && balancers.values.contains {
             $0.ports.contains(port) && $0.owner.precedes(gateway)
         }

@@ -195,8 +195,12 @@ extension GatewayPlan {
             throw Fault("BackendNotFound", "\(name) needs a port")
         }
         let use: BackendTable.Use =
-            route.kind == GatewayAPI.httpRoute
-            ? .http : route.kind == GatewayAPI.grpcRoute ? .grpc : .stream
+            switch route.kind {
+            case GatewayAPI.httpRoute: .http
+            case GatewayAPI.grpcRoute: .grpc
+            case GatewayAPI.udpRoute: .datagram
+            default: .stream
+            }
         return BackendTable.Key(
             service: ObjectReference(.service, namespace: target.namespace, name: target.name),
             port: port, use: use)

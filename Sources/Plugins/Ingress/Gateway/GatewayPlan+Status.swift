@@ -25,8 +25,8 @@ extension GatewayPlan {
         HTTPRouteQueryParamMatching HTTPRouteRequestMirror HTTPRouteRequestMultipleMirrors \
         HTTPRouteRequestPercentageMirror HTTPRouteRequestTimeout \
         HTTPRouteResponseHeaderModification HTTPRouteRetry HTTPRouteRetryBackendTimeout \
-        HTTPRouteRetryConnectionError HTTPRouteSchemeRedirect ReferenceGrant TLSRoute \
-        TLSRouteModeMixed TLSRouteModeTerminate
+        HTTPRouteRetryConnectionError HTTPRouteSchemeRedirect ReferenceGrant TCPRoute TLSRoute \
+        TLSRouteModeMixed TLSRouteModeTerminate UDPRoute
         """.split(separator: " ")
 
     /// The object with the status that it should have. Nil if it has that, is another controller's,

@@ -16,6 +16,7 @@ package struct ListenerHost: Sendable {
     package var ingressPorts: [Int: Bool] = [:]
     /// Martlet's other ports.
     package var reservedPorts: Set<Int> = []
+    package var reservedUDPPorts: Set<Int> = []
     /// Where a LoadBalancer Service would compete with a listener.
     package var address: String?
     /// For the status of Gateways.
@@ -54,7 +55,7 @@ package struct GatewayPlan: Sendable {
     var grants: [String: [String: JSON]] = [:]
     var namespaceLabels: [String: JSON] = [:]
     /// LoadBalancer Services that have this host's address.
-    var balancers: [ObjectReference: (owner: RouteOwner, ports: Set<Int>)] = [:]
+    var balancers: [ObjectReference: (owner: RouteOwner, ports: Set<ListenerPort>)] = [:]
     /// What each Service of a Gateway has of the pool.
     var pooled: [ObjectReference: [ServiceAddress]] = [:]
     /// Nil until that is known, and on a host that does not follow it.
@@ -166,12 +167,12 @@ listeners.credentials.union(backends.wantedConfigMaps).union(host.nodeName == ni
     }
 
     private mutating func applyBalancer(_ change: Change) {
-        let old: Set<Int>? = balancers.removeValue(forKey: change.reference)?.ports
+        let old: Set<ListenerPort>? = balancers.removeValue(forKey: change.reference)?.ports
         if let object = change.new, case let service = CoreV1.Service(object),
             service.status.loadBalancer.ingress.contains(where: { $0.ip == host.address })
         {
-            let ports: [Int] = service.spec.ports.filter { $0.protocol == "TCP" }.map {
-                Int($0.port)
+            let ports: [ListenerPort] = service.spec.ports.filter { $0.protocol != "SCTP" }.map {
+                ListenerPort(number: Int($0.port), isUDP: $0.protocol == "UDP")
             }
             balancers[change.reference] = (
                 RouteOwner(object, usesNginxAnnotations: false), Set(ports)

@@ -33,6 +33,9 @@ final class GatewayRule: Sendable {
         return turn.wrappingAdd(0x9e37_79b9_7f4a_7c15, ordering: .relaxed).newValue
     }
 
+    /// The backend for a new connection or flow; nil if its share has no valid one.
+    func drawBackend() -> Int? { target(at: draw()).flatMap { compiled.targets[$0].backend.id } }
+
     /// The index of the target whose weight covers the point; nil if none has any weight.
     func target(at draw: UInt64) -> Int? {
         var rest: UInt64 = draw.multipliedFullWidth(by: totalWeight).high
@@ -147,12 +150,15 @@ final class Entrance: Sendable {
         self.certificates = certificates
         self.tables = tables
     }
+
+    /// Of a TCP or UDP listener: the rule of its oldest route.
+    var soleRule: GatewayRule? { tables.first(matching: "") { $0.root.first?.rule } }
 }
 
 /// Chooses the rule of a Gateway API route for a request. Pure.
 package struct GatewayRouter: Sendable {
     struct Port: Sendable {
-        let isTLS: Bool
+        let use: PortUse
         var entrances: HostnameTable<Entrance> = HostnameTable()
 
         /// Only the most specific listener gets a request.
@@ -194,6 +200,7 @@ package struct GatewayRouter: Sendable {
     private(set) var ports: [Int: Port] = [:]
     /// At the addresses that Gateways have of the pool.
     var own: [IPAddress: [Int: Port]] = [:]
+    private(set) var datagrams: [ListenerSocket: Entrance] = [:]
     /// By `BackendReference.id`, so that a change of endpoints touches no rule.
     var backends: [Int: Backend] = [:]
     /// Whether any listener has an identity.
@@ -201,7 +208,7 @@ package struct GatewayRouter: Sendable {
 
     /// The listeners on the socket at which a connection came in.
     func port(of origin: Origin) -> Port? {
-        guard let port = port(origin.port, at: origin.gatewayAddress), port.isTLS == origin.isTLS
+        guard let port = port(origin.port, at: origin.gatewayAddress), port.use == (origin.isTLS ? .tls : .http)
         else { return nil }
         return port
     }
@@ -219,8 +226,10 @@ package struct GatewayRouter: Sendable {
     }
 
     mutating func add(_ entrance: Entrance, for key: ListenerKey, at address: IPAddress?) {
-        let empty = Port(isTLS: entrance.mode.isTLS)
-        if let address {
+        let empty = Port(use: entrance.mode.use)
+        if key.isUDP {
+            datagrams[ListenerSocket(address: address, port: key.port, isUDP: true)] = entrance
+        } else if let address {
             own[address, default: [:]][key.port, default: empty].entrances.set(entrance, for: key.hostname)
         } else {
             ports[key.port, default: empty].entrances.set(entrance, for: key.hostname)

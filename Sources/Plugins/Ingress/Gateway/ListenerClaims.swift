@@ -5,15 +5,15 @@ import Reconciling
 /// The most specific listener gets a request, so a listener takes requests from any other whose
 /// hostname covers its own. Only Gateways of one namespace may do that to each other.
 struct ListenerClaims {
-    private var isTLS: [Int: Bool] = [:]
+    private var uses: [ListenerPort: PortUse] = [:]
     private var holders: [ListenerKey: ObjectReference] = [:]
     /// The namespaces with a listener that each hostname covers.
     private var covered: [ListenerKey: Set<String>] = [:]
 
     /// Why the listener of this Gateway cannot be served beside the older ones.
-    func conflict(_ key: ListenerKey, isTLS: Bool, of gateway: ObjectReference) -> Fault? {
-        if self.isTLS[key.port] == !isTLS {
-            return Fault("ProtocolConflict", "port \(key.port) is used with and without TLS")
+    func conflict(_ key: ListenerKey, use: PortUse, of gateway: ObjectReference) -> Fault? {
+        if uses[key.transportPort] ?? use != use {
+            return Fault("ProtocolConflict", "port \(key.port) is used with another protocol")
         }
         let isShared: Bool =
             covered[key]?.contains { $0 != gateway.namespace } == true
@@ -32,13 +32,13 @@ struct ListenerClaims {
     }
 
     /// Whether the listener and an older one would conflict, or one take requests from the other.
-    func overlaps(_ key: ListenerKey, isTLS: Bool) -> Bool {
-        self.isTLS[key.port] == !isTLS || covered[key] != nil
+    func overlaps(_ key: ListenerKey, use: PortUse) -> Bool {
+        uses[key.transportPort] ?? use != use || covered[key] != nil
             || Self.covering(key).contains { holders[$0] != nil }
     }
 
-    mutating func add(_ key: ListenerKey, isTLS: Bool, of gateway: ObjectReference) {
-        self.isTLS[key.port] = isTLS
+    mutating func add(_ key: ListenerKey, use: PortUse, of gateway: ObjectReference) {
+        uses[key.transportPort] = use
         holders[key] = gateway
         for wider in Self.covering(key) { covered[wider, default: []].insert(gateway.namespace) }
     }
@@ -47,6 +47,6 @@ struct ListenerClaims {
     private static func covering(_ key: ListenerKey) -> [ListenerKey] {
         let name: String = key.hostname
         let wildcards: [String] = name.indices.filter { name[$0] == "." }.map { "*\(name[$0...])" }
-        return ([name, ""] + wildcards).map { ListenerKey(port: key.port, hostname: $0) }
+        return ([name, ""] + wildcards).map { ListenerKey(port: key.port, isUDP: key.isUDP, hostname: $0) }
     }
 }

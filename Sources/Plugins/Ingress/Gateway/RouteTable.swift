@@ -87,9 +87,10 @@ struct RouteTable: Sendable {
                 gateway: ObjectReference(
                     GatewayAPI.gateway, namespace: named.namespace, name: named.name))
         }
+        let isRaw: Bool = [GatewayAPI.tcpRoute, GatewayAPI.udpRoute].contains(reference.kind)
         all[reference] = Route(
             owner: RouteOwner(object, usesNginxAnnotations: false), parents: parents,
-            hostnames: object.spec.texts("hostnames").map { $0.lowercased() },
+            hostnames: isRaw ? [] : object.spec.texts("hostnames").map { $0.lowercased() },
             cost: RouteCost(object.spec))
         for parent in parents { children[parent.gateway, default: []].insert(reference) }
     }

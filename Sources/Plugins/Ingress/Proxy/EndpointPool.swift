@@ -109,6 +109,28 @@ final class EndpointPool: @unchecked Sendable {
         for channel in Array(dialling.values) { channel.close(promise: nil) }
     }
 
+    /// Opens a UDP socket that only the endpoint can send to, and that the caller owns.
+    func dialDatagrams(_ handler: any ChannelHandler) throws -> EventLoopFuture<any Channel> {
+        let address: SocketAddress = try socketAddress()
+        let bound = NIOLoopBound(handler, eventLoop: worker.loop)
+        openChannels += 1
+        let connected: EventLoopFuture<any Channel> = DatagramBootstrap(group: worker.loop)
+            .channelOption(.recvAllocator, value: DatagramRelay.allocator)
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(bound.value)
+                }
+            }
+            .connect(to: address)
+        connected.flatMap { $0.closeFuture }.whenComplete { _ in self.openChannels -= 1 }
+        return connected
+    }
+
+    private func socketAddress() throws -> SocketAddress {
+        try SocketAddress(
+            packedIPAddress: ByteBuffer(bytes: endpoint.address.bytes), port: Int(endpoint.port))
+    }
+
     private func addTLS(to channel: any Channel) throws {
         guard let name = endpoint.tlsProtocol else { return }
         if let verification = endpoint.verification {
@@ -127,11 +149,7 @@ final class EndpointPool: @unchecked Sendable {
         seconds: Int?, _ done: @escaping (Result<any Channel, any Error>) -> Void
     ) {
         let address: SocketAddress
-        do {
-            address = try SocketAddress(
-                packedIPAddress: ByteBuffer(bytes: endpoint.address.bytes), port: Int(endpoint.port)
-            )
-        } catch {
+        do { address = try socketAddress() } catch {
             return done(.failure(error))
         }
         openChannels += 1

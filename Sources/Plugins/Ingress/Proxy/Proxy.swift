@@ -68,6 +68,24 @@ package final class Proxy: Sendable {
             .bind(host: host, port: port).get()
     }
 
+    /// Binds a UDP listener. Datagrams wait until the channel's `autoRead` is switched on.
+    package func relayDatagrams(host: String, port: Int, gatewayAddress: IPAddress?) async throws
+        -> any Channel
+    {
+        guard let worker = workers.randomElement() else { throw ChannelError.operationUnsupported }
+        let socket = ListenerSocket(address: gatewayAddress, port: port, isUDP: true)
+        return try await DatagramBootstrap(group: worker.loop)
+            .channelOption(.freeBind, value: 1)
+            .channelOption(.autoRead, value: false)
+            .channelOption(.recvAllocator, value: DatagramRelay.allocator)
+            .channelInitializer { channel in
+                channel.eventLoop.makeCompletedFuture {
+                    try channel.pipeline.syncOperations.addHandler(DatagramRelay(socket, worker: worker))
+                }
+            }
+            .bind(host: host, port: port).get()
+    }
+
     private func serve(_ channel: any Channel, tls: NIOSSLContext?, _ servesIngresses: Bool) throws
     {
         guard let worker = workers.first(where: { $0.loop === channel.eventLoop }) else {
@@ -98,7 +116,8 @@ package final class Proxy: Sendable {
         // A socket for all addresses also accepts at those of Gateways without this port.
         if address != nil, port == nil { return channel.close(promise: nil) }
         let tls: NIOSSLContext? = address == nil ? tls : nil
-        if port?.isTLS == true {
+        if port?.use == .raw { return try Tunnel.serve(channel, at: port?.entrance(for: ""), on: worker) }
+        if port?.use == .tls {
             return try TLSFrontend(
                 channel: channel, client: client, gatewayAddress: address, worker: worker,
                 ingress: tls.map { ($0, certificates) }

@@ -53,9 +53,7 @@ struct TLSFrontend {
         guard let rule = table?.root.first?.rule, isNamed || !(isIngressHost || hasAnyName) else {
             return try serveHTTP(name, with: ingress?.context)
         }
-        guard let index = rule.target(at: rule.draw()),
-            let backend = rule.compiled.targets[index].backend.id
-        else { return false }
+        guard let backend = rule.drawBackend() else { return false }
         let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
         if let context { try pipeline.addHandler(NIOSSLServerHandler(context: context)) }
         let tunnel = Tunnel(worker: worker)

@@ -3,13 +3,15 @@ import Logging
 import NIOCore
 import NIOTLS
 
-/// One side of a TLSRoute's connection. It passes bytes to the other side as that has room.
+/// One side of a TLSRoute's or TCPRoute's connection. It passes bytes to the other side as that has room.
 final class Tunnel: HTTP1Connection {
     struct Target {
         let backend: Int
         /// Whether the backend gets the bytes as they are, whatever TLS policy it has.
         let isPassthrough: Bool
         let identity: ListenerCertificate?
+        /// Whether one direction goes on after the other has ended.
+        var allowsHalfClosure: Bool = false
     }
 
     private static let attemptsMax: Int = 8
@@ -19,11 +21,25 @@ final class Tunnel: HTTP1Connection {
     private var endpoint: Endpoint?
     /// Until the client's TLS handshake is complete.
     private var awaited: Target?
+    private var hasInputEnded: Bool = false
+    private var hasOutputEnded: Bool = false
     private var idleSeconds: Int = 0
 
     override init(worker: Worker) {
         super.init(worker: worker)
         reader.beginBody(.untilClose)
+    }
+
+    /// Takes a new connection to a TCP listener.
+    static func serve(_ channel: any Channel, at entrance: Entrance?, on worker: Worker) throws {
+        guard let backend = entrance?.soleRule?.drawBackend() else { return channel.close(promise: nil) }
+        try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
+        let tunnel = Tunnel(worker: worker)
+        try channel.pipeline.syncOperations.addHandler(tunnel)
+        tunnel.connect(
+            to: Target(
+                backend: backend, isPassthrough: false, identity: entrance?.identity,
+                allowsHalfClosure: true))
     }
 
     /// Connects once the client's TLS handshake has succeeded.
@@ -32,6 +48,30 @@ final class Tunnel: HTTP1Connection {
     override func received(event: Any) {
         if case .handshakeCompleted = event as? TLSUserEvent, let target = awaited.take() {
             connect(to: target)
+        } else if case .inputClosed = event as? ChannelEvent {
+            hasInputEnded = true
+            // It was only waiting for this.
+            if isClosing { return closeWhenWritten() }
+            peer?.endOutput()
+        }
+    }
+
+    private func closeWhenWritten() {
+        context?.writeAndFlush(NIOAny(ByteBuffer())).assumeIsolated().whenComplete { _ in self.close() }
+    }
+
+    /// Passes on that the other side sends no more. The connections end when both have said so.
+    private func endOutput() {
+        flush()
+        context?.writeAndFlush(NIOAny(ByteBuffer())).assumeIsolated().whenComplete { _ in
+            self.hasOutputEnded = true
+            guard let other = self.peer, other.hasOutputEnded else {
+                self.context?.close(mode: .output, promise: nil)
+                return
+            }
+            (self.peer, other.peer) = (nil, nil)
+            self.close()
+            other.close()
         }
     }
 
@@ -48,13 +88,18 @@ final class Tunnel: HTTP1Connection {
             do {
                 let other = Tunnel(worker: worker)
                 other.endpoint = pool.endpoint
-                try result.get().pipeline.syncOperations.addHandler(other)
+                let channel: any Channel = try result.get()
+                try channel.pipeline.syncOperations.addHandler(other)
+                if target.allowsHalfClosure {
+                    try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
+                }
                 guard !isClosing else { return other.close() }
                 (peer, other.peer) = (other, self)
                 processInput()
+                if hasInputEnded { other.endOutput() }
                 resumeReading()
             } catch {
-                worker.log.warning("TLSRoute: \(endpoint): \(ConnectFailure.text(error))")
+                worker.log.warning("a route's endpoint \(endpoint): \(ConnectFailure.text(error))")
                 connect(to: target, excluding: failed + [endpoint])
             }
         }
@@ -74,7 +119,7 @@ final class Tunnel: HTTP1Connection {
     override func closed(isClean: Bool) {
         guard let other = peer.take() else { return }
         other.peer = nil
-        other.closeAfterOutput(lingers: true)
+        other.closeAfterOutput(lingers: !other.hasInputEnded)
     }
 
     /// It goes on until the worker closes everything.

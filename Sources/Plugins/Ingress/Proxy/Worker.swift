@@ -18,6 +18,8 @@ enum Timeouts {
     static let penalty = 3
     static let response = 60
     static let stream = 3600
+    /// For a UDP flow without datagrams.
+    static let flow: Int = 120
     /// For a peer that reads nothing.
     static let write = 300
     /// For the rest of a request that has been answered.
@@ -45,6 +47,7 @@ final class Worker: @unchecked Sendable {
     let passwordChecks: PasswordChecks
     private(set) var routes: Routes = Routes(ingresses: Router(), gateways: GatewayRouter())
     var openMirrors: Int = 0
+    var openFlows: Int = 0
     private var date: (seconds: Int, text: String) = (0, "")
     private var pools: [Endpoint: EndpointPool] = [:]
     /// The seconds that are left for the streams of removed endpoints.
@@ -87,6 +90,11 @@ final class Worker: @unchecked Sendable {
 
     /// Whether the endpoint's streams have to end.
     func hasRetired(_ endpoint: Endpoint) -> Bool { !retiring.isEmpty && retiring[endpoint] == 0 }
+
+    /// Whether the endpoint has left its Service, and no route has taken it up again.
+    func hasLost(_ endpoint: Endpoint) -> Bool {
+        !retiring.isEmpty && retiring[endpoint] != nil && !routes.uses(endpoint)
+    }
 
     /// Round robin. An endpoint that was just unreachable is the last resort.
     func nextPool(of backend: Backend, as identity: ListenerCertificate?, excluding failed: [Endpoint]) -> EndpointPool? {

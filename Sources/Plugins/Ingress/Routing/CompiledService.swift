@@ -26,6 +26,7 @@ struct CompiledService: Sendable {
     private(set) var refusedAddress: IPAddress?
     /// The TCP ports, by name and by number.
     private(set) var ports: [String: Port] = [:]
+    private(set) var udpPorts: [Int: Port] = [:]
     private var slices: [String: [(port: UInt16, addresses: Addresses)]] = [:]
 
     init(_ sources: [CachedObject], rule: DialRule) {
@@ -36,6 +37,9 @@ struct CompiledService: Sendable {
             let entry = Port(name: port.name, appProtocol: port.appProtocol ?? "")
             if Int64(port.name) == nil { ports[port.name] = entry }
             ports[String(port.port)] = entry
+        }
+        for port in spec.ports where port.protocol == "UDP" {
+            udpPorts[Int(clamping: port.port)] = Port(name: port.name, appProtocol: "")
         }
         for source in sources.dropFirst() {
             guard let object = source.transientObject else { continue }
@@ -63,7 +67,8 @@ struct CompiledService: Sendable {
             }
         }
         guard addresses.count > 0 else { return }
-        for port in slice.ports where ports[port.name ?? ""] != nil {
+        let udpNames: Set<String> = Set(udpPorts.values.map(\.name))
+        for port in slice.ports where ports[port.name ?? ""] != nil || udpNames.contains(port.name ?? "") {
             guard let number = port.port.flatMap({ UInt16(exactly: $0) }) else { continue }
             slices[port.name ?? "", default: []].append((number, addresses))
         }

@@ -135,11 +135,16 @@ package struct NetworkProcess: Sendable {
         var options: IngressOptions = joinedIngressOptions(settings) ?? local
         options.joinedAddress = joined == nil ? nil : host
         options.hasLocalPool = joined == nil && kubernetes.isEnabled(.controllers)
+        options.datagramAddresses = joined.map { [host] + [$0.ipv6Address?.description].compactMap { $0 } }
         options.trustedProxies = kubernetes.network.trustedProxies
         options.readsProxyHeader = kubernetes.network.readsProxyHeader
         for port in settings.servedPorts(layout, joined, kubernetes)
-        where !port.isUDP && port.isOpen(at: joined == nil ? IPAddress(host) : nil) {
-            options.reservedPorts.insert(Int(port.number))
+        where port.isOpen(at: joined == nil ? IPAddress(host) : nil) {
+            if !port.isUDP {
+                options.reservedPorts.insert(Int(port.number))
+            } else if port.isOpen(at: IPAddress(host)) {
+                options.reservedUDPPorts.insert(Int(port.number))
+            }
         }
         let ingress: IngressPlugin = await IngressPlugin.start(
             options, store: store, cache: cache, group: group,
