@@ -9,6 +9,7 @@ GROUP = "gateway.networking.k8s.io"
 PLURALS = {
     "GatewayClass": "gatewayclasses",
     "Gateway": "gateways",
+    "ListenerSet": "listenersets",
     "HTTPRoute": "httproutes",
     "GRPCRoute": "grpcroutes",
     "TLSRoute": "tlsroutes",

@@ -857,6 +857,24 @@ class GatewayAPI(unittest.TestCase):
         self.call("DELETE", inner)
         wait_for("its Service to go", lambda: not services(), every=0.5)
 
+    def test_a_listener_set_brings_its_own_certificate(self):
+        port = next(self.ports)
+        shared = gateway("shared", listener("http", next(self.ports)), allowedListeners=ALL)
+        added = make(
+            "ListenerSet",
+            "other/added",
+            parentRef={"name": "shared", "namespace": "default"},
+            listeners=[listener("https", port, "HTTPS", "added")],
+        )
+        self.put(shared, added, self.secret("added", "added.test", "other"))
+        self.serve(
+            route("other/added", rule(None), parent={"kind": "ListenerSet", "name": "added"})
+        )
+        self.listeners(added, "Programmed", https="True Programmed")
+        self.expect(shared, 1, lambda status: status["attachedListenerSets"])
+        connection = self.connect(port, "added.test", address=self.address(shared))
+        self.assertEqual(self.reaches("added.test", on=connection), 500)
+
     def test_an_invalid_update_of_a_secret_keeps_the_certificate(self):
         port, secret = next(self.ports), self.secret("renewed", "renewed.test")
         renewed = gateway("renewed", listener("https", port, "HTTPS", "renewed"))

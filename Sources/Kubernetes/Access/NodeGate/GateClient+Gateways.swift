@@ -31,7 +31,7 @@ extension GateClient {
         return .create(own)
     }
 
-    /// Whether a Gateway of Martlet's may use the Secret or ConfigMap, or a policy names the
+    /// Whether a Gateway of Martlet's or one of its ListenerSets may use the Secret or ConfigMap, or a policy names the
     /// ConfigMap.
     static func gatewaysNeed(
         _ reference: Reference, _ cache: ObjectCache, _ freshness: ObjectCache.Freshness
@@ -68,6 +68,21 @@ extension GateClient {
             {
                 return true
             }
+        }
+        let sets: [Object] = try await all(
+            GatewayAPI.listenerSet, in: grants.isEmpty ? reference.namespace : nil)
+        for set in sets where reference.kind == .secret {
+            let named: [GatewayAPI.Reference] = (set.spec["listeners"]?.elements ?? []).flatMap {
+                GatewayAPI.certificates(of: $0, in: set.namespace)
+            }
+            guard let target = named.first(where: isWanted), let parent = GatewayAPI.parent(ofSet: set),
+                GatewayAPI.permits(target, from: GatewayAPI.listenerSet, in: set.namespace, grants: grants)
+            else { continue }
+            let hasParent: Bool = try await all(GatewayAPI.gateway, in: parent.namespace).contains {
+                $0.name == parent.name && classes.contains($0.spec["gatewayClassName"])
+                    && $0.spec.path("allowedListeners", "namespaces", "from") ?? "None" != "None"
+            }
+            if hasParent { return true }
         }
         return false
     }

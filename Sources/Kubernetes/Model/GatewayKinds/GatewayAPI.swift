@@ -30,6 +30,7 @@ public enum GatewayAPI {
 
     public static let gatewayClass: ResourceKind = kind("GatewayClass", "gatewayclasses")
     public static let gateway: ResourceKind = kind("Gateway", "gateways")
+    public static let listenerSet: ResourceKind = kind("ListenerSet", "listenersets")
     public static let httpRoute: ResourceKind = kind("HTTPRoute", "httproutes")
     public static let grpcRoute: ResourceKind = kind("GRPCRoute", "grpcroutes")
     public static let tlsRoute: ResourceKind = kind("TLSRoute", "tlsroutes")
@@ -40,7 +41,7 @@ public enum GatewayAPI {
         "BackendTLSPolicy", "backendtlspolicies")
 
     /// The node gate of release 0.3 denies these.
-    public static let newerKinds: [ResourceKind] = [tcpRoute, udpRoute]
+    public static let newerKinds: [ResourceKind] = [listenerSet, tcpRoute, udpRoute]
     public static let kinds: [ResourceKind] =
         [gatewayClass, gateway, httpRoute, grpcRoute, tlsRoute, referenceGrant, backendTLSPolicy]
         + newerKinds
@@ -68,6 +69,13 @@ public enum GatewayAPI {
         (listener.path("tls", "certificateRefs")?.elements ?? []).map {
             Reference($0, kind: "Secret", namespace: namespace)
         }
+    }
+
+    /// The Gateway to which a ListenerSet adds its listeners; nil for another kind of parent.
+    public static func parent(ofSet set: Object) -> Reference? {
+        let named = Reference(
+            set.spec["parentRef"] ?? [:], group: group, kind: gateway.kind, namespace: set.namespace)
+        return named.group == group && named.kind == gateway.kind ? named : nil
     }
 
     /// The certificate that a Gateway shows to backends.

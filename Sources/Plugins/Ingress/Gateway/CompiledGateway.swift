@@ -22,7 +22,7 @@ enum PortUse: Sendable {
     case http, tls, raw
 }
 
-/// One listener of a Gateway, whatever the other objects are.
+/// One listener of a Gateway or a ListenerSet, whatever the other objects are.
 struct CompiledListener: Sendable, Equatable {
     enum Mode: Sendable {
         case http, https, terminate, passthrough, tcp, udp
@@ -53,13 +53,13 @@ struct CompiledListener: Sendable, Equatable {
     let mode: Mode?
     /// The kinds of routes that may attach.
     let kinds: [ResourceKind]
-    /// Nil for the Gateway's own.
+    /// Nil for the listener's own.
     let namespaces: LabelSelector?
     let certificates: [GatewayAPI.Reference]
     private(set) var refusal: Fault?
     private(set) var unknownKinds: Fault?
 
-    init(_ json: JSON, of gateway: Object) {
+    init(_ json: JSON, of holder: Object) {
         name = json.text("name")
         key = ListenerKey(
             port: json.number("port") ?? 0, isUDP: json["protocol"] == "UDP", hostname: json.text("hostname").lowercased())
@@ -84,7 +84,7 @@ struct CompiledListener: Sendable, Equatable {
         }
         certificates =
             mode?.needsCertificate == true
-            ? GatewayAPI.certificates(of: json, in: gateway.namespace) : []
+            ? GatewayAPI.certificates(of: json, in: holder.namespace) : []
         if asked.contains(nil) {
             unknownKinds = Fault(
                 "InvalidRouteKinds", "a kind in allowedRoutes is not supported here")
@@ -116,12 +116,48 @@ struct ClientCheck: Sendable {
     }
 }
 
+/// Orders Gateways and ListenerSets, oldest first.
+struct Seniority: Sendable, Comparable {
+    private let seconds: Int64
+    /// For those that were created within one second.
+    private let createRevision: Int64
+    private let reference: ObjectReference
+
+    init(_ object: Object, createRevision: Int64) {
+        seconds = object.creationTimestamp?.seconds ?? 0
+        self.createRevision = createRevision
+        reference = ObjectReference(object)
+    }
+
+    static func < (left: Seniority, right: Seniority) -> Bool {
+        (left.seconds, left.createRevision, left.reference)
+            < (right.seconds, right.createRevision, right.reference)
+    }
+}
+
+/// One version of a ListenerSet's spec.
+struct CompiledListenerSet: Sendable {
+    let seniority: Seniority
+    let parent: ObjectReference?
+    let listeners: [CompiledListener]
+    /// The fields that have no effect.
+    let ignored: [String]
+
+    init(_ object: Object, createRevision: Int64) {
+        ignored = CompiledGateway.ignored(in: object.spec)
+        seniority = Seniority(object, createRevision: createRevision)
+        parent = GatewayAPI.parent(ofSet: object).map {
+            ObjectReference(GatewayAPI.gateway, namespace: $0.namespace, name: $0.name)
+        }
+        listeners = object.spec.items("listeners").prefix(64).map { CompiledListener($0, of: object) }
+    }
+}
+
 /// One version of a Gateway's spec.
 struct CompiledGateway: Sendable {
     let reference: ObjectReference
     let owner: RouteOwner
-    /// Orders Gateways that were created within one second.
-    private let createRevision: Int64
+    let seniority: Seniority
     let className: String
     let listeners: [CompiledListener]
     /// It holds the Gateway's own addresses, if there are any.
@@ -135,11 +171,13 @@ struct CompiledGateway: Sendable {
     /// A port that is listed does not have the default.
     private let portChecks: [Int: ClientCheck?]
     private(set) var refusal: Fault?
+    /// `spec.allowedListeners.namespaces`; nil if it takes no ListenerSet.
+    private let setNamespaces: JSON?
     /// The fields that have no effect.
     let ignored: [String]
 
     init(_ object: Object, createRevision: Int64) {
-        self.createRevision = createRevision
+        seniority = Seniority(object, createRevision: createRevision)
         let spec: JSON = object.spec
         reference = ObjectReference(object)
         owner = RouteOwner(object, usesNginxAnnotations: false)
@@ -164,13 +202,17 @@ struct CompiledGateway: Sendable {
         } else if asksForName {
             refusal = Fault("UnsupportedAddress", "an address must be of type IPAddress")
         }
-        let sets: JSON? = spec.path("allowedListeners", "namespaces", "from")
-        let unused: KeyValuePairs<String, Bool> = [
-            "spec.allowedListeners": sets != nil && sets != "None",
-            "tls.options": spec.items("listeners").contains { $0.path("tls", "options") != nil },
-        ]
-        ignored = unused.filter(\.value).map(\.key)
+        let sets: JSON? = spec.path("allowedListeners", "namespaces")
+        setNamespaces = ["All", "Same", "Selector"].contains(sets?.text("from")) ? sets : nil
+        ignored = Self.ignored(in: spec)
     }
+
+    /// The fields of a Gateway's or a ListenerSet's spec that have no effect.
+    static func ignored(in spec: JSON) -> [String] {
+        spec.items("listeners").contains { $0.path("tls", "options") != nil } ? ["tls.options"] : []
+    }
+
+    var takesSets: Bool { setNamespaces != nil }
 
     var admitsAnyClient: Bool {
         defaultCheck?.isOptional == true || portChecks.values.contains { $0?.isOptional == true }
@@ -178,8 +220,12 @@ struct CompiledGateway: Sendable {
 
     func clientCheck(onPort port: Int) -> ClientCheck? { portChecks[port] ?? defaultCheck }
 
-    func precedes(_ other: CompiledGateway) -> Bool {
-        owner.createdSeconds == other.owner.createdSeconds && createRevision != other.createRevision
-            ? createRevision < other.createRevision : owner.precedes(other.owner)
+    func takesSet(in namespace: String, labels: JSON?) -> Bool {
+        switch setNamespaces?.text("from") {
+        case "All": true
+        case "Same": namespace == reference.namespace
+        case "Selector": LabelSelector(stored: setNamespaces?["selector"]).matches(labels: labels)
+        default: false
+        }
     }
 }

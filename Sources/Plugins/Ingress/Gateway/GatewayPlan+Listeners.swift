@@ -32,6 +32,8 @@ struct GatewayState: Sendable {
     var identity: ListenerCertificate?
     var unresolved: Fault?
     var isPending: Bool = false
+    /// The ListenerSets with a valid listener.
+    var attachedSets: Int = 0
 
     /// Where its listeners are opened. Nil stands for the addresses of the ingress.
     var addresses: [IPAddress?] { own.map { $0.assigned.map(Optional.some) } ?? [nil] }
@@ -62,10 +64,11 @@ struct ListenerTable: Sendable {
 
     /// Of all classes.
     var gateways: [ObjectReference: CompiledGateway] = [:]
+    var sets: [ObjectReference: CompiledListenerSet] = [:]
     var loaded: [ObjectReference: Result<ListenerCertificate, Fault>] = [:]
     /// For each Secret that exists but is invalid, its last valid version if there was one.
     var outdated: [ObjectReference: ListenerCertificate?] = [:]
-    /// Of Martlet's Gateways.
+    /// Of Martlet's Gateways and their ListenerSets.
     var states: [ObjectReference: [ListenerState]] = [:]
     var gatewayStates: [ObjectReference: GatewayState] = [:]
     /// The Secrets and ConfigMaps that they may use.
@@ -73,6 +76,23 @@ struct ListenerTable: Sendable {
     var open: [Place: Opening] = [:]
     /// The TCP ports that are open at the addresses of the ingress.
     var sharedPorts: Set<Int> = []
+
+    /// That of a Gateway, or of a ListenerSet's Gateway.
+    func gatewayState(of holder: ObjectReference) -> GatewayState? {
+        gatewayStates[sets[holder]?.parent ?? holder]
+    }
+}
+
+/// A Gateway or one of its ListenerSets.
+private struct Holder {
+    let reference: ObjectReference
+    let seniority: Seniority
+    let gateway: CompiledGateway
+    let listeners: [CompiledListener]
+
+    var rank: (Seniority, Int, Seniority) {
+        (max(seniority, gateway.seniority), reference == gateway.reference ? 0 : 1, seniority)
+    }
 }
 
 /// What older listeners have taken.
@@ -87,32 +107,39 @@ private struct Claims {
 extension GatewayPlan {
     private static let nodePorts: ClosedRange<Int> = 30_000...32_767
 
-    /// Decides anew for all Gateways, oldest first.
+    /// Decides anew for all Gateways and ListenerSets, oldest first.
     mutating func settleListeners() {
         let earlier: [ObjectReference: [ListenerState]] = listeners.states
-        let own = listeners.gateways.filter { classes[$0.value.className] != nil }
-            .sorted { $0.value.precedes($1.value) }
         var claims = Claims()
         (listeners.states, listeners.gatewayStates, listeners.open) = ([:], [:], [:])
-        for (reference, gateway) in own {
-            var common: GatewayState = resolveIdentity(of: gateway, &claims.credentials)
-            if needsOwnAddress(gateway, claims) {
-                common.own = GatewayAddresses(pooled[gateway.service], wishes: gateway.wishes)
+        for holder in holders() {
+            let (reference, gateway) = (holder.reference, holder.gateway)
+            if reference == gateway.reference {
+                var common: GatewayState = resolveIdentity(of: gateway, &claims.credentials)
+                if needsOwnAddress(gateway, claims) {
+                    common.own = GatewayAddresses(pooled[gateway.service], wishes: gateway.wishes)
+                }
+                listeners.gatewayStates[reference] = common
             }
-            listeners.gatewayStates[reference] = common
-            listeners.states[reference] = gateway.listeners.map { listener in
+            let states: [ListenerState] = holder.listeners.map { listener in
                 var state = ListenerState(listener: listener)
                 resolveCertificates(&state, of: reference, &claims.credentials)
                 // While a listener moves to another Secret, it keeps its certificates.
                 if state.isPending,
-                    let old = earlier[reference]?.first(where: { $0.listener.name == listener.name }
-                    )
+                    let old = earlier[reference]?.first(where: { $0.listener.name == listener.name })
                 {
                     state.certificates += old.certificates
                 }
                 resolveClientCheck(&state, of: gateway, &claims.credentials)
-                if refusal(of: gateway) == nil { admit(&state, of: gateway, &claims) }
+                if refusal(of: gateway) == nil { admit(&state, of: holder, &claims) }
                 return state
+            }
+            listeners.states[reference] = states
+            // Hosts must agree on the count, whichever version of a Secret they have seen.
+            if reference != gateway.reference,
+                states.contains(where: { $0.isServing || $0.lacksCertificate && $0.conflict == nil })
+            {
+                listeners.gatewayStates[gateway.reference]?.attachedSets += 1
             }
         }
         listeners.credentials = claims.credentials.all
@@ -126,6 +153,31 @@ extension GatewayPlan {
                 staleRoutes.formUnion(routes.children[reference] ?? [])
             }
         }
+    }
+
+    /// Martlet's Gateways and their ListenerSets. A set comes after its Gateway, and has no listeners
+    /// unless that takes it.
+    private func holders() -> [Holder] {
+        let own = listeners.gateways.filter { classes[$0.value.className] != nil }
+        var all: [Holder] = own.values.map {
+            Holder(reference: $0.reference, seniority: $0.seniority, gateway: $0, listeners: $0.listeners)
+        }
+        for (reference, set) in listeners.sets {
+            guard let gateway = set.parent.flatMap({ own[$0] }) else { continue }
+            let isTaken: Bool = refusal(ofSet: reference, by: gateway) == nil
+            all.append(
+                Holder(
+                    reference: reference, seniority: set.seniority, gateway: gateway,
+                    listeners: isTaken ? set.listeners : []))
+        }
+        return all.sorted { $0.rank < $1.rank }
+    }
+
+    func refusal(ofSet set: ObjectReference, by gateway: CompiledGateway) -> Fault? {
+        guard gateway.takesSet(in: set.namespace, labels: namespaceLabels[set.namespace]) else {
+            return Fault("NotAllowed", "the Gateway takes no ListenerSets from this namespace")
+        }
+        return refusal(of: gateway).map { _ in Fault("ParentNotAccepted", "the Gateway is not accepted") }
     }
 
     /// The socket of a listener at one of its addresses; nil if it is one of the ingress.
@@ -147,7 +199,7 @@ extension GatewayPlan {
         if !gateway.wishes.isEmpty || hasStoredPool == true { return true }
         if hasStoredPool == nil, pooled[gateway.service] != nil { return true }
         guard host.hasLocalPool else { return false }
-        return gateway.hasInfrastructure
+        return gateway.hasInfrastructure || gateway.takesSets
             || gateway.listeners.contains { listener in
                 guard listener.refusal == nil, let mode = listener.mode else { return false }
                 return claims.sites[nil]?.overlaps(listener.key, use: mode.use) == true
@@ -156,7 +208,7 @@ extension GatewayPlan {
 
     private mutating func openListeners() {
         for (reference, states) in listeners.states {
-            let common: GatewayState = listeners.gatewayStates[reference] ?? GatewayState()
+            let common: GatewayState = listeners.gatewayState(of: reference) ?? GatewayState()
             for state in states where state.isServing && state.portFault == nil {
                 guard let mode = state.listener.mode else { continue }
                 let opening = ListenerTable.Opening(
@@ -176,16 +228,17 @@ extension GatewayPlan {
         gateway.refusal ?? classes[gateway.className].flatMap { $0 }
     }
 
-    /// Listeners of one Gateway that conflict all lose. Between Gateways the older one wins.
+    /// Listeners of one object that conflict all lose. Between objects the older one wins.
     private func admit(
-        _ state: inout ListenerState, of gateway: CompiledGateway, _ claims: inout Claims
+        _ state: inout ListenerState, of holder: Holder, _ claims: inout Claims
     ) {
+        let gateway: CompiledGateway = holder.gateway
         let (listener, key) = (state.listener, state.listener.key)
         guard listener.refusal == nil, let mode = listener.mode else { return }
-        let siblings: [CompiledListener] = gateway.listeners.filter {
+        let siblings: [CompiledListener] = holder.listeners.filter {
             $0.key.transportPort == key.transportPort && $0.name != listener.name && $0.refusal == nil
         }
-        let namespace: String = gateway.owner.identity.namespace
+        let namespace: String = holder.reference.namespace
         let reference: ObjectReference = gateway.reference
         let site: ObjectReference? = listeners.gatewayStates[reference]?.own == nil ? nil : reference
         if siblings.contains(where: { $0.mode?.use != mode.use }) {

@@ -25,7 +25,8 @@ extension GatewayPlan {
         HTTPRouteQueryParamMatching HTTPRouteRequestMirror HTTPRouteRequestMultipleMirrors \
         HTTPRouteRequestPercentageMirror HTTPRouteRequestTimeout \
         HTTPRouteResponseHeaderModification HTTPRouteRetry HTTPRouteRetryBackendTimeout \
-        HTTPRouteRetryConnectionError HTTPRouteSchemeRedirect ReferenceGrant TCPRoute TLSRoute \
+        HTTPRouteRetryConnectionError HTTPRouteSchemeRedirect ListenerSet \
+        ReferenceGrant TCPRoute TLSRoute \
         TLSRouteModeMixed TLSRouteModeTerminate UDPRoute
         """.split(separator: " ")
 
@@ -39,6 +40,7 @@ extension GatewayPlan {
         switch reference.kind {
         case GatewayAPI.gatewayClass: new = classStatus(reference.name, draft)
         case GatewayAPI.gateway: new = gatewayStatus(reference, draft)
+        case GatewayAPI.listenerSet: new = setStatus(reference, draft)
         case GatewayAPI.backendTLSPolicy: new = policyStatus(reference, draft)
         default: new = routeStatus(reference, draft)
         }
@@ -98,7 +100,7 @@ extension GatewayPlan {
                 refusal = Fault(
                     "TargetNotFound", "Service \(missing.service.name) or its port does not exist")
             }
-            var ancestor: JSON = ["group": .string(GatewayAPI.group), "kind": "Gateway"]
+            var ancestor: JSON = ["group": .string(GatewayAPI.group), "kind": .string(gateway.kind.kind)]
             ancestor["namespace"] = .string(gateway.namespace)
             ancestor["name"] = .string(gateway.name)
             let accepted = Condition("Accepted", unless: refusal, note: policy.note)
@@ -106,170 +108,10 @@ extension GatewayPlan {
         }
         return draft.shared(list: "ancestors", key: "ancestorRef", entries, countMax: 16)
     }
-
-    // MARK: Gateways
-
-    /// A host that lacks a port withdraws its address, and says why only if no other host is left.
-    private func gatewayStatus(_ reference: ObjectReference, _ draft: StatusDraft) -> JSON? {
-        guard let gateway = listeners.gateways[reference],
-            let common = listeners.gatewayStates[reference], !common.isPending,
-            let states = boundStates(of: reference, common)
-        else { return nil }
-        if let own = common.own {
-            var status: JSON = summary(of: gateway, states, common, draft)
-            let addresses: [JSON] = own.served.map {
-                ["type": "IPAddress", "value": .string($0.description)]
-            }
-            status["addresses"] = Self.isWorking(status) ? .array(addresses) : nil
-            return status
-        }
-        let listed: [JSON] = draft.old.items("addresses")
-        let others: [JSON] = listed.filter {
-            !host.isOnlyHost && !host.statusAddresses.contains($0.text("value"))
-        }
-        let lacksPort: Bool = states.contains { $0.portFault != nil }
-        if lacksPort || lacksCertificate(states, draft), !others.isEmpty {
-            var status: JSON = draft.old
-            status["addresses"] = .array(others)
-            return status
-        }
-        var status: JSON = summary(of: gateway, states, common, draft)
-        let own: [JSON] = (isHostReady ? host.statusAddresses : []).map {
-            ["type": IPAddress($0) == nil ? "Hostname" : "IPAddress", "value": .string($0)]
-        }
-        let isListed: Bool =
-            listed.count == others.count + own.count && own.allSatisfy(listed.contains)
-        if !Self.isWorking(status) {
-            status["addresses"] = nil
-        } else if !isListed, others.count + own.count <= 16 {
-            status["addresses"] = .array(others + own)
-        }
-        // Hosts may lack the same port for different reasons.
-        return lacksPort && StatusDraft.isAlike(status, draft.old) ? nil : status
-    }
-
-    /// Whether this host announces the address of a Gateway.
-    func announces(_ reference: ObjectReference) -> Bool {
-        host.nodeName != nil && listeners.gatewayStates[reference]?.own?.holder == host.nodeName
-    }
-
-    /// The listeners with this host's failures to open their ports. Nil while something is not known
-    /// yet, or if another host writes the status.
-    private func boundStates(of reference: ObjectReference, _ common: GatewayState)
-        -> [ListenerState]?
-    {
-        guard var states = listeners.states[reference], !states.contains(where: \.isPending) else {
-            return nil
-        }
-        if let own = common.own, host.nodeName != nil, own.holder != host.nodeName {
-            return own.holder == nil ? states : nil
-        }
-        for index in states.indices where states[index].isServing {
-            for address in common.addresses where states[index].portFault == nil {
-                guard let socket = socket(for: states[index].listener.key, at: address) else { continue }
-                guard let failure = bindings[socket] else { return nil }
-                states[index].portFault = failure.map { Fault("PortUnavailable", $0) }
-            }
-        }
-        return states
-    }
-
-    /// All of a Gateway's status but its addresses.
-    private func summary(
-        of gateway: CompiledGateway, _ states: [ListenerState], _ common: GatewayState,
-        _ draft: StatusDraft
-    ) -> JSON {
-        var status: JSON = draft.with(
-            conditions(of: gateway, states, common) + tlsConditions(of: gateway, common), draft.old)
-        status["listeners"] = .array(
-            states.map { listenerStatus($0, of: gateway.reference, common, draft) })
-        return status
-    }
-
-    /// Whether a summary says `Accepted` and `Programmed`.
-    private static func isWorking(_ status: JSON) -> Bool {
-        status.items("conditions").prefix(2).allSatisfy { $0["status"] == "True" }
-    }
-
-    /// Whether the status shows that other hosts still serve the last valid version of a Secret,
-    /// which this one never saw.
-    private func lacksCertificate(_ states: [ListenerState], _ draft: StatusDraft) -> Bool {
-        states.contains { state in
-            guard state.lacksCertificate, !state.isServing, state.refusal == nil else {
-                return false
-            }
-            let stored: JSON? = draft.old.items("listeners").first {
-                $0.text("name") == state.listener.name
-            }
-            let facts: [String] = (stored?.items("conditions") ?? []).map {
-                "\($0.text("type"))=\($0.text("status"))"
-            }
-            return facts.contains("Programmed=True") && facts.contains("ResolvedRefs=False")
-        }
-    }
-
-    private func conditions(of gateway: CompiledGateway, _ states: [ListenerState], _ common: GatewayState) -> [Condition] {
-        let invalid: [String] = states.filter { $0.refusal != nil }.map(\.listener.name)
-        var ignored: [String] = gateway.ignored
-        if gateway.hasInfrastructure, common.own == nil { ignored.append("spec.infrastructure") }
-        let note: String = ignored.isEmpty ? "" : "without effect: " + ignored.joined(separator: ", ")
-        var accepted = Condition("Accepted", unless: refusal(of: gateway), note: note)
-        if accepted.isTrue, !invalid.isEmpty {
-            let cause = Fault(
-                "ListenersNotValid", "not accepted: " + invalid.joined(separator: ", "))
-            accepted = Condition("Accepted", invalid.count < states.count, cause)
-        }
-        let idle: Fault? =
-            states.contains { $0.isServing && $0.refusal == nil }
-            ? common.own?.fault : Fault("Invalid", "no listener is served")
-        return [accepted, Condition("Programmed", unless: idle)]
-    }
-
-    /// Only for a Gateway that has these settings.
-    private func tlsConditions(of gateway: CompiledGateway, _ state: GatewayState) -> [Condition] {
-        var conditions: [Condition] = []
-        if gateway.clientCertificate != nil {
-            conditions.append(Condition("ResolvedRefs", unless: state.unresolved))
-        }
-        if gateway.admitsAnyClient {
-            let cause = Fault("ConfigurationChanged", "clients need no valid certificate")
-            conditions.append(Condition("InsecureFrontendValidationMode", true, cause))
-        }
-        return conditions
-    }
-
-    private func listenerStatus(
-        _ state: ListenerState, of gateway: ObjectReference, _ common: GatewayState, _ draft: StatusDraft
-    ) -> JSON {
-        let name: String = state.listener.name
-        let cause: Fault? = state.refusal ?? state.unresolved
-        let idle: Fault? =
-            state.isServing && state.refusal == nil
-            ? common.own?.fault.map { Fault("Pending", $0.message) } : Fault("Invalid", cause?.message ?? "the Gateway is not accepted")
-        let conditions: [Condition] = [
-            Condition("Accepted", unless: state.refusal), Condition("Programmed", unless: idle),
-            Condition("ResolvedRefs", unless: state.unresolved),
-            Condition(
-                "Conflicted", state.conflict != nil, state.conflict ?? Fault("NoConflicts", "")),
-        ]
-        let old: JSON? = draft.old.items("listeners").first { $0.text("name") == name }
-        var status: JSON = draft.with(conditions, old ?? ["name": .string(name)])
-        status["supportedKinds"] = .array(
-            state.listener.kinds.map {
-                ["group": .string(GatewayAPI.group), "kind": .string($0.kind)]
-            })
-        let key = RouteTable.ListenerName(gateway: gateway, name: name)
-        status["attachedRoutes"] = .integer(Int64(routes.attachedCounts[key] ?? 0))
-        return status
-    }
-}
-
-extension ListenerState {
-    fileprivate var refusal: Fault? { listener.refusal ?? conflict ?? clientFault ?? portFault }
 }
 
 /// Derives a new status from the stored one.
-private struct StatusDraft {
+struct StatusDraft {
     let old: JSON
     let generation: Int64
     let now: WallTime

@@ -123,10 +123,17 @@ listeners.credentials.union(backends.wantedConfigMaps).union(host.nodeName == ni
             guard labels != namespaceLabels[reference.name] else { return }
             namespaceLabels[reference.name] = labels
             staleRoutes.formUnion(routes.served(in: reference.name))
+            if listeners.sets.keys.contains(where: { $0.namespace == reference.name }) {
+                areListenersStale = true
+            }
         case GatewayAPI.referenceGrant: applyGrant(change)
         default:
             sources[reference] = change.cachedNew
             staleStatuses.insert(reference)
+            // The Gateway's addresses decide which host writes their statuses.
+            if change.kind == GatewayAPI.gateway {
+                staleStatuses.formUnion(listeners.sets.filter { $0.value.parent == reference }.keys)
+            }
             guard change.old?.spec != change.new?.spec || change.old?.uid != change.new?.uid else {
                 return
             }
@@ -148,6 +155,11 @@ listeners.credentials.union(backends.wantedConfigMaps).union(host.nodeName == ni
         case GatewayAPI.gateway:
             listeners.gateways[reference] = change.new.map {
                 CompiledGateway($0, createRevision: change.cachedNew?.keyValue.createRevision ?? 0)
+            }
+            areListenersStale = true
+        case GatewayAPI.listenerSet:
+            listeners.sets[reference] = change.new.map {
+                CompiledListenerSet($0, createRevision: change.cachedNew?.keyValue.createRevision ?? 0)
             }
             areListenersStale = true
         default:

@@ -27,7 +27,8 @@ struct ListenerClaims {
                     + " \(key.port)")
         }
         return holders[key].map {
-            Fault("HostnameConflict", "the older Gateway \($0.name) has this port and hostname")
+            let owner: String = $0 == gateway ? "an older listener" : "the older Gateway \($0.name)"
+            return Fault("HostnameConflict", "\(owner) has this port and hostname")
         }
     }
 

@@ -16,7 +16,7 @@ struct RouteTable: Sendable {
         let name: String
     }
 
-    /// A `parentRef` to a Gateway.
+    /// A `parentRef` to a Gateway or a ListenerSet. Both are called `gateway` here.
     struct Parent: Sendable {
         let json: JSON
         let gateway: ObjectReference
@@ -81,11 +81,13 @@ struct RouteTable: Sendable {
         let parents: [Parent] = object.spec.items("parentRefs").prefix(32).compactMap { json in
             let named = GatewayAPI.Reference(
                 json, group: GatewayAPI.group, kind: "Gateway", namespace: reference.namespace)
-            guard named.group == GatewayAPI.group, named.kind == "Gateway" else { return nil }
+            let kinds: [ResourceKind] = [GatewayAPI.gateway, GatewayAPI.listenerSet]
+            guard named.group == GatewayAPI.group, let kind = kinds.first(where: { $0.kind == named.kind })
+            else { return nil }
             return Parent(
                 json: json,
                 gateway: ObjectReference(
-                    GatewayAPI.gateway, namespace: named.namespace, name: named.name))
+                    kind, namespace: named.namespace, name: named.name))
         }
         let isRaw: Bool = [GatewayAPI.tcpRoute, GatewayAPI.udpRoute].contains(reference.kind)
         all[reference] = Route(
