@@ -107,18 +107,18 @@ package struct ServiceAddress: Sendable, Hashable {
         state == .announced ? message.split(separator: " ").last.map(String.init) : nil
     }
 
-    private static func type(_ family: IPFamily) -> JSON {
+    private static func conditionType(_ family: IPFamily) -> JSON {
         .string("martlet.io/\(family.rawValue)Address")
     }
 
     private static func family(of condition: JSON) -> IPFamily? {
-        IPFamily.allCases.first { condition["type"] == type($0) }
+        IPFamily.allCases.first { condition["type"] == conditionType($0) }
     }
 
     private func condition(after earlier: [JSON], now: WallTime) -> JSON {
         let status: JSON = address == nil ? "False" : "True"
         let old: JSON? = earlier.first { Self.family(of: $0) == family && $0["status"] == status }
-        var json: JSON = old ?? ["type": Self.type(family), "status": status]
+        var json: JSON = old ?? ["type": Self.conditionType(family), "status": status]
         json["lastTransitionTime"] = old?["lastTransitionTime"] ?? .string(now.rfc3339)
         json["reason"] = .string(state.rawValue)
         json["message"] = .string(message)

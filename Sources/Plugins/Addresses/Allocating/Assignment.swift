@@ -86,17 +86,17 @@ struct Assignment {
     ) -> [ServiceAddress] {
         var granted: [IPAddress] = []
         for wish in wishes {
-            let address: IPAddress? = IPAddress(wish)
-            var problem: String? = address.map { self.problem(of: $0, for: service, pool) }
-                ?? "is not an IP address"
-            if let address, problem == nil, !families.contains(address.family) {
-                problem = "is not of the Service's IP families"
-            } else if problem == nil, granted.contains(where: { $0.family == address?.family }) {
-                problem = "is the second address of its IP family"
-            }
-            guard let address, problem == nil else {
-                let message: String = "the address \(wish.prefix(64)) \(problem ?? "")"
+            func refusal(_ problem: String) -> [ServiceAddress] {
+                let message: String = "the address \(wish.prefix(64)) \(problem)"
                 return [ServiceAddress(families.first ?? .ipv4, lacking: .notUsable, message)]
+            }
+            guard let address = IPAddress(wish) else { return refusal("is not an IP address") }
+            if let problem = problem(of: address, for: service, pool) { return refusal(problem) }
+            guard families.contains(address.family) else {
+                return refusal("is not of the Service's IP families")
+            }
+            guard !granted.contains(where: { $0.family == address.family }) else {
+                return refusal("is the second address of its IP family")
             }
             granted.append(address)
         }

@@ -177,18 +177,18 @@ package final class Announcer: @unchecked Sendable {
             if let own = links?.all.first(where: { $0.addresses.contains(address) }) {
                 return core.take(.answered(address, by: own.hardwareText), now: now)
             }
-            attempt(address, places, now) { link throws(LinkError) in
+            attempt(address, places, now) { (link: Link) throws(LinkError) in
                 try neighbours.probe(address, on: link)
             }
         case .assign(let address):
-            attempt(address, places, now) { link throws(LinkError) in
+            attempt(address, places, now) { (link: Link) throws(LinkError) in
                 try link.assign(address, for: AnnouncerCore.lifetime)
                 if assigned.updateValue(link, forKey: address) == nil {
                     log.info("announcing \(address) on \(link.name)")
                 }
             }
         case .announce(let address):
-            attempt(address, places, now) { link throws(LinkError) in
+            attempt(address, places, now) { (link: Link) throws(LinkError) in
                 try neighbours.announce(address, on: link)
             }
         case .remove(let address):

@@ -77,7 +77,7 @@ package struct AnnouncerCore: Sendable {
     private static let writePause: UInt64 = 500
     /// Longer than a former holder can keep an address. Whoever answers then is a stranger.
     private static let strangerAge: UInt64 = 5_000
-    private static let strangerProbePause: UInt64 = 1_000
+    private static let strangerProbePause: UInt64 = 300
 
     private let host: String
     private var wanted: Set<IPAddress> = []
@@ -115,7 +115,10 @@ package struct AnnouncerCore: Sendable {
         case .renewed(let id, let asked):
             if let old = session, old.id == id, old.confirmed < asked { session = (id, asked) }
         case .expired(let id):
-            if session?.id == id { (session, nextSessionCall) = (nil, now) }
+            guard session?.id == id else { return }
+            (session, nextSessionCall) = (nil, now)
+            // The claims that it was to hold have failed.
+            for address in Array(entries.keys) { entries[address]?.nextWrite = now }
         case .answered(let address, let machine):
             guard var search = entries[address]?.search else { return }
             search.unanswered = 0
@@ -225,6 +228,8 @@ package struct AnnouncerCore: Sendable {
         // Hosts start at different times, which spreads the addresses over them.
         let delay = UInt64(CRC32C.checksum(address.bytes + host.utf8)) % Self.probePause
         var search: Search = entry.search ?? Search(due: now.advanced(milliseconds: delay))
+        // What was heard, or not heard, before a stall says nothing about the present.
+        if now.milliseconds(since: search.due) > Self.confirmationAgeMax { search = Search(due: now) }
         let needed: Int = entry.wasAnnounced ? 2 : 5
         if search.due <= now {
             search.unanswered = min(search.unanswered + 1, needed + 1)

@@ -6,7 +6,8 @@ package struct LinkError: Error, CustomStringConvertible {
     package let description: String
 
     init(_ action: String, code: Int32) {
-        description = "\(action): \(unsafe String(cString: strerror(code)))"
+        let cause: String = unsafe String(cString: strerror(code))
+        description = "\(action): \(cause)"
     }
 }
 
@@ -42,10 +43,12 @@ package struct Link: Sendable {
         while let entry = unsafe next?.pointee {
             unsafe next = entry.ifa_next
             // An IPv4 address may have a label such as eth0:1.
-            let name = String(unsafe String(cString: entry.ifa_name).prefix { $0 != ":" })
-            links[name, default: Link(name: name)].add(
-                unsafe bytes(of: entry.ifa_addr), mask: unsafe bytes(of: entry.ifa_netmask),
-                flags: unsafe entry.ifa_flags)
+            let label: String = unsafe String(cString: entry.ifa_name)
+            let name = String(label.prefix { $0 != ":" })
+            let address: Bytes = unsafe bytes(of: entry.ifa_addr)
+            let mask: Bytes = unsafe bytes(of: entry.ifa_netmask)
+            let flags: UInt32 = unsafe entry.ifa_flags
+            links[name, default: Link(name: name)].add(address, mask: mask, flags: flags)
         }
         return links.values.sorted { $0.index < $1.index }
     }
@@ -64,7 +67,7 @@ package struct Link: Sendable {
     /// sends from it nor takes it for its own.
     func assign(_ address: IPAddress, for lifetime: Duration) throws(LinkError) {
         let times: [UInt32] = [0, UInt32(clamping: lifetime.wholeSeconds), 0, 0]
-        var request: Bytes = header(address) + Netlink.attribute(6, times.flatMap(Netlink.bytes))
+        var request: Bytes = header(address) + Netlink.attribute(6, times.flatMap { Netlink.bytes($0) })
         if address.isIPv6 {
             request += Netlink.attribute(8, Netlink.bytes(Self.noDetectionAndNoRoute))
         }
@@ -87,7 +90,7 @@ package struct Link: Sendable {
 
     /// Takes one entry of `getifaddrs`.
     private mutating func add(_ socketAddress: Bytes, mask: Bytes, flags: UInt32) {
-        guard let family = socketAddress.first.map(Int32.init) else { return }
+        guard let family = socketAddress.first.map({ Int32($0) }) else { return }
         if family == AF_PACKET {
             index = SocketAddressBytes.linkIndex(in: socketAddress)
             hardware = Bytes(socketAddress[12..<18])

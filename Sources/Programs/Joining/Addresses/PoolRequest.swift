@@ -28,7 +28,8 @@ package struct PoolRequest: Sendable {
             do {
                 guard let text = try Files.readTextIfPresent(path) else { return }
                 try await put(try AddressPool(parsing: text), pipeline)
-                return Files.remove(path)
+                Files.remove(path)
+                return
             } catch {
                 if "\(error)" != lastFailure { log.warning("cannot store \(path): \(error)") }
                 lastFailure = "\(error)"
@@ -40,7 +41,8 @@ package struct PoolRequest: Sendable {
         do {
             _ = try await pipeline.create(
                 .configMap, pool.configMap, namespace: AddressPool.namespace, Self.options)
-        } catch  where error.code == 409 {
+        } catch {
+            guard error.code == 409 else { throw error }
             _ = try await pipeline.update(
                 .configMap, namespace: AddressPool.namespace, name: AddressPool.name,
                 subresource: .none, Self.options

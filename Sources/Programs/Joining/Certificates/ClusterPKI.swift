@@ -137,13 +137,15 @@ struct Kubeconfig {
     var shared: ServerAddress?
 
     private var contexts: [(name: String, url: String)] {
-        let moving: [(String, String)] = shared.map { [("martlet", "\($0)")] } ?? []
-        let own: [(String, String)] = layout.replicas.map {
-            ("martlet-\($0.number)", "https://\($0.host):\($0.apiPort)")
+        var all: [(name: String, url: String)] = []
+        if let shared { all.append(("martlet", "\(shared)")) }
+        for replica in layout.replicas {
+            all.append(("martlet-\(replica.number)", "https://\(replica.host):\(replica.apiPort)"))
         }
-        return moving + own
-            + servers.filter { !$0.name.isEmpty }.map { ("server-\($0.name)", "\($0)") }
-            .sorted { $0.0 < $1.0 }
+        for server in servers.sorted(by: { $0.name < $1.name }) where !server.name.isEmpty {
+            all.append(("server-\(server.name)", "\(server)"))
+        }
+        return all
     }
 
     var text: String {

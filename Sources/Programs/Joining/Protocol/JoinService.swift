@@ -2,6 +2,7 @@ import AddressRecords
 import Basics
 public import HTTP
 import Identity
+import Kinds
 package import LocalStore
 package import Logging
 import ObjectCache
