@@ -121,7 +121,8 @@ struct OwnAddressTests {
         #expect(writes(for: labelled, plan, old: made).isEmpty)
         labelled.spec["infrastructure"] = ["labels": ["a": "5"]]
         guard case .replace(_, let json)? = writes(for: labelled, plan, old: made).first else {
-            throw CancellationError()
+            Issue.record("the Service is not updated")
+            return
         }
         made.json = json
         #expect(["a", "b", "theirs"].map(made.label) == ["5", nil, "4"] && made.annotation("c") == nil)

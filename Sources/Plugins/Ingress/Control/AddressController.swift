@@ -99,7 +99,7 @@ public struct AddressController: Reconciler {
         return Set(all.filter { IPAddress($0)?.isLoopback == false })
     }
 
-    static func isOwn(_ object: Object, _ view: ClusterView) -> Bool {
+    private static func isOwn(_ object: Object, _ view: ClusterView) -> Bool {
         guard object.kind == .ingress else {
             let name: String = object.spec.text("gatewayClassName")
             return view.kinds.filter { GatewayAPI.standIn(for: $0) == GatewayAPI.gatewayClass }

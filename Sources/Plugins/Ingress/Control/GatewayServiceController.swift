@@ -51,8 +51,14 @@ package struct GatewayServiceController: Reconciler {
         let reference: ObjectReference = GatewayAddresses.service(of: gateway)
         let hasPool: Bool =
             source != .stored || view.object(.configMap, AddressPool.namespace, AddressPool.name) != nil
+        let className: String = gateway.spec.text("gatewayClassName")
+        let classes: [Object] = view.kinds
+            .filter { GatewayAPI.standIn(for: $0) == GatewayAPI.gatewayClass }
+            .compactMap { view.object($0, "", className) }
+        // A Gateway keeps its address while its class is being made anew.
+        guard !classes.isEmpty else { return plan }
         let isWanted: Bool =
-            AddressController.isOwn(gateway, view)
+            classes.contains(where: GatewayAPI.isServed)
             && (hasPool || !GatewayAddresses.wishes(of: gateway).isEmpty)
         if let old = view[reference] {
             guard old.controllerOwner?.uid == gateway.uid, !old.isBeingDeleted else { return plan }

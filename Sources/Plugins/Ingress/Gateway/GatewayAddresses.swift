@@ -22,12 +22,13 @@ struct GatewayAddresses: Sendable {
     init(_ records: [ServiceAddress]?, wishes: [String]) {
         let given: [IPAddress] = (records ?? []).compactMap(\.address)
         // The Service follows a change of the Gateway a moment later.
-        let isCurrent: Bool = wishes.isEmpty || Set(wishes.map { IPAddress($0) }) == Set(given)
+        let wanted: Set<String> = Set(wishes.map { IPAddress($0)?.description ?? $0 })
+        let isCurrent: Bool = wanted.isEmpty || wanted == Set(given.map(\.description))
         let usable: [ServiceAddress] = isCurrent ? (records ?? []).filter(\.isServed) : []
         assigned = isCurrent ? given : []
         served = usable.compactMap(\.address)
         holder = usable.first?.holder
-        if served.count >= max(Set(wishes.map { IPAddress($0) }).count, 1) {
+        if served.count >= max(wanted.count, 1) {
             fault = nil
         } else if let cause = records?.first(where: { !$0.isServed }) {
             let isUnusable: Bool = [.notUsable, .inUse, .noPool].contains(cause.state)

@@ -77,7 +77,8 @@ package struct GatewayPlan: Sendable {
     }
 
     package var router: GatewayRouter {
-        var router = GatewayRouter(backends: backends.backends)
+        var router = GatewayRouter()
+        router.backends = backends.backends
         // Also while a Gateway is not served, no other is served at its address.
         for address in pooled.values.joined().compactMap(\.address) { router.own[address] = [:] }
         for (place, opening) in listeners.open {

@@ -90,7 +90,7 @@ final class Tunnel: HTTP1Connection {
                 other.endpoint = pool.endpoint
                 let channel: any Channel = try result.get()
                 try channel.pipeline.syncOperations.addHandler(other)
-                if target.allowsHalfClosure {
+                if target.allowsHalfClosure, pool.endpoint.tlsProtocol == nil {
                     try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
                 }
                 guard !isClosing else { return other.close() }
