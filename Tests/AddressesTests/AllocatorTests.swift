@@ -30,7 +30,9 @@ private struct World {
             "conditions": [["type": "Ready", "status": isReady ? "True" : "Unknown"]],
             "addresses": [["type": "InternalIP", "address": .string("192.0.2.\(number)")]],
         ]
-        put(Object(kind: .node, json: ["metadata": ["name": .string("s\(number)")], "status": status]))
+        put(
+            Object(
+                kind: .node, json: ["metadata": ["name": .string("s\(number)")], "status": status]))
     }
 
     mutating func setPool(_ text: String) {
@@ -43,7 +45,8 @@ private struct World {
     mutating func setService(_ name: String, _ more: JSON = [:], wishes: String? = nil) {
         var service = objects[reference(name)] ?? Object(kind: .service, json: [:])
         service.metadata = ["name": .string(name), "namespace": "n"]
-        service.spec = MergePatch.apply(more, to: ["type": "LoadBalancer", "clusterIP": "10.96.0.9"])
+        service.spec = MergePatch.apply(
+            more, to: ["type": "LoadBalancer", "clusterIP": "10.96.0.9"])
         service.setAnnotation(ServiceAddress.wishAnnotation, wishes)
         put(service)
     }
@@ -204,12 +207,15 @@ struct AllocatorTests {
         let pools = ["10.244.0.128/25", "127.25.43.0/24"].map {
             AddressPool([IPNetwork($0)].compactMap { $0 })
         }
-        var world = World(pool: "192.0.2.104/31", source: .local(services: pools[0], gateways: pools[1]))
+        var world = World(
+            pool: "192.0.2.104/31", source: .local(services: pools[0], gateways: pools[1]))
         world.setService("plain")
         world.setService("asks", ["loadBalancerIP": "10.244.0.200"])
         world.setService("gateway", ["loadBalancerClass": .string(ServiceAddress.gatewayClass)])
         #expect(
-            ["plain", "asks", "gateway"].map(world.published) == [[], ["10.244.0.200"], ["127.25.43.1"]])
+            ["plain", "asks", "gateway"].map(world.published) == [
+                [], ["10.244.0.200"], ["127.25.43.1"],
+            ])
     }
 
     @Test(arguments: 0..<4 as Range<UInt64>)
@@ -251,7 +257,8 @@ struct AllocatorTests {
         world.put(slice)
         func served(_ node: String, hasIngress: Bool) -> [UInt128] {
             var candidacy = Candidacy(node: node, servesServices: true, servesGateways: hasIngress)
-            _ = candidacy.observe(world.view, world.objects.values.map { Change(old: nil, new: $0) })
+            _ = candidacy.observe(
+                world.view, world.objects.values.map { Change(old: nil, new: $0) })
             return candidacy.addresses.map { $0.value & 255 }.sorted()
         }
         #expect(served("s1", hasIngress: true) == [104, 106])

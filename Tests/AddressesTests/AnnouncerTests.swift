@@ -49,12 +49,15 @@ private struct Lan {
 
     /// Returns the time that it took.
     @discardableResult
-    mutating func run(for duration: UInt64, until isDone: (Lan) -> Bool = { _ in false }) -> UInt64 {
+    mutating func run(for duration: UInt64, until isDone: (Lan) -> Bool = { _ in false }) -> UInt64
+    {
         let start = time
         while time < start + duration, !isDone(self) {
             time += 10
             sessions = sessions.filter { $0.value > time }
-            if let session = record?.session, session != 0, sessions[session] == nil { record = nil }
+            if let session = record?.session, session != 0, sessions[session] == nil {
+                record = nil
+            }
             for index in hosts.indices where hosts[index].isRunning { step(index) }
         }
         return time - start
@@ -68,7 +71,9 @@ private struct Lan {
             hosts[index].inputs.append(.records(record.map { [Self.address: $0] } ?? [:]))
         }
         let inputs = hosts[index].inputs
-        guard !inputs.isEmpty || hosts[index].core.nextStep.map({ $0 <= now }) == true else { return }
+        guard !inputs.isEmpty || hosts[index].core.nextStep.map({ $0 <= now }) == true else {
+            return
+        }
         hosts[index].inputs = []
         for input in inputs { hosts[index].core.take(input, now: now) }
         for effect in hosts[index].core.step(now: now) {
@@ -76,7 +81,9 @@ private struct Lan {
         }
     }
 
-    private mutating func perform(_ effect: AnnouncerCore.Effect, _ index: Int, _ now: MonotonicTime)
+    private mutating func perform(
+        _ effect: AnnouncerCore.Effect, _ index: Int, _ now: MonotonicTime
+    )
         -> AnnouncerCore.Input?
     {
         let hasStore = hosts[index].reachesStore && time >= electionEnd

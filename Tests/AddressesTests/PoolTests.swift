@@ -45,7 +45,8 @@ struct PoolTests {
         let mac: Bytes = [2, 0, 0, 0, 0, 9]
         let (four, six) = (ip("192.0.2.7"), ip("2001:db8::a:b0c"))
         let start = "0001080006040001020000000009"
-        #expect(NeighbourPacket.probe(four, from: mac).hex == start + "00000000000000000000c0000207")
+        #expect(
+            NeighbourPacket.probe(four, from: mac).hex == start + "00000000000000000000c0000207")
         let arp = NeighbourPacket.announcement(four, from: mac)
         #expect(arp.hex == start + "c0000207000000000000c0000207")
         let target = "20010db80000000000000000000a0b0c"

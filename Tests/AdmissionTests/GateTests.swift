@@ -184,7 +184,8 @@ struct GateTests {
                 "metadata: {namespace: kube-system}, data: {ranges: 192.0.2.100/31}")
             for (gate, mutation) in [
                 (agent, claim), (other, claim), (one, put(lease(100))),
-                (one, put(lease(102), lease: session)), (one, put(lease(100, .api), lease: session)),
+                (one, put(lease(102), lease: session)),
+                (one, put(lease(100, .api), lease: session)),
             ] {
                 #expect(await failure(gate, mutation) == .permissionDenied)
             }

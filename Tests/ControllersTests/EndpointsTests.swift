@@ -1,5 +1,5 @@
-import Basics
 import AddressRecords
+import Basics
 import Controllers
 import Documents
 import Kinds
@@ -124,7 +124,9 @@ struct EndpointsTests {
 
     @Test func aSecondLoadBalancerIsHandedToTheLocalPool() throws {
         let pool = try AddressPool(parsing: "10.244.0.128/25")
-        var cluster = TestCluster([LoadBalancerController(pool: .local(services: pool, gateways: pool))])
+        var cluster = TestCluster([
+            LoadBalancerController(pool: .local(services: pool, gateways: pool))
+        ])
         var node = cluster.create(.node, ["metadata": ["name": "node-1"]], in: "")
         node.status = [
             "conditions": [["type": "Ready", "status": "True"]],

@@ -22,7 +22,8 @@ struct ClientCertificateTests {
             $0["tls"] = ["certificateRefs": [["name": "own"]]]
         }
         let pair = try authority.issue(
-            CertificateRequest(commonName: "a.t", serverNames: ["a.t"], isServer: true), now: .now())
+            CertificateRequest(commonName: "a.t", serverNames: ["a.t"], isServer: true), now: .now()
+        )
         let data: JSON = [
             "tls.crt": .string(Base64.encode(Bytes(pair.certificatePEM.utf8))),
             "tls.key": .string(Base64.encode(Bytes(pair.keyPEM.utf8))),

@@ -97,7 +97,9 @@ struct ListenerSetTests {
             for stale in plan.takeStaleStatuses() { written[stale] = plan.status(stale) }
             var fresh = GatewayPlan(host: ListenerHost(), rule: .unrestricted)
             fresh.take(objects.values.map { change(nil, $0) })
-            for key in objects.keys { try #require(written[key] == fresh.status(key), "step \(step)") }
+            for key in objects.keys {
+                try #require(written[key] == fresh.status(key), "step \(step)")
+            }
         }
     }
 }

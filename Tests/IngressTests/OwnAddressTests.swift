@@ -20,7 +20,8 @@ struct OwnAddressTests {
         return host
     }
 
-    private func joinedPlan(_ objects: [Object], node: String, hasPool: Bool = true) -> GatewayPlan {
+    private func joinedPlan(_ objects: [Object], node: String, hasPool: Bool = true) -> GatewayPlan
+    {
         var host = ListenerHost()
         (host.nodeName, host.ingressPorts) = (node, [80: false])
         var plan = GatewayPlan(objects, host: host)
@@ -30,13 +31,20 @@ struct OwnAddressTests {
     }
 
     /// What the controller writes for a Gateway that has the status of this plan.
-    private func writes(for gateway: Object, _ plan: GatewayPlan, old: Object? = nil) -> [ObjectWrite] {
+    private func writes(for gateway: Object, _ plan: GatewayPlan, old: Object? = nil)
+        -> [ObjectWrite]
+    {
         var waiting = gateway
         waiting.json["status"] = plan.status(ObjectReference(gateway))
-        var view = ClusterView(kinds: [.service, .configMap, GatewayAPI.gateway, GatewayAPI.gatewayClass])
-        let objects = [waiting, object(GatewayAPI.gatewayClass, "martlet", GatewayAPI.ownClass), old]
+        var view = ClusterView(kinds: [
+            .service, .configMap, GatewayAPI.gateway, GatewayAPI.gatewayClass,
+        ])
+        let objects = [
+            waiting, object(GatewayAPI.gatewayClass, "martlet", GatewayAPI.ownClass), old,
+        ]
         view.fill(with: objects.compactMap { $0 })
-        var context = ReconcileContext(view: view, now: WallTime(seconds: 0), random: SeededRandom(seed: 0))
+        var context = ReconcileContext(
+            view: view, now: WallTime(seconds: 0), random: SeededRandom(seed: 0))
         let source = PoolSource.local(services: AddressPool([]), gateways: AddressPool([]))
         return GatewayServiceController(source).reconcile(ObjectReference(gateway), &context).writes
     }
@@ -49,9 +57,12 @@ struct OwnAddressTests {
         return service
     }
 
-    private func answer(_ plan: GatewayPlan, _ host: String, at address: IPAddress?) throws -> String {
+    private func answer(_ plan: GatewayPlan, _ host: String, at address: IPAddress?) throws
+        -> String
+    {
         let origin = Origin(
-            Origin.Client("192.0.2.1"), local: "::1", port: 80, isTLS: false, gatewayAddress: address)
+            Origin.Client("192.0.2.1"), local: "::1", port: 80, isTLS: false,
+            gatewayAddress: address)
         let ingresses = makePlan([ingress("i", ["rules": [rule("old.t", "/", "old")]])]).router
         let text = Routes(ingresses: ingresses, gateways: plan.router)
             .describe(try Routes.head(host, "/"), from: origin)
@@ -71,7 +82,10 @@ struct OwnAddressTests {
         #expect(plan.status(ObjectReference(new))?["addresses"] == listed)
         #expect(Set(plan.wantedPorts.map(\.address)) == [nil, address])
         #expect(try answer(plan, "admin.t", at: nil) == "n/shop")
-        #expect(try ["admin.t", "shop.t", "old.t"].map { try answer(plan, $0, at: address) } == ["n/admin", "none", "none"])
+        #expect(
+            try ["admin.t", "shop.t", "old.t"].map { try answer(plan, $0, at: address) } == [
+                "n/admin", "none", "none",
+            ])
         plan.take([change(old, nil)])
         #expect(plan.wantedPorts.map(\.address) == [address])
     }
@@ -104,7 +118,10 @@ struct OwnAddressTests {
         for (record, reason) in records {
             let held = try service(of: fixed, first, record)
             #expect(ServiceAddress.wishes(of: held) == ["192.0.2.100"])
-            #expect(GatewayPlan([fixed, held], host: localHost).ownReasons(fixed) == ["Accepted", reason])
+            #expect(
+                GatewayPlan([fixed, held], host: localHost).ownReasons(fixed) == [
+                    "Accepted", reason,
+                ])
         }
         fixed.spec["addresses"] = [["type": "Hostname", "value": "a.t"]]
         #expect(GatewayPlan([fixed]).ownReasons(fixed) == ["UnsupportedAddress", "Invalid"])
@@ -112,7 +129,9 @@ struct OwnAddressTests {
 
     @Test func `The Service follows the Gateway's labels and keeps those of others`() throws {
         var labelled = gateway("g")
-        labelled.spec["infrastructure"] = ["labels": ["a": "1", "b": "2"], "annotations": ["c": "3"]]
+        labelled.spec["infrastructure"] = [
+            "labels": ["a": "1", "b": "2"], "annotations": ["c": "3"],
+        ]
         let plan = GatewayPlan([labelled], host: localHost)
         var made = try #require(writes(for: labelled, plan).first).subject
         #expect(made.label("gateway.networking.k8s.io/gateway-name") == "g")
@@ -125,6 +144,7 @@ struct OwnAddressTests {
             return
         }
         made.json = json
-        #expect(["a", "b", "theirs"].map(made.label) == ["5", nil, "4"] && made.annotation("c") == nil)
+        #expect(
+            ["a", "b", "theirs"].map(made.label) == ["5", nil, "4"] && made.annotation("c") == nil)
     }
 }

@@ -18,10 +18,13 @@ struct RawRouteTests {
 
     @Test(
         arguments: [
-            ("TCP", "UDP", "Accepted"), ("HTTP", "UDP", "Accepted"), ("HTTP", "TCP", "ProtocolConflict"),
+            ("TCP", "UDP", "Accepted"), ("HTTP", "UDP", "Accepted"),
+            ("HTTP", "TCP", "ProtocolConflict"),
             ("TCP", "HTTP", "ProtocolConflict"), ("UDP", "UDP", "HostnameConflict"),
         ])
-    func `A TCP or UDP listener has its port to itself`(older: String, newer: String, reason: String) {
+    func `A TCP or UDP listener has its port to itself`(
+        older: String, newer: String, reason: String
+    ) {
         let second = raw("b", [newer])
         let plan = GatewayPlan([raw("a", [older]), second])
         #expect(plan.reasons(second).first == reason)
@@ -32,7 +35,9 @@ struct RawRouteTests {
         var host = ListenerHost()
         host.ingressPorts[80] = false
         let (tcp, udp) = (raw("a", ["TCP"]), raw("b", ["UDP"]))
-        func reasons() -> [String?] { [tcp, udp].map { GatewayPlan([$0], host: host).reasons($0).first } }
+        func reasons() -> [String?] {
+            [tcp, udp].map { GatewayPlan([$0], host: host).reasons($0).first }
+        }
         #expect(reasons() == ["PortUnavailable", "Accepted"])
         host.reservedUDPPorts = [80]
         #expect(reasons() == ["PortUnavailable", "PortUnavailable"])

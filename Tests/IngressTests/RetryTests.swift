@@ -78,7 +78,9 @@ struct RetryTests {
         #expect(status == 503 && sizes == [900_000])
     }
 
-    @Test(arguments: [["codes": [200]], ["attempts": 33], ["attempts": -1], ["backoff": "x"]] as [JSON])
+    @Test(
+        arguments: [["codes": [200]], ["attempts": 33], ["attempts": -1], ["backoff": "x"]]
+            as [JSON])
     func `An invalid retry is refused`(retry: JSON) {
         var invalid = route("r", on: "g")
         invalid.spec.updateEach("rules") { $0["retry"] = retry }

@@ -25,7 +25,8 @@ struct RouteCompilerTests {
         samples.host.poolAddresses = [try #require(IPAddress("192.0.2.100"))]
         let spec: JSON = ["externalIPs": ["192.0.2.100", "192.0.2.9"]]
         let routes = samples.compile(spec, [samples.endpoint(node: 1, 2)]).routes
-        #expect(routes.flatMap(\.destinations).map(\.description) == ["10.96.1.1:80", "192.0.2.9:80"])
+        #expect(
+            routes.flatMap(\.destinations).map(\.description) == ["10.96.1.1:80", "192.0.2.9:80"])
     }
 
     @Test func portsMatchByNameAndProtocol() {

@@ -105,8 +105,8 @@ public struct ControllerService: Sendable {
         if let ranges = configuration.podRanges { all.append(PodRangeController(ranges)) }
         all += [ServiceCIDRController(), IPAddressController()]
         if configuration.servesLoadBalancers {
-all.append(LoadBalancerController(pool: configuration.addressPool))
-}
+            all.append(LoadBalancerController(pool: configuration.addressPool))
+        }
         return all
     }
 

@@ -102,7 +102,8 @@ public struct IngressPlugin: Sendable {
         let watcher = ObjectWatcher(store: store)
         let secrets = SecretTracker(watcher: watcher, proxy: proxy)
         let gateways = GatewayController(
-            host: listenerHost, listenAddresses: options.listenAddresses, datagramAddresses: options.datagramAddresses ?? options.listenAddresses, store: store,
+            host: listenerHost, listenAddresses: options.listenAddresses,
+            datagramAddresses: options.datagramAddresses ?? options.listenAddresses, store: store,
             watcher: watcher, proxy: proxy, recorder: recorder, log: log)
         let status = StatusWriter(
             store: store, hosts: listeners.isEmpty ? [] : options.statusAddresses,

@@ -298,7 +298,8 @@ public final class ProxyPlugin: Sendable {
         taken.add(
             served: topology.servedPorts + servers().map { HostPort($0.port, at: $0.address) },
             listening: HostPort.listening(),
-            at: addresses.filter { $0.family == family && !topology.poolAddresses.contains($0) } + topology.nodes.map(\.address))
+            at: addresses.filter { $0.family == family && !topology.poolAddresses.contains($0) }
+                + topology.nodes.map(\.address))
         for ports in remotePorts.withLock({ $0 }).values { taken.formUnion(ports) }
         return taken
     }

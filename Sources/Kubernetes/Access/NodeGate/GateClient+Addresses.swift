@@ -20,7 +20,8 @@ extension GateClient {
     func mayClaim(_ object: Object, _ cache: ObjectCache) async -> Bool {
         guard let lease = AddressLease(object), lease.scope == .pool, lease.holder == host,
             let stored = try? await cache.object(
-                .configMap, namespace: AddressPool.namespace, name: AddressPool.name, .local)?.object
+                .configMap, namespace: AddressPool.namespace, name: AddressPool.name, .local)?
+                .object
         else { return false }
         if let pool = try? AddressPool(configMap: stored) { return pool.contains(lease.address) }
         let services: CachedList? = try? await cache.list(ObjectSelector(.service), .local)
@@ -37,6 +38,7 @@ extension GateClient {
     /// It renews a short lease of the store that holds nothing but the Leases of addresses. An etcd
     /// may grant a few seconds more than were asked for.
     static func isAddressSession(_ lease: LeaseStatus) -> Bool {
-        lease.grantedTTLSeconds <= AddressLease.seconds + 10 && lease.keys.allSatisfy(isAddressLease)
+        lease.grantedTTLSeconds <= AddressLease.seconds + 10
+            && lease.keys.allSatisfy(isAddressLease)
     }
 }

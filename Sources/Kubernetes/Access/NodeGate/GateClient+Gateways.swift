@@ -31,8 +31,8 @@ extension GateClient {
         return .create(own)
     }
 
-    /// Whether a Gateway of Martlet's or one of its ListenerSets may use the Secret or ConfigMap, or a policy names the
-    /// ConfigMap.
+    /// Whether a Gateway of Martlet's or one of its ListenerSets may use the Secret or ConfigMap,
+    /// or a policy names the ConfigMap.
     static func gatewaysNeed(
         _ reference: Reference, _ cache: ObjectCache, _ freshness: ObjectCache.Freshness
     ) async throws(StoreError) -> Bool {
@@ -75,8 +75,10 @@ extension GateClient {
             let named: [GatewayAPI.Reference] = (set.spec["listeners"]?.elements ?? []).flatMap {
                 GatewayAPI.certificates(of: $0, in: set.namespace)
             }
-            guard let target = named.first(where: isWanted), let parent = GatewayAPI.parent(ofSet: set),
-                GatewayAPI.permits(target, from: GatewayAPI.listenerSet, in: set.namespace, grants: grants)
+            guard let target = named.first(where: isWanted),
+                let parent = GatewayAPI.parent(ofSet: set),
+                GatewayAPI.permits(
+                    target, from: GatewayAPI.listenerSet, in: set.namespace, grants: grants)
             else { continue }
             let hasParent: Bool = try await all(GatewayAPI.gateway, in: parent.namespace).contains {
                 $0.name == parent.name && classes.contains($0.spec["gatewayClassName"])

@@ -74,7 +74,8 @@ public enum GatewayAPI {
     /// The Gateway to which a ListenerSet adds its listeners; nil for another kind of parent.
     public static func parent(ofSet set: Object) -> Reference? {
         let named = Reference(
-            set.spec["parentRef"] ?? [:], group: group, kind: gateway.kind, namespace: set.namespace)
+            set.spec["parentRef"] ?? [:], group: group, kind: gateway.kind, namespace: set.namespace
+        )
         return named.group == group && named.kind == gateway.kind ? named : nil
     }
 

@@ -94,7 +94,8 @@ package struct ServiceAddress: Sendable, Hashable {
             ["ip": .string($0.description), "ipMode": "VIP"]
         }
         if points != json.path("status", "loadBalancer", "ingress")?.elements ?? [] {
-            json.set(points.isEmpty ? [:] : ["ingress": .array(points)], at: "status", "loadBalancer")
+            json.set(
+                points.isEmpty ? [:] : ["ingress": .array(points)], at: "status", "loadBalancer")
         }
         return json
     }

@@ -73,7 +73,9 @@ package struct AddressAllocator: Reconciler {
             guard state != nodes[change.latest.name] else { return }
             nodes[change.latest.name] = state
         case .lease:
-            let (old, new) = (change.old.flatMap(AddressLease.init), change.new.flatMap(AddressLease.init))
+            let (old, new) = (
+                change.old.flatMap(AddressLease.init), change.new.flatMap(AddressLease.init)
+            )
             guard old != new else { return }
             if let old, old.scope == .pool { leases[old.address] = nil }
             if let new, new.scope == .pool { leases[new.address] = new }
@@ -101,7 +103,8 @@ package struct AddressAllocator: Reconciler {
             if servesLoadBalancers || ServiceAddress.isForGateway(service),
                 source.serves(service, configMap: configMap)
             {
-                new = assignment.choose(for: service, from: source.pool(for: service, configMap: configMap))
+                new = assignment.choose(
+                    for: service, from: source.pool(for: service, configMap: configMap))
             } else if old.isEmpty {
                 continue
             }
@@ -120,11 +123,13 @@ package struct AddressAllocator: Reconciler {
         return plan
     }
 
-    private mutating func makeAssignment(_ services: [Object], uptime: MonotonicTime) -> Assignment {
+    private mutating func makeAssignment(_ services: [Object], uptime: MonotonicTime) -> Assignment
+    {
         foreign = foreign.filter { $0.value > uptime }
         for lease in leases.values {
             foreign[lease.address] =
-                lease.answeredBy == nil ? nil : uptime.advanced(milliseconds: Self.avoidMilliseconds)
+                lease.answeredBy == nil
+                ? nil : uptime.advanced(milliseconds: Self.avoidMilliseconds)
         }
         var assignment = Assignment(services)
         assignment.foreign = Set(foreign.keys)
@@ -142,7 +147,9 @@ package struct AddressAllocator: Reconciler {
         of record: ServiceAddress, _ address: IPAddress, silentSince since: MonotonicTime,
         _ uptime: MonotonicTime, _ plan: inout Plan
     ) -> ServiceAddress {
-        guard source == .stored else { return ServiceAddress(address, .local, "is on this machine") }
+        guard source == .stored else {
+            return ServiceAddress(address, .local, "is on this machine")
+        }
         if let lease = leases[address], nodes[lease.holder]?.isReady == true {
             guard let other = lease.answeredBy else {
                 return ServiceAddress(address, announcedBy: lease.holder)

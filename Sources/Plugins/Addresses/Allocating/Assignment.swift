@@ -40,7 +40,8 @@ struct Assignment {
             $0.address.map { owners[$0] == reference && !isReserved($0) } == true
         }
         switch given {
-        case nil: return [ServiceAddress(first, lacking: .noPool, "the cluster has no address pool")]
+        case nil:
+            return [ServiceAddress(first, lacking: .noPool, "the cluster has no address pool")]
         case .failure(let error): return held.isEmpty ? [Self.lacking(first, error)] : held
         case .success(let pool):
             let wishes: [String] = ServiceAddress.wishes(of: service)
@@ -70,7 +71,8 @@ struct Assignment {
         guard let free else {
             let others: [String] = foreign.filter(pool.contains).sorted().prefix(8).map { "\($0)" }
             let note: String =
-                others.isEmpty ? "" : "; other machines answer for " + others.joined(separator: ", ")
+                others.isEmpty
+                ? "" : "; other machines answer for " + others.joined(separator: ", ")
             return ServiceAddress(
                 family, lacking: .exhausted,
                 "the address pool is used up: it has no free \(family.rawValue) address" + note)

@@ -164,7 +164,9 @@ package final class Announcer: @unchecked Sendable {
                 }
             }
         case .claim(let address, let session, let machine):
-            if let machine { warn("\(address) is not taken: the machine \(machine) answers for it") }
+            if let machine {
+                warn("\(address) is not taken: the machine \(machine) answers for it")
+            }
             claim(AddressLease(scope, address, holder: host, answeredBy: machine), session)
         case .release(let address, let revision):
             let key: Bytes = scope.key(of: address)

@@ -229,7 +229,9 @@ package struct AnnouncerCore: Sendable {
         let delay = UInt64(CRC32C.checksum(address.bytes + host.utf8)) % Self.probePause
         var search: Search = entry.search ?? Search(due: now.advanced(milliseconds: delay))
         // What was heard, or not heard, before a stall says nothing about the present.
-        if now.milliseconds(since: search.due) > Self.confirmationAgeMax { search = Search(due: now) }
+        if now.milliseconds(since: search.due) > Self.confirmationAgeMax {
+            search = Search(due: now)
+        }
         let needed: Int = entry.wasAnnounced ? 2 : 5
         if search.due <= now {
             search.unanswered = min(search.unanswered + 1, needed + 1)

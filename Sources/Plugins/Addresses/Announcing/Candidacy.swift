@@ -39,7 +39,8 @@ package struct Candidacy: Sendable {
                 isEligible = change.new.map(Self.takesTraffic) == true
                 isChanged = true
             }
-            services.formUnion(change.services.filter { change.kind == .service || entries[$0] != nil })
+            services.formUnion(
+                change.services.filter { change.kind == .service || entries[$0] != nil })
         }
         for reference in services {
             let new: Entry? = view[reference].flatMap { entry(of: $0, view) }

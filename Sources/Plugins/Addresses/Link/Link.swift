@@ -67,7 +67,8 @@ package struct Link: Sendable {
     /// sends from it nor takes it for its own.
     func assign(_ address: IPAddress, for lifetime: Duration) throws(LinkError) {
         let times: [UInt32] = [0, UInt32(clamping: lifetime.wholeSeconds), 0, 0]
-        var request: Bytes = header(address) + Netlink.attribute(6, times.flatMap { Netlink.bytes($0) })
+        var request: Bytes =
+            header(address) + Netlink.attribute(6, times.flatMap { Netlink.bytes($0) })
         if address.isIPv6 {
             request += Netlink.attribute(8, Netlink.bytes(Self.noDetectionAndNoRoute))
         }
@@ -83,7 +84,9 @@ package struct Link: Sendable {
 
     /// An `ifaddrmsg` with `IFA_LOCAL` and `IFA_ADDRESS`.
     private func header(_ address: IPAddress) -> Bytes {
-        let start: Bytes = [UInt8(address.isIPv6 ? AF_INET6 : AF_INET), UInt8(address.bitWidth), 0, 0]
+        let start: Bytes = [
+            UInt8(address.isIPv6 ? AF_INET6 : AF_INET), UInt8(address.bitWidth), 0, 0,
+        ]
         return start + Netlink.bytes(index) + Netlink.attribute(2, address.bytes)
             + Netlink.attribute(1, address.bytes)
     }

@@ -101,7 +101,9 @@ package struct Neighbours {
         if let icmp { return icmp }
         let made: Int32 = try Self.open(AF_INET6, SOCK_RAW, Int32(IPPROTO_ICMPV6))
         // Neighbours ignore a message with any other hop limit.
-        for (option, value): (Int32, Int32) in [(IPV6_MULTICAST_HOPS, 255), (IPV6_MULTICAST_LOOP, 0)] {
+        for (option, value): (Int32, Int32) in [
+            (IPV6_MULTICAST_HOPS, 255), (IPV6_MULTICAST_LOOP, 0),
+        ] {
             guard unsafe setsockopt(made, Int32(IPPROTO_IPV6), option, [value], 4) == 0 else {
                 let code: Int32 = errno
                 Glibc.close(made)

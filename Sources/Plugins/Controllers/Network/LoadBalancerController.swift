@@ -37,7 +37,9 @@ public struct LoadBalancerController: Reconciler {
 
     public var indexes: [ResourceKind: [ObjectIndex]] { [.endpointSlice: [.label]] }
 
-    public var observedKinds: [ResourceKind]? { [.service, .endpoints, .endpointSlice, .node, .configMap] }
+    public var observedKinds: [ResourceKind]? {
+        [.service, .endpoints, .endpointSlice, .node, .configMap]
+    }
 
     public mutating func observe(
         _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys

@@ -44,7 +44,8 @@ actor GatewayController {
     private(set) var isReady: Bool = false
 
     init(
-        host: ListenerHost, listenAddresses: [String], datagramAddresses: [String], store: any Store, watcher: ObjectWatcher,
+        host: ListenerHost, listenAddresses: [String], datagramAddresses: [String],
+        store: any Store, watcher: ObjectWatcher,
         proxy: Proxy, recorder: RequestRecorder?, log: Logger
     ) {
         plan = GatewayPlan(host: host, rule: .forObjects)
@@ -163,7 +164,9 @@ actor GatewayController {
     // MARK: Routes and ports
 
     private func publish() async {
-        var ports = GatewayPorts(proxy: proxy, addresses: listenAddresses, datagramAddresses: datagramAddresses, log: log)
+        var ports = GatewayPorts(
+            proxy: proxy, addresses: listenAddresses, datagramAddresses: datagramAddresses, log: log
+        )
         var hasLoaded: Bool = false
         for await _ in changed.stream {
             settle()

@@ -50,7 +50,8 @@ package struct GatewayServiceController: Reconciler {
         guard let gateway = view[key] else { return plan }
         let reference: ObjectReference = GatewayAddresses.service(of: gateway)
         let hasPool: Bool =
-            source != .stored || view.object(.configMap, AddressPool.namespace, AddressPool.name) != nil
+            source != .stored
+            || view.object(.configMap, AddressPool.namespace, AddressPool.name) != nil
         let className: String = gateway.spec.text("gatewayClassName")
         let classes: [Object] = view.kinds
             .filter { GatewayAPI.standIn(for: $0) == GatewayAPI.gatewayClass }
@@ -112,7 +113,9 @@ package struct GatewayServiceController: Reconciler {
         }
         var (labels, annotations) = (given("labels"), given("annotations"))
         labels["service.kubernetes.io/service-proxy-name"] = "martlet-gateway"
-        if gateway.name.utf8.count <= 63 { labels[GatewayAPI.group + "/gateway-name"] = gateway.name }
+        if gateway.name.utf8.count <= 63 {
+            labels[GatewayAPI.group + "/gateway-name"] = gateway.name
+        }
         let wishes: [String] = GatewayAddresses.wishes(of: gateway)
         if !wishes.isEmpty {
             annotations[ServiceAddress.wishAnnotation] = wishes.joined(separator: ",")
@@ -120,7 +123,9 @@ package struct GatewayServiceController: Reconciler {
         var service: Object = old
         for key in (old.annotation(keysAnnotation) ?? "").split(separator: ",").map(String.init) {
             if labels[key] == nil, old.label(key) != nil { service.setLabel(key, nil) }
-            if annotations[key] == nil, old.annotation(key) != nil { service.setAnnotation(key, nil) }
+            if annotations[key] == nil, old.annotation(key) != nil {
+                service.setAnnotation(key, nil)
+            }
         }
         let keys: [String] = Set(labels.keys).union(annotations.keys).sorted()
         annotations[keysAnnotation] = keys.joined(separator: ",")

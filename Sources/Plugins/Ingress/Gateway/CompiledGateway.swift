@@ -62,10 +62,12 @@ struct CompiledListener: Sendable, Equatable {
     init(_ json: JSON, of holder: Object) {
         name = json.text("name")
         key = ListenerKey(
-            port: json.number("port") ?? 0, isUDP: json["protocol"] == "UDP", hostname: json.text("hostname").lowercased())
+            port: json.number("port") ?? 0, isUDP: json["protocol"] == "UDP",
+            hostname: json.text("hostname").lowercased())
         let passes: Bool = json.path("tls", "mode") == "Passthrough"
         let modes: [String: Mode] = [
-            "HTTP": .http, "HTTPS": .https, "TLS": passes ? .passthrough : .terminate, "TCP": .tcp, "UDP": .udp,
+            "HTTP": .http, "HTTPS": .https, "TLS": passes ? .passthrough : .terminate, "TCP": .tcp,
+            "UDP": .udp,
         ]
         let mode: Mode? = modes[json.text("protocol")]
         self.mode = mode
@@ -90,7 +92,8 @@ struct CompiledListener: Sendable, Equatable {
                 "InvalidRouteKinds", "a kind in allowedRoutes is not supported here")
         }
         if mode == nil {
-            refusal = Fault("UnsupportedProtocol", "the protocol must be HTTP, HTTPS, TLS, TCP or UDP")
+            refusal = Fault(
+                "UnsupportedProtocol", "the protocol must be HTTP, HTTPS, TLS, TCP or UDP")
         } else if !(1...65_535).contains(key.port) {
             refusal = Fault("PortUnavailable", "the port is invalid")
         } else if key.hostname.utf8.count > 253 {
@@ -149,7 +152,9 @@ struct CompiledListenerSet: Sendable {
         parent = GatewayAPI.parent(ofSet: object).map {
             ObjectReference(GatewayAPI.gateway, namespace: $0.namespace, name: $0.name)
         }
-        listeners = object.spec.items("listeners").prefix(64).map { CompiledListener($0, of: object) }
+        listeners = object.spec.items("listeners").prefix(64).map {
+            CompiledListener($0, of: object)
+        }
     }
 }
 

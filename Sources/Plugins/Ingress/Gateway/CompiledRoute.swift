@@ -65,7 +65,9 @@ struct CompiledRoute: Sendable {
 
     private static func matches(_ items: [JSON], _ kind: ResourceKind) throws(Fault) -> [RouteMatch]
     {
-        guard kind == GatewayAPI.httpRoute || kind == GatewayAPI.grpcRoute else { return [RouteMatch()] }
+        guard kind == GatewayAPI.httpRoute || kind == GatewayAPI.grpcRoute else {
+            return [RouteMatch()]
+        }
         var all: [RouteMatch] = []
         for item in items.isEmpty ? [[:]] : items {
             all.append(

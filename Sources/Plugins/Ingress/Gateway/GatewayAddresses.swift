@@ -4,7 +4,7 @@ import Documents
 import Objects
 import Reconciling
 
-/// What a Gateway has of the address pool. Its addresses are those of a Service that is made for it.
+/// What a Gateway has of the address pool. A Service that is made for it holds the addresses.
 struct GatewayAddresses: Sendable {
     /// The reason of `Programmed` by which a Gateway asks for that Service.
     static let waitingReason: String = "AddressNotAssigned"

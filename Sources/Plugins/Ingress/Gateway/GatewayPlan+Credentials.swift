@@ -84,7 +84,8 @@ extension GatewayPlan {
         guard let named = gateway.clientCertificate else { return state }
         let invalid: String = "InvalidClientCertificateRef"
         do {
-            let secret = try locate(named, as: .secret, for: gateway.reference, reason: invalid, &uses)
+            let secret = try locate(
+                named, as: .secret, for: gateway.reference, reason: invalid, &uses)
             switch listeners.loaded[secret] {
             case nil:
                 state.isPending = true
@@ -113,7 +114,8 @@ extension GatewayPlan {
         }
         let object = ObjectReference(kind, namespace: named.namespace, name: named.name)
         guard uses.add(object, for: user.namespace) else {
-            throw Fault(reason, "the namespace would exceed \(IngressLimits.secrets) Secrets and CAs")
+            throw Fault(
+                reason, "the namespace would exceed \(IngressLimits.secrets) Secrets and CAs")
         }
         return object
     }

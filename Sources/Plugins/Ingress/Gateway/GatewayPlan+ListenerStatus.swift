@@ -51,8 +51,8 @@ extension GatewayPlan {
         host.nodeName != nil && listeners.gatewayState(of: reference)?.own?.holder == host.nodeName
     }
 
-    /// The listeners with this host's failures to open their ports. Nil while something is not known
-    /// yet, or if another host writes the status.
+    /// The listeners with this host's failures to open their ports. Nil while something is not
+    /// known yet, or if another host writes the status.
     private func boundStates(of reference: ObjectReference, _ common: GatewayState)
         -> [ListenerState]?
     {
@@ -64,7 +64,9 @@ extension GatewayPlan {
         }
         for index in states.indices where states[index].isServing {
             for address in common.addresses where states[index].portFault == nil {
-                guard let socket = socket(for: states[index].listener.key, at: address) else { continue }
+                guard let socket = socket(for: states[index].listener.key, at: address) else {
+                    continue
+                }
                 guard let failure = bindings[socket] else { return nil }
                 states[index].portFault = failure.map { Fault("PortUnavailable", $0) }
             }
@@ -81,7 +83,8 @@ extension GatewayPlan {
             conditions(of: gateway, states, common) + tlsConditions(of: gateway, common), draft.old)
         status["listeners"] = .array(
             states.map { listenerStatus($0, of: gateway.reference, common, draft) })
-        status["attachedListenerSets"] = gateway.takesSets ? .integer(Int64(common.attachedSets)) : nil
+        status["attachedListenerSets"] =
+            gateway.takesSets ? .integer(Int64(common.attachedSets)) : nil
         return status
     }
 
@@ -107,7 +110,9 @@ extension GatewayPlan {
         }
     }
 
-    private func conditions(of gateway: CompiledGateway, _ states: [ListenerState], _ common: GatewayState) -> [Condition] {
+    private func conditions(
+        of gateway: CompiledGateway, _ states: [ListenerState], _ common: GatewayState
+    ) -> [Condition] {
         let invalid: [String] = states.filter { $0.refusal != nil }.map(\.listener.name)
         var ignored: [String] = gateway.ignored
         if gateway.hasInfrastructure, common.own == nil { ignored.append("spec.infrastructure") }
@@ -139,10 +144,12 @@ extension GatewayPlan {
         {
             return nil
         }
-        let invalid: [String] = states.filter { !$0.isServing || $0.refusal != nil }.map(\.listener.name)
+        let invalid: [String] = states.filter { !$0.isServing || $0.refusal != nil }.map(
+            \.listener.name)
         let partial = Fault("ListenersNotValid", "not served: " + invalid.joined(separator: ", "))
         let refusal: Fault? =
-            refusal(ofSet: reference, by: gateway) ?? (invalid.count == states.count ? partial : nil)
+            refusal(ofSet: reference, by: gateway)
+            ?? (invalid.count == states.count ? partial : nil)
         let accepted: Condition =
             refusal == nil && !invalid.isEmpty
             ? Condition("Accepted", true, partial)
@@ -169,7 +176,8 @@ extension GatewayPlan {
     }
 
     private func listenerStatus(
-        _ state: ListenerState, of gateway: ObjectReference, _ common: GatewayState, _ draft: StatusDraft
+        _ state: ListenerState, of gateway: ObjectReference, _ common: GatewayState,
+        _ draft: StatusDraft
     ) -> JSON {
         let name: String = state.listener.name
         let cause: Fault? = state.refusal ?? state.unresolved
@@ -177,7 +185,8 @@ extension GatewayPlan {
         let reason: String = (isSet ? state.conflict?.reason : nil) ?? "Invalid"
         let idle: Fault? =
             state.isServing && state.refusal == nil
-            ? common.own?.fault.map { Fault("Pending", $0.message) } : Fault(reason, cause?.message ?? "the Gateway is not accepted")
+            ? common.own?.fault.map { Fault("Pending", $0.message) }
+            : Fault(reason, cause?.message ?? "the Gateway is not accepted")
         let conditions: [Condition] = [
             Condition("Accepted", unless: state.refusal), Condition("Programmed", unless: idle),
             Condition("ResolvedRefs", unless: state.unresolved),

@@ -126,7 +126,8 @@ extension GatewayPlan {
                 resolveCertificates(&state, of: reference, &claims.credentials)
                 // While a listener moves to another Secret, it keeps its certificates.
                 if state.isPending,
-                    let old = earlier[reference]?.first(where: { $0.listener.name == listener.name })
+                    let old = earlier[reference]?.first(where: { $0.listener.name == listener.name }
+                    )
                 {
                     state.certificates += old.certificates
                 }
@@ -137,7 +138,8 @@ extension GatewayPlan {
             listeners.states[reference] = states
             // Hosts must agree on the count, whichever version of a Secret they have seen.
             if reference != gateway.reference,
-                states.contains(where: { $0.isServing || $0.lacksCertificate && $0.conflict == nil })
+                states.contains(where: { $0.isServing || $0.lacksCertificate && $0.conflict == nil }
+                )
             {
                 listeners.gatewayStates[gateway.reference]?.attachedSets += 1
             }
@@ -155,12 +157,14 @@ extension GatewayPlan {
         }
     }
 
-    /// Martlet's Gateways and their ListenerSets. A set comes after its Gateway, and has no listeners
-    /// unless that takes it.
+    /// Martlet's Gateways and their ListenerSets. A set comes after its Gateway, and has no
+    /// listeners unless that takes it.
     private func holders() -> [Holder] {
         let own = listeners.gateways.filter { classes[$0.value.className] != nil }
         var all: [Holder] = own.values.map {
-            Holder(reference: $0.reference, seniority: $0.seniority, gateway: $0, listeners: $0.listeners)
+            Holder(
+                reference: $0.reference, seniority: $0.seniority, gateway: $0,
+                listeners: $0.listeners)
         }
         for (reference, set) in listeners.sets {
             guard let gateway = set.parent.flatMap({ own[$0] }) else { continue }
@@ -177,7 +181,9 @@ extension GatewayPlan {
         guard gateway.takesSet(in: set.namespace, labels: namespaceLabels[set.namespace]) else {
             return Fault("NotAllowed", "the Gateway takes no ListenerSets from this namespace")
         }
-        return refusal(of: gateway).map { _ in Fault("ParentNotAccepted", "the Gateway is not accepted") }
+        return refusal(of: gateway).map { _ in
+            Fault("ParentNotAccepted", "the Gateway is not accepted")
+        }
     }
 
     /// The socket of a listener at one of its addresses; nil if it is one of the ingress.
@@ -221,7 +227,8 @@ extension GatewayPlan {
                 }
             }
         }
-        listeners.sharedPorts = Set(listeners.open.keys.filter { $0.address == nil && !$0.key.isUDP }.map(\.key.port))
+        listeners.sharedPorts = Set(
+            listeners.open.keys.filter { $0.address == nil && !$0.key.isUDP }.map(\.key.port))
     }
 
     func refusal(of gateway: CompiledGateway) -> Fault? {
@@ -236,11 +243,13 @@ extension GatewayPlan {
         let (listener, key) = (state.listener, state.listener.key)
         guard listener.refusal == nil, let mode = listener.mode else { return }
         let siblings: [CompiledListener] = holder.listeners.filter {
-            $0.key.transportPort == key.transportPort && $0.name != listener.name && $0.refusal == nil
+            $0.key.transportPort == key.transportPort && $0.name != listener.name
+                && $0.refusal == nil
         }
         let namespace: String = holder.reference.namespace
         let reference: ObjectReference = gateway.reference
-        let site: ObjectReference? = listeners.gatewayStates[reference]?.own == nil ? nil : reference
+        let site: ObjectReference? =
+            listeners.gatewayStates[reference]?.own == nil ? nil : reference
         if siblings.contains(where: { $0.mode?.use != mode.use }) {
             state.conflict = Fault(
                 "ProtocolConflict", "port \(key.port) is used with another protocol")
@@ -249,7 +258,9 @@ extension GatewayPlan {
                 "HostnameConflict", "another listener has this port and hostname")
         } else if let fault = claims.sites[site]?.conflict(key, use: mode.use, of: reference) {
             state.conflict = fault
-        } else if site == nil, !key.isUDP, let isTLS = host.ingressPorts[key.port], mode.use != (isTLS ? .tls : .http) {
+        } else if site == nil, !key.isUDP, let isTLS = host.ingressPorts[key.port],
+            mode.use != (isTLS ? .tls : .http)
+        {
             state.portFault = Fault(
                 "PortUnavailable",
                 "the ingress serves \(isTLS ? "HTTPS" : "HTTP") on port \(key.port)")
@@ -265,20 +276,26 @@ extension GatewayPlan {
             state.isServing =
                 !mode.needsCertificate || !state.certificates.isEmpty && state.clientFault == nil
             guard state.isServing else { return }
-            state.portFault = owner(ofPort: key.transportPort, before: gateway.owner, isShared: site == nil).map {
+            state.portFault = owner(
+                ofPort: key.transportPort, before: gateway.owner, isShared: site == nil
+            ).map {
                 Fault("PortUnavailable", "port \(key.port) belongs to \($0)")
             }
         }
     }
 
-    private func owner(ofPort port: ListenerPort, before gateway: RouteOwner, isShared: Bool) -> String? {
+    private func owner(ofPort port: ListenerPort, before gateway: RouteOwner, isShared: Bool)
+        -> String?
+    {
         if !port.isUDP, host.ingressPorts[port.number] != nil { return nil }
         let reserved: Set<Int> = port.isUDP ? host.reservedUDPPorts : host.reservedPorts
         if reserved.contains(port.number), isShared || host.listensEverywhere { return "Martlet" }
         if Self.nodePorts.contains(port.number) { return "the range of node ports" }
-        let isBalanced: Bool = isShared && balancers.values.contains {
-            $0.ports.contains(port) && $0.owner.precedes(gateway)
-        }
+        let isBalanced: Bool =
+            isShared
+            && balancers.values.contains {
+                $0.ports.contains(port) && $0.owner.precedes(gateway)
+            }
         return isBalanced ? "an older LoadBalancer Service" : nil
     }
 }

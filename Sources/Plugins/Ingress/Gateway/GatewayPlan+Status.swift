@@ -100,7 +100,9 @@ extension GatewayPlan {
                 refusal = Fault(
                     "TargetNotFound", "Service \(missing.service.name) or its port does not exist")
             }
-            var ancestor: JSON = ["group": .string(GatewayAPI.group), "kind": .string(gateway.kind.kind)]
+            var ancestor: JSON = [
+                "group": .string(GatewayAPI.group), "kind": .string(gateway.kind.kind),
+            ]
             ancestor["namespace"] = .string(gateway.namespace)
             ancestor["name"] = .string(gateway.name)
             let accepted = Condition("Accepted", unless: refusal, note: policy.note)

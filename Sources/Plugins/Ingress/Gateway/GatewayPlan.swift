@@ -101,8 +101,9 @@ package struct GatewayPlan: Sendable {
 
     /// The Secrets and ConfigMaps that `load` should be given.
     package var wantedObjects: Set<ObjectReference> {
-listeners.credentials.union(backends.wantedConfigMaps).union(host.nodeName == nil ? [] : [Self.pool])
-}
+        listeners.credentials.union(backends.wantedConfigMaps).union(
+            host.nodeName == nil ? [] : [Self.pool])
+    }
 
     var isLoaded: Bool {
         wantedObjects.allSatisfy { listeners.loaded[$0] != nil || backends.authorities[$0] != nil }
@@ -160,7 +161,8 @@ listeners.credentials.union(backends.wantedConfigMaps).union(host.nodeName == ni
             areListenersStale = true
         case GatewayAPI.listenerSet:
             listeners.sets[reference] = change.new.map {
-                CompiledListenerSet($0, createRevision: change.cachedNew?.keyValue.createRevision ?? 0)
+                CompiledListenerSet(
+                    $0, createRevision: change.cachedNew?.keyValue.createRevision ?? 0)
             }
             areListenersStale = true
         default:

@@ -208,7 +208,8 @@ package struct GatewayRouter: Sendable {
 
     /// The listeners on the socket at which a connection came in.
     func port(of origin: Origin) -> Port? {
-        guard let port = port(origin.port, at: origin.gatewayAddress), port.use == (origin.isTLS ? .tls : .http)
+        guard let port = port(origin.port, at: origin.gatewayAddress),
+            port.use == (origin.isTLS ? .tls : .http)
         else { return nil }
         return port
     }
@@ -230,7 +231,8 @@ package struct GatewayRouter: Sendable {
         if key.isUDP {
             datagrams[ListenerSocket(address: address, port: key.port, isUDP: true)] = entrance
         } else if let address {
-            own[address, default: [:]][key.port, default: empty].entrances.set(entrance, for: key.hostname)
+            own[address, default: [:]][key.port, default: empty].entrances.set(
+                entrance, for: key.hostname)
         } else {
             ports[key.port, default: empty].entrances.set(entrance, for: key.hostname)
         }

@@ -48,6 +48,8 @@ struct ListenerClaims {
     private static func covering(_ key: ListenerKey) -> [ListenerKey] {
         let name: String = key.hostname
         let wildcards: [String] = name.indices.filter { name[$0] == "." }.map { "*\(name[$0...])" }
-        return ([name, ""] + wildcards).map { ListenerKey(port: key.port, isUDP: key.isUDP, hostname: $0) }
+        return ([name, ""] + wildcards).map {
+            ListenerKey(port: key.port, isUDP: key.isUDP, hostname: $0)
+        }
     }
 }

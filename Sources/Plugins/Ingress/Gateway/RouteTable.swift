@@ -82,7 +82,8 @@ struct RouteTable: Sendable {
             let named = GatewayAPI.Reference(
                 json, group: GatewayAPI.group, kind: "Gateway", namespace: reference.namespace)
             let kinds: [ResourceKind] = [GatewayAPI.gateway, GatewayAPI.listenerSet]
-            guard named.group == GatewayAPI.group, let kind = kinds.first(where: { $0.kind == named.kind })
+            guard named.group == GatewayAPI.group,
+                let kind = kinds.first(where: { $0.kind == named.kind })
             else { return nil }
             return Parent(
                 json: json,

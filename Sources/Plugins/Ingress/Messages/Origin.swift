@@ -49,7 +49,8 @@ package final class Origin: Sendable {
         self.init(
             client, local: channel.localAddress?.ipAddress ?? "localhost",
             port: channel.localAddress?.port ?? 0, isTLS: isTLS, serverName: serverName,
-            clientAuthorities: clientAuthorities, gatewayAddress: gatewayAddress, servesIngresses: servesIngresses)
+            clientAuthorities: clientAuthorities, gatewayAddress: gatewayAddress,
+            servesIngresses: servesIngresses)
     }
 
     package convenience init(client: String, local: String, port: Int, isTLS: Bool) {
@@ -58,7 +59,8 @@ package final class Origin: Sendable {
 
     package init(
         _ client: Client, local: String, port: Int, isTLS: Bool, serverName: String? = nil,
-        clientAuthorities: String? = nil, gatewayAddress: IPAddress? = nil, servesIngresses: Bool = true
+        clientAuthorities: String? = nil, gatewayAddress: IPAddress? = nil,
+        servesIngresses: Bool = true
     ) {
         self.clientAuthorities = clientAuthorities
         self.client = client
@@ -106,7 +108,8 @@ package final class Origin: Sendable {
         }
         return Origin(
             next, local: local, port: port, isTLS: isTLS, serverName: serverName,
-            clientAuthorities: clientAuthorities, gatewayAddress: gatewayAddress, servesIngresses: servesIngresses)
+            clientAuthorities: clientAuthorities, gatewayAddress: gatewayAddress,
+            servesIngresses: servesIngresses)
     }
 
     /// Some load balancers add the client's port.

@@ -69,7 +69,8 @@ final class DatagramRelay: ChannelInboundHandler, Supervised {
     fileprivate func answer(_ bytes: ByteBuffer, on flow: DatagramFlow) {
         touch(flow)
         guard let channel, channel.isWritable else { return }
-        channel.writeAndFlush(AddressedEnvelope(remoteAddress: flow.client, data: bytes), promise: nil)
+        channel.writeAndFlush(
+            AddressedEnvelope(remoteAddress: flow.client, data: bytes), promise: nil)
     }
 
     fileprivate func end(_ flow: DatagramFlow) {
@@ -135,7 +136,8 @@ private final class DatagramFlow: ChannelInboundHandler {
 
     /// The copy leaves the large buffer to the next datagram.
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        relay?.answer(ByteBuffer(bytes: Self.unwrapInboundIn(data).data.readableBytesView), on: self)
+        relay?.answer(
+            ByteBuffer(bytes: Self.unwrapInboundIn(data).data.readableBytesView), on: self)
     }
 
     /// Nobody listens at the endpoint. The client's next datagram may find another.

@@ -38,7 +38,8 @@ extension Exchange {
         let index: Int? = rule.target(at: point)
         if worker.recorder != nil { route = rule.names[(index ?? -1) + 1] }
         if worker.routes.gateways.hasIdentities {
-            identity = worker.routes.gateways.port(of: origin)?.entrance(for: original.host)?.identity
+            identity =
+                worker.routes.gateways.port(of: origin)?.entrance(for: original.host)?.identity
         }
         if !rule.isPlain {
             let state: RuleState = ruleState ?? RuleState()

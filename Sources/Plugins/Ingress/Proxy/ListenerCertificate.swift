@@ -33,7 +33,9 @@ final class ListenerCertificate: Sendable, Hashable {
         }
     }
 
-    static func == (left: ListenerCertificate, right: ListenerCertificate) -> Bool { left === right }
+    static func == (left: ListenerCertificate, right: ListenerCertificate) -> Bool {
+        left === right
+    }
 
     func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
 

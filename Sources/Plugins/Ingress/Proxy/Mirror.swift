@@ -14,7 +14,10 @@ final class Mirror: Downstream, Supervised {
     private(set) var hasRequestEnded: Bool = false
 
     /// Nil while too many copies are open.
-    init?(_ request: RequestHead, to backend: Int, as identity: ListenerCertificate?, at origin: Origin, on worker: Worker) {
+    init?(
+        _ request: RequestHead, to backend: Int, as identity: ListenerCertificate?,
+        at origin: Origin, on worker: Worker
+    ) {
         guard worker.openMirrors < Self.openMax else { return nil }
         self.worker = worker
         worker.openMirrors += 1

@@ -80,7 +80,8 @@ package final class Proxy: Sendable {
             .channelOption(.recvAllocator, value: DatagramRelay.allocator)
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(DatagramRelay(socket, worker: worker))
+                    try channel.pipeline.syncOperations.addHandler(
+                        DatagramRelay(socket, worker: worker))
                 }
             }
             .bind(host: host, port: port).get()
@@ -116,7 +117,9 @@ package final class Proxy: Sendable {
         // A socket for all addresses also accepts at those of Gateways without this port.
         if address != nil, port == nil { return channel.close(promise: nil) }
         let tls: NIOSSLContext? = address == nil ? tls : nil
-        if port?.use == .raw { return try Tunnel.serve(channel, at: port?.entrance(for: ""), on: worker) }
+        if port?.use == .raw {
+            return try Tunnel.serve(channel, at: port?.entrance(for: ""), on: worker)
+        }
         if port?.use == .tls {
             return try TLSFrontend(
                 channel: channel, client: client, gatewayAddress: address, worker: worker,

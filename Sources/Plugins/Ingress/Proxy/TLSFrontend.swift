@@ -34,7 +34,8 @@ struct TLSFrontend {
         let isIngressHost: Bool = ingress != nil && worker.routes.ingresses.names(name)
         let hasAnyName: Bool = ingress?.certificates.servesAnyName == true
         guard ingress?.certificates.names(name) != true, !(isIngressHost && hasAnyName),
-            let entrance = worker.routes.gateways.port(port, at: gatewayAddress)?.entrance(for: name)
+            let entrance = worker.routes.gateways.port(port, at: gatewayAddress)?.entrance(
+                for: name)
         else { return try serveHTTP(name, with: ingress?.context) }
         let fitting: ListenerCertificate? = entrance.certificates.first { $0.isFor(name) }
         let certificate: ListenerCertificate? = fitting ?? entrance.certificates.first
@@ -66,10 +67,14 @@ struct TLSFrontend {
         return true
     }
 
-    private func serveHTTP(_ name: String, with context: NIOSSLContext?, clientAuthorities: String? = nil) throws -> Bool {
+    private func serveHTTP(
+        _ name: String, with context: NIOSSLContext?, clientAuthorities: String? = nil
+    ) throws -> Bool {
         guard let context else { return false }
         let origin = Origin(
-            channel, client: client, isTLS: true, serverName: name, clientAuthorities: clientAuthorities, gatewayAddress: gatewayAddress, servesIngresses: ingress != nil)
+            channel, client: client, isTLS: true, serverName: name,
+            clientAuthorities: clientAuthorities, gatewayAddress: gatewayAddress,
+            servesIngresses: ingress != nil)
         try channel.pipeline.syncOperations.addHandlers(
             NIOSSLServerHandler(context: context), HTTP1Downstream(origin: origin, worker: worker))
         return true

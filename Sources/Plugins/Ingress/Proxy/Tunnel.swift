@@ -3,7 +3,8 @@ import Logging
 import NIOCore
 import NIOTLS
 
-/// One side of a TLSRoute's or TCPRoute's connection. It passes bytes to the other side as that has room.
+/// One side of a TLSRoute's or TCPRoute's connection. It passes bytes to the other side as that
+/// has room.
 final class Tunnel: HTTP1Connection {
     struct Target {
         let backend: Int
@@ -32,7 +33,9 @@ final class Tunnel: HTTP1Connection {
 
     /// Takes a new connection to a TCP listener.
     static func serve(_ channel: any Channel, at entrance: Entrance?, on worker: Worker) throws {
-        guard let backend = entrance?.soleRule?.drawBackend() else { return channel.close(promise: nil) }
+        guard let backend = entrance?.soleRule?.drawBackend() else {
+            return channel.close(promise: nil)
+        }
         try channel.syncOptions?.setOption(.allowRemoteHalfClosure, value: true)
         let tunnel = Tunnel(worker: worker)
         try channel.pipeline.syncOperations.addHandler(tunnel)
@@ -57,7 +60,9 @@ final class Tunnel: HTTP1Connection {
     }
 
     private func closeWhenWritten() {
-        context?.writeAndFlush(NIOAny(ByteBuffer())).assumeIsolated().whenComplete { _ in self.close() }
+        context?.writeAndFlush(NIOAny(ByteBuffer())).assumeIsolated().whenComplete { _ in
+            self.close()
+        }
     }
 
     /// Passes on that the other side sends no more. The connections end when both have said so.

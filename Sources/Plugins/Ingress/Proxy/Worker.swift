@@ -97,7 +97,9 @@ final class Worker: @unchecked Sendable {
     }
 
     /// Round robin. An endpoint that was just unreachable is the last resort.
-    func nextPool(of backend: Backend, as identity: ListenerCertificate?, excluding failed: [Endpoint]) -> EndpointPool? {
+    func nextPool(
+        of backend: Backend, as identity: ListenerCertificate?, excluding failed: [Endpoint]
+    ) -> EndpointPool? {
         let endpoints = backend.endpoints
         guard !endpoints.isEmpty else { return nil }
         var lastResort: EndpointPool?

@@ -68,7 +68,8 @@ struct CompiledService: Sendable {
         }
         guard addresses.count > 0 else { return }
         let udpNames: Set<String> = Set(udpPorts.values.map(\.name))
-        for port in slice.ports where ports[port.name ?? ""] != nil || udpNames.contains(port.name ?? "") {
+        for port in slice.ports
+        where ports[port.name ?? ""] != nil || udpNames.contains(port.name ?? "") {
             guard let number = port.port.flatMap({ UInt16(exactly: $0) }) else { continue }
             slices[port.name ?? "", default: []].append((number, addresses))
         }

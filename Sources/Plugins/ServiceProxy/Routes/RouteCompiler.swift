@@ -145,7 +145,9 @@ public struct RouteCompiler {
     private var entrances: [Entrance] {
         var all: [Entrance] = host.nodes.map { ($0.address, [$0]) }
         if let address = host.externalAddress { all.append((address, host.nodes)) }
-        for address in host.nodePortAddresses where !host.poolAddresses.contains(address) && !all.contains(where: { $0.address == address })
+        for address in host.nodePortAddresses
+        where !host.poolAddresses.contains(address)
+            && !all.contains(where: { $0.address == address })
         {
             all.append((address, host.nodes))
         }

@@ -209,7 +209,9 @@ struct ServerJoinFlags: ParsableArguments {
         guard let apiAddress else { return .none }
         if apiAddress == "none" { return .some(nil) }
         guard let address = IPAddress(apiAddress), !address.isIPv6, AddressPool.isUnicast(address)
-        else { throw ValidationError("--api-address is an IPv4 unicast address, not \(apiAddress)") }
+        else {
+            throw ValidationError("--api-address is an IPv4 unicast address, not \(apiAddress)")
+        }
         return address
     }
 

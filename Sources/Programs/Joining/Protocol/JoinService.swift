@@ -212,7 +212,8 @@ public final class JoinService: Sendable {
             let pool = try? AddressPool(configMap: Object.decode(stored, as: .configMap)),
             pool.contains(host.address)
         else { return }
-        throw rejection(422, "the address pool \(pool) overlaps this host's address \(host.address)")
+        throw rejection(
+            422, "the address pool \(pool) overlaps this host's address \(host.address)")
     }
 
     /// The member is a learner until it has caught up, so a failed join cannot cost the quorum.

@@ -50,8 +50,10 @@ struct FamilyNetwork: Sendable {
     ) async {
         await withDiscardingTaskGroup { tasks in
             tasks.addTask {
-await hostGuard?.keep(pool: proxy?.poolAddresses ?? PoolAddresses()) { process.serverPorts }
-}
+                await hostGuard?.keep(pool: proxy?.poolAddresses ?? PoolAddresses()) {
+                    process.serverPorts
+                }
+            }
             tasks.addTask { await forwarding?.keep() }
             guard let proxy, let interface else { return }
             tasks.addTask { await proxy.followServiceRanges(cache, interface: interface) }

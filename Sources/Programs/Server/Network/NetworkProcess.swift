@@ -135,7 +135,9 @@ package struct NetworkProcess: Sendable {
         var options: IngressOptions = joinedIngressOptions(settings) ?? local
         options.joinedAddress = joined == nil ? nil : host
         options.hasLocalPool = joined == nil && kubernetes.isEnabled(.controllers)
-        options.datagramAddresses = joined.map { [host] + [$0.ipv6Address?.description].compactMap { $0 } }
+        options.datagramAddresses = joined.map {
+            [host] + [$0.ipv6Address?.description].compactMap { $0 }
+        }
         options.trustedProxies = kubernetes.network.trustedProxies
         options.readsProxyHeader = kubernetes.network.readsProxyHeader
         for port in settings.servedPorts(layout, joined, kubernetes)
@@ -161,7 +163,8 @@ package struct NetworkProcess: Sendable {
         return ingress
     }
 
-    private func follow(_ cache: ObjectCache, _ network: HostNetwork, _ announcer: Announcer?) async {
+    private func follow(_ cache: ObjectCache, _ network: HostNetwork, _ announcer: Announcer?) async
+    {
         let follower = ViewFollower(
             cache: cache, kinds: [.service, .endpointSlice, .node],
             indexes: [.endpointSlice: [.label]])

@@ -103,7 +103,9 @@ package struct PluginsProcess: Sendable {
         }
         controllers.serverURL =
             (try? HostSettings.read(directory))?.sharedServer?.description
-            ?? (try? directory.readLayout())?.replicas.first.map { "https://\($0.host):\($0.apiPort)" }
+            ?? (try? directory.readLayout())?.replicas.first.map {
+                "https://\($0.host):\($0.apiPort)"
+            }
         controllers.podRanges = (try? NetworkSettings.read(directory))?.podRanges
         controllers.servesLoadBalancers =
             NetworkSettings.hasHostAddress && kubernetes.isEnabled(.proxy)
