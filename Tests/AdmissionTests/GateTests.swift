@@ -179,6 +179,9 @@ struct GateTests {
             let session = try await one.leaseGrant(id: 0, ttlSeconds: 10).id
             let claim = put(lease(100), lease: session)
             #expect(await failure(one, claim) == .permissionDenied)
+            await #expect(throws: StoreError.permissionDenied) {
+                try await one.leaseKeepAlive(id: session)
+            }
             try await f.create(
                 .configMap, AddressPool.name,
                 "metadata: {namespace: kube-system}, data: {ranges: 192.0.2.100/31}")
@@ -189,6 +192,7 @@ struct GateTests {
             ] {
                 #expect(await failure(gate, mutation) == .permissionDenied)
             }
+            #expect(try await one.leaseKeepAlive(id: session).id == session)
             #expect(await failure(one, claim) == nil)
             let listed = try await other.range(RangeRequest(AddressLease.Scope.pool.range))
             #expect(listed.keyValues.map(\.lease) == [session])

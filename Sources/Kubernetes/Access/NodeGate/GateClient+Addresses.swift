@@ -6,7 +6,7 @@ import Objects
 import Store
 
 /// What the network process may do to announce the addresses of a pool. In a cluster without a
-/// pool it can claim none.
+/// pool it can claim and renew none.
 extension GateClient {
     static let poolKey: Bytes = ResourceKind.configMap.key(
         namespace: AddressPool.namespace, name: AddressPool.name)
@@ -32,7 +32,8 @@ extension GateClient {
 
     /// It deletes its own Leases, and those that would never expire.
     func mayRelease(_ object: Object, attachedTo session: Int64) -> Bool {
-        session == 0 || AddressLease(object)?.holder == host
+        guard let lease = AddressLease(object) else { return false }
+        return session == 0 || lease.holder == host
     }
 
     /// It renews a short lease of the store that holds nothing but the Leases of addresses. An etcd

@@ -82,7 +82,7 @@ extension GateClient {
             else { continue }
             let hasParent: Bool = try await all(GatewayAPI.gateway, in: parent.namespace).contains {
                 $0.name == parent.name && classes.contains($0.spec["gatewayClassName"])
-                    && $0.spec.path("allowedListeners", "namespaces", "from") ?? "None" != "None"
+                    && GatewayAPI.allowsSets($0) && !StandingRefusals($0).ignoresSets
             }
             if hasParent { return true }
         }

@@ -161,7 +161,16 @@ public final class GatedStore: Store {
             guard GateClient.isAddressSession(lease) else {
                 return done(.failure(.permissionDenied))
             }
-            store.leaseKeepAlive(id: id, done)
+            guard lease.keys.isEmpty else { return store.leaseKeepAlive(id: id, done) }
+            // Before its first claim, only a pool justifies the session.
+            store.range(RangeRequest(.key(GateClient.poolKey))) { pool in
+                switch pool {
+                case .failure(let error): done(.failure(error))
+                case .success(let found) where found.keyValues.isEmpty:
+                    done(.failure(.permissionDenied))
+                case .success: store.leaseKeepAlive(id: id, done)
+                }
+            }
         }
     }
     public func leaseTimeToLive(

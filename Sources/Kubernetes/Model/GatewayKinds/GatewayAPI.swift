@@ -93,16 +93,17 @@ public enum GatewayAPI {
         }
     }
 
-    /// Every certificate and CA that a Gateway names.
+    /// The certificates and CAs that a Gateway names and may use.
     public static func credentials(of gateway: Object) -> [Reference] {
+        var all: [Reference] = (gateway.spec["listeners"]?.elements ?? []).flatMap {
+            certificates(of: $0, in: gateway.namespace)
+        }
+        guard !StandingRefusals(gateway).coversCredentials else { return all }
         let frontend: JSON = gateway.spec.path("tls", "frontend") ?? [:]
         let settings: [JSON?] =
             [frontend["default"]] + (frontend["perPort"]?.elements ?? []).map { $0["tls"] }
-        var all: [Reference] = settings.compactMap { $0?["validation"] }.flatMap {
-            clientAuthorities(of: $0, in: gateway.namespace)
-        }
-        for listener in gateway.spec["listeners"]?.elements ?? [] {
-            all += certificates(of: listener, in: gateway.namespace)
+        for validation in settings.compactMap({ $0?["validation"] }) {
+            all += clientAuthorities(of: validation, in: gateway.namespace)
         }
         return all + [clientCertificate(of: gateway)].compactMap { $0 }
     }

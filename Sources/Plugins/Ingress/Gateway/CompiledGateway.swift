@@ -59,7 +59,8 @@ struct CompiledListener: Sendable, Equatable {
     private(set) var refusal: Fault?
     private(set) var unknownKinds: Fault?
 
-    init(_ json: JSON, of holder: Object) {
+    /// `standing` has the reasons of refusals that outlast an upgrade, by listener name.
+    init(_ json: JSON, of holder: Object, standing: [String: String] = [:]) {
         name = json.text("name")
         key = ListenerKey(
             port: json.number("port") ?? 0, isUDP: json["protocol"] == "UDP",
@@ -103,6 +104,7 @@ struct CompiledListener: Sendable, Equatable {
         } else if mode == .https, passes {
             refusal = .unsupported("an HTTPS listener must terminate TLS")
         }
+        if let reason = standing[name] { refusal = Fault(reason, StandingRefusals.message) }
     }
 }
 
@@ -158,11 +160,39 @@ struct CompiledListenerSet: Sendable {
     }
 }
 
+/// What a Gateway's status has decided for the present spec.
+struct Precedent: Sendable, Equatable {
+    let refusals: StandingRefusals
+    /// Whether it is served or refused on the address of a host with a local pool. It then does not
+    /// move to another.
+    let staysOnHost: Bool
+
+    init(_ gateway: Object, on host: ListenerHost) {
+        refusals = StandingRefusals(gateway)
+        let status: JSON = gateway.status
+        guard host.hasLocalPool,
+            let programmed = GatewayAPI.condition("Programmed", in: status, of: gateway),
+            programmed.text("reason") != GatewayAddresses.waitingReason
+        else {
+            staysOnHost = false
+            return
+        }
+        let listed: [String] = status.items("addresses").map { $0.text("value") }
+        let reasons: Set<String> = Set(
+            status.items("listeners").flatMap { $0.items("conditions") }.map { $0.text("reason") })
+        staysOnHost =
+            listed.isEmpty
+            ? !reasons.isDisjoint(with: ["ProtocolConflict", "HostnameConflict", "PortUnavailable"])
+            : listed.contains(where: host.statusAddresses.contains)
+    }
+}
+
 /// One version of a Gateway's spec.
 struct CompiledGateway: Sendable {
     let reference: ObjectReference
     let owner: RouteOwner
     let seniority: Seniority
+    let precedent: Precedent
     let className: String
     let listeners: [CompiledListener]
     /// It holds the Gateway's own addresses, if there are any.
@@ -181,14 +211,19 @@ struct CompiledGateway: Sendable {
     /// The fields that have no effect.
     let ignored: [String]
 
-    init(_ object: Object, createRevision: Int64) {
+    init(_ object: Object, createRevision: Int64, precedent: Precedent) {
         seniority = Seniority(object, createRevision: createRevision)
+        self.precedent = precedent
+        let standing: StandingRefusals = precedent.refusals
         let spec: JSON = object.spec
         reference = ObjectReference(object)
         owner = RouteOwner(object, usesNginxAnnotations: false)
         className = spec.text("gatewayClassName")
-        listeners = spec.items("listeners").prefix(64).map { CompiledListener($0, of: object) }
-        clientCertificate = GatewayAPI.clientCertificate(of: object)
+        listeners = spec.items("listeners").prefix(64).map {
+            CompiledListener($0, of: object, standing: standing.listeners)
+        }
+        clientCertificate =
+            standing.coversCredentials ? nil : GatewayAPI.clientCertificate(of: object)
         let frontend: JSON = spec.path("tls", "frontend") ?? [:]
         defaultCheck = ClientCheck(frontend["default"], in: object.namespace)
         let checks: [(Int, ClientCheck?)] = frontend.items("perPort").filter { $0["tls"] != nil }
@@ -206,10 +241,12 @@ struct CompiledGateway: Sendable {
             refusal = Fault("InvalidParameters", "there are no parameters for Gateways")
         } else if asksForName {
             refusal = Fault("UnsupportedAddress", "an address must be of type IPAddress")
+        } else if let reason = standing.gateway {
+            refusal = Fault(reason, StandingRefusals.message)
         }
-        let sets: JSON? = spec.path("allowedListeners", "namespaces")
-        setNamespaces = ["All", "Same", "Selector"].contains(sets?.text("from")) ? sets : nil
-        ignored = Self.ignored(in: spec)
+        let takesSets: Bool = GatewayAPI.allowsSets(object) && !standing.ignoresSets
+        setNamespaces = takesSets ? spec.path("allowedListeners", "namespaces") : nil
+        ignored = (standing.ignoresSets ? ["spec.allowedListeners"] : []) + Self.ignored(in: spec)
     }
 
     /// The fields of a Gateway's or a ListenerSet's spec that have no effect.

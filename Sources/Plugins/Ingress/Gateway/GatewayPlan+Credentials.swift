@@ -53,6 +53,10 @@ extension GatewayPlan {
         guard state.listener.mode?.needsCertificate == true,
             let check = gateway.clientCheck(onPort: state.listener.key.port)
         else { return }
+        guard !gateway.precedent.refusals.coversCredentials else {
+            state.clientFault = .unsupported(StandingRefusals.message)
+            return
+        }
         var bundles: [String] = []
         var faults: [Fault] = []
         for named in check.authorities {

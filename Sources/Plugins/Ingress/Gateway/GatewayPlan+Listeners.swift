@@ -178,6 +178,9 @@ extension GatewayPlan {
     }
 
     func refusal(ofSet set: ObjectReference, by gateway: CompiledGateway) -> Fault? {
+        if gateway.precedent.refusals.ignoresSets {
+            return Fault("NotAllowed", StandingRefusals.message)
+        }
         guard gateway.takesSet(in: set.namespace, labels: namespaceLabels[set.namespace]) else {
             return Fault("NotAllowed", "the Gateway takes no ListenerSets from this namespace")
         }
@@ -200,11 +203,13 @@ extension GatewayPlan {
     }
 
     /// With a stored pool every Gateway has its own addresses. With a local one, a Gateway stays on
-    /// the host's address as long as it can, and does not move back.
+    /// the host's address as long as it can, moves only when it is new or changed, and does not move
+    /// back.
     private func needsOwnAddress(_ gateway: CompiledGateway, _ claims: Claims) -> Bool {
+        if gateway.precedent.refusals.gateway != nil { return false }
         if !gateway.wishes.isEmpty || hasStoredPool == true { return true }
         if hasStoredPool == nil, pooled[gateway.service] != nil { return true }
-        guard host.hasLocalPool else { return false }
+        guard host.hasLocalPool, !gateway.precedent.staysOnHost else { return false }
         return gateway.hasInfrastructure || gateway.takesSets
             || gateway.listeners.contains { listener in
                 guard listener.refusal == nil, let mode = listener.mode else { return false }

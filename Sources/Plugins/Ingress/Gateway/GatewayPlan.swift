@@ -136,11 +136,19 @@ package struct GatewayPlan: Sendable {
             if change.kind == GatewayAPI.gateway {
                 staleStatuses.formUnion(listeners.sets.filter { $0.value.parent == reference }.keys)
             }
-            guard change.old?.spec != change.new?.spec || change.old?.uid != change.new?.uid else {
-                return
+            if change.old?.spec != change.new?.spec || change.old?.uid != change.new?.uid
+                || hasNewPrecedent(change)
+            {
+                applySpec(change)
             }
-            applySpec(change)
         }
+    }
+
+    private func hasNewPrecedent(_ change: Change) -> Bool {
+        guard let new = change.new, let known = listeners.gateways[change.reference] else {
+            return false
+        }
+        return known.precedent != Precedent(new, on: host)
     }
 
     private mutating func applySpec(_ change: Change) {
@@ -155,8 +163,10 @@ package struct GatewayPlan: Sendable {
             }
             areListenersStale = true
         case GatewayAPI.gateway:
-            listeners.gateways[reference] = change.new.map {
-                CompiledGateway($0, createRevision: change.cachedNew?.keyValue.createRevision ?? 0)
+            listeners.gateways[reference] = change.new.map { [host] in
+                CompiledGateway(
+                    $0, createRevision: change.cachedNew?.keyValue.createRevision ?? 0,
+                    precedent: Precedent($0, on: host))
             }
             areListenersStale = true
         case GatewayAPI.listenerSet:

@@ -53,7 +53,7 @@ extension NetworkSettings {
     func poolSource(_ directory: DataDirectory) throws(CommandError) -> PoolSource {
         if directory.isJoinedHost { return .stored }
         let layout: ClusterLayout = try directory.readLayout()
-        let port = UInt32(UInt16(clamping: layout.replicas.first?.apiPort ?? 1))
+        let port = UInt32(max(1, UInt16(clamping: layout.replicas.first?.apiPort ?? 1)))
         let loopback = IPNetwork(IPAddress(v4: 127 << 24 | port << 8), prefixLength: 24)
         let routed = IPNetwork(clusterRange.host(128), prefixLength: 25)
         return .local(
