@@ -66,7 +66,8 @@ struct UpgradedGatewayTests {
         old.spec["allowedListeners"] = ["namespaces": ["from": "Same"]]
         old.status["conditions"] = conditions("Accepted")
         let spec: JSON = [
-            "parentRef": ["name": "g"], "listeners": [["name": "l", "port": 81, "protocol": "HTTP"]],
+            "parentRef": ["name": "g"],
+            "listeners": [["name": "l", "port": 81, "protocol": "HTTP"]],
         ]
         let set = object(GatewayAPI.listenerSet, "s", ["spec": spec])
         #expect(ports([old, set]) == [[80], [80], [80, 81]])

@@ -1,6 +1,7 @@
 import AddressRecords
 import Basics
 import Documents
+import Kinds
 import Objects
 import Reconciling
 

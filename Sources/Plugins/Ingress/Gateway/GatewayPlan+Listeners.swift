@@ -203,8 +203,8 @@ extension GatewayPlan {
     }
 
     /// With a stored pool every Gateway has its own addresses. With a local one, a Gateway stays on
-    /// the host's address as long as it can, moves only when it is new or changed, and does not move
-    /// back.
+    /// the host's address as long as it can, moves only when it is new or changed, and does not
+    /// move back.
     private func needsOwnAddress(_ gateway: CompiledGateway, _ claims: Claims) -> Bool {
         if gateway.precedent.refusals.gateway != nil { return false }
         if !gateway.wishes.isEmpty || hasStoredPool == true { return true }
