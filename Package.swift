@@ -76,8 +76,14 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "BuiltInFiles": ["Basics", "CBuiltIn", "Host"],
         "TimeZones": ["Basics", "BuiltInFiles", "Host"],
         "RE2": ["CRE2"],
-        "HTTP": ["Basics", "CNGHTTP2", "CTrust", "CZlib", logging, nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS],
-        "Streams": ["Basics", "CMartlet", "CZlib", "Documents", "HTTP", crypto, nioCore, nioHTTP1, nioPosix, nioSSL, nioWebSocket],
+        "HTTP": [
+            "Basics", "CNGHTTP2", "CTrust", "CZlib", logging, nioCore, nioHTTP1, nioPosix, nioSSL,
+            nioTLS,
+        ],
+        "Streams": [
+            "Basics", "CMartlet", "CZlib", "Documents", "HTTP", crypto, nioCore, nioHTTP1, nioPosix,
+            nioSSL, nioWebSocket,
+        ],
         "PKI": ["Basics", asn1, crypto, x509],
     ],
     "Storage": [
@@ -87,15 +93,26 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "Raft": ["Basics"],
         "LMDB": ["Basics", "CLMDB"],
         "WriteAheadLog": ["Basics", "Raft"],
-        "Keyspace": ["Basics", "CMartlet", "CZlib", "CZstd", "Disks", "Host", "LMDB", "Store", heap],
+        "Keyspace": [
+            "Basics", "CMartlet", "CZlib", "CZstd", "Disks", "Host", "LMDB", "Store", heap,
+        ],
         "ReplicaCore": ["Basics", "Disks", "Host", "Keyspace", "Raft", "WriteAheadLog"],
-        "Replica": ["Basics", "CMartlet", "Disks", "HTTP", "Keyspace", "Raft", "ReplicaCore", "WriteAheadLog", logging, nioCore, nioPosix, nioSSL, nioTLS],
-        "Backup": ["Basics", "CBackup", "Disks", "Documents", "Host", "Keyspace", "Raft", "WriteAheadLog"],
+        "Replica": [
+            "Basics", "CMartlet", "Disks", "HTTP", "Keyspace", "Raft", "ReplicaCore",
+            "WriteAheadLog", logging, nioCore, nioPosix, nioSSL, nioTLS,
+        ],
+        "Backup": [
+            "Basics", "CBackup", "Disks", "Documents", "Host", "Keyspace", "Raft", "WriteAheadLog",
+        ],
     ],
     "Etcd": [
         "Bolt": ["Basics"],
         "EtcdMessages": ["Basics", "Documents", "Store"],
-        "EtcdAPI": ["Basics", "Bolt", "CCrypt", "Documents", "EtcdMessages", "HTTP", "Host", "Keyspace", "LocalStore", "ReplicaCore", "Store", asn1, crypto, cryptoExtras, nioCore, nioPosix, x509],
+        "EtcdAPI": [
+            "Basics", "Bolt", "CCrypt", "Documents", "EtcdMessages", "HTTP", "Host", "Keyspace",
+            "LocalStore", "ReplicaCore", "Store", asn1, crypto, cryptoExtras, nioCore, nioPosix,
+            x509,
+        ],
     ],
     "Kubernetes/Model": [
         "ClusterMutants": [],
@@ -105,109 +122,328 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         "CustomSchemas": ["Basics", "CEL", "Documents", "Objects", "RE2"],
         "PodRules": ["Documents", "Objects", "Views"],
         "GatewayKinds": ["Documents", "Objects"],
-        "Kinds": ["Basics", "CEL", "CustomSchemas", "Documents", "Objects", "PodRules", "Store", "TimeZones", "Views", asn1, crypto, x509],
-        "Migration": ["Basics", "CSodium", "ConfigFiles", "Documents", "Kinds", "Objects", "Store", "Views", crypto, cryptoExtras],
+        "Kinds": [
+            "Basics", "CEL", "CustomSchemas", "Documents", "Objects", "PodRules", "Store",
+            "TimeZones", "Views", asn1, crypto, x509,
+        ],
+        "Migration": [
+            "Basics", "CSodium", "ConfigFiles", "Documents", "Kinds", "Objects", "Store", "Views",
+            crypto, cryptoExtras,
+        ],
     ],
     "Kubernetes/Writes": [
         "FieldManagement": ["Basics", "Documents", "Objects"],
         "Journal": ["Basics", "Documents", "Store"],
-        "Pipeline": ["Basics", "ClusterMutants", "Documents", "FieldManagement", "HTTP", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "PodRules", "Store", "Streams", "Views"],
-        "Admission": ["Basics", "Documents", "HostState", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "PodRules", "Store", "Views"],
-        "DynamicAdmission": ["Admission", "Basics", "CEL", "Documents", "FieldManagement", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "RBAC", "Store", "Streams", "Views", logging, nioCore, nioPosix],
-        "CustomResources": ["Basics", "CustomSchemas", "Documents", "Kinds", "ObjectCache", "Objects", "Pipeline", "Store", "Streams", logging],
+        "Pipeline": [
+            "Basics", "ClusterMutants", "Documents", "FieldManagement", "HTTP", "Identity",
+            "Journal", "Kinds", "ObjectCache", "Objects", "PodRules", "Store", "Streams", "Views",
+        ],
+        "Admission": [
+            "Basics", "Documents", "HostState", "Identity", "Kinds", "ObjectCache", "Objects",
+            "Pipeline", "PodRules", "Store", "Views",
+        ],
+        "DynamicAdmission": [
+            "Admission", "Basics", "CEL", "Documents", "FieldManagement", "Identity", "Kinds",
+            "ObjectCache", "Objects", "Pipeline", "RBAC", "Store", "Streams", "Views", logging,
+            nioCore, nioPosix,
+        ],
+        "CustomResources": [
+            "Basics", "CustomSchemas", "Documents", "Kinds", "ObjectCache", "Objects", "Pipeline",
+            "Store", "Streams", logging,
+        ],
         "Rewinding": ["Basics", "Documents", "FieldManagement", "Kinds", "Objects"],
-        "History": ["Basics", "CustomResources", "Documents", "FieldManagement", "Host", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "Rewinding", "Store"],
+        "History": [
+            "Basics", "CustomResources", "Documents", "FieldManagement", "Host", "Identity",
+            "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "Rewinding", "Store",
+        ],
     ],
     "Kubernetes/Access": [
         "Identity": ["Basics", "Documents", "Objects", "Views"],
-        "Tokens": ["Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "Views", crypto],
-        "SignIn": ["Basics", "CEL", "ConfigFiles", "Documents", "HTTP", "Host", "Identity", "Objects", "Streams", crypto, cryptoExtras, logging, nioCore, nioPosix, nioSSL],
-        "RBAC": ["Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline", "PodRules", "Store", "Tokens", "Views"],
+        "Tokens": [
+            "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline",
+            "Views", crypto,
+        ],
+        "SignIn": [
+            "Basics", "CEL", "ConfigFiles", "Documents", "HTTP", "Host", "Identity", "Objects",
+            "Streams", crypto, cryptoExtras, logging, nioCore, nioPosix, nioSSL,
+        ],
+        "RBAC": [
+            "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline",
+            "PodRules", "Store", "Tokens", "Views",
+        ],
         "Audit": ["Basics", "Documents", "Host", "Identity", "Objects", logging],
         "Encryption": ["Basics", "Documents", "Kinds", "Objects", "Store", crypto],
-        "Fairness": ["Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Views"],
-        "GateCalls": ["Basics", "Documents", "EtcdMessages", "HTTP", "Kinds", "ObjectCache", "Objects", "RemoteStore", "Store", nioCore],
-        "NodeGate": ["AddressRecords", "Basics", "Documents", "GateCalls", "GatewayKinds", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "PodRules", "Store", "Views"],
+        "Fairness": [
+            "Basics", "Documents", "Identity", "Kinds", "ObjectCache", "Objects", "Views",
+        ],
+        "GateCalls": [
+            "Basics", "Documents", "EtcdMessages", "HTTP", "Kinds", "ObjectCache", "Objects",
+            "RemoteStore", "Store", nioCore,
+        ],
+        "NodeGate": [
+            "AddressRecords", "Basics", "Documents", "GateCalls", "GatewayKinds", "Identity",
+            "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "PodRules", "Store", "Views",
+        ],
     ],
     "Kubernetes/PluginKit": [
         "ObjectCache": ["Basics", "Documents", "Kinds", "Objects", "Store", logging],
-        "HostState": ["Basics", "Documents", "GatewayKinds", "Host", "Kinds", "Objects", "Store", "Views", crypto, logging],
+        "HostState": [
+            "Basics", "Documents", "GatewayKinds", "Host", "Kinds", "Objects", "Store", "Views",
+            crypto, logging,
+        ],
+        "AddressRecords": ["Basics", "Documents", "Kinds", "Objects", "Store"],
         "PluginSettings": ["Basics", "Kinds"],
-        "ClusterView": ["Basics", "ClusterMutants", "Documents", "Kinds", "ObjectCache", "Objects", "Store", "Views", logging],
-        "Reconciling": ["Basics", "CCrashGuard", "ClusterMutants", "ClusterView", "CustomResources", "Documents", "DynamicAdmission", "Host", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "Store", "Streams", deque, heap, logging],
+        "ClusterView": [
+            "Basics", "ClusterMutants", "Documents", "Kinds", "ObjectCache", "Objects", "Store",
+            "Views", logging,
+        ],
+        "Reconciling": [
+            "Basics", "CCrashGuard", "ClusterMutants", "ClusterView", "CustomResources",
+            "Documents", "DynamicAdmission", "Host", "Identity", "Journal", "Kinds", "ObjectCache",
+            "Objects", "Pipeline", "Store", "Streams", deque, heap, logging,
+        ],
     ],
     "Plugins": [
-        "APIServer": ["Admission", "Audit", "Basics", "ClusterMutants", "CustomResources", "Documents", "DynamicAdmission", "Fairness", "FieldManagement", "GateCalls", "HTTP", "History", "HostState", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "RBAC", "Store", "Streams", "Tokens", "Views", crypto, logging, nioCore, nioPosix],
-        "Controllers": ["AddressRecords", "Basics", "ClusterMutants", "ClusterView", "Documents", "HostState", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings", "PodRules", "RBAC", "Reconciling", "Store", "Tokens", "Views", logging],
-        "Scheduler": ["Basics", "CEL", "ClusterMutants", "ClusterView", "ConfigFiles", "Documents", "HTTP", "Host", "Kinds", "ObjectCache", "Objects", "PodRules", "Reconciling", "Store", "Streams", "Views", logging, nioCore, nioPosix],
-        "ServiceProxy": ["AddressRecords", "Basics", "ClusterMutants", "ClusterView", "Documents", "HTTP", "Host", "HostState", "Kinds", "ObjectCache", "Objects", "PluginSettings", "Reconciling", "Store", "Views", crypto, logging, nioCore, nioPosix],
-        "ClusterDNS": ["Basics", "CLDNS", "ClusterView", "Objects", "PluginSettings", "Views", logging, nioCore, nioPosix],
-        "Ingress": ["AddressRecords", "Basics", "CCrypt", "ClusterView", "Documents", "GatewayKinds", "HTTP", "Kinds", "ObjectCache", "Objects", "PKI", "RE2", "Reconciling", "Store", "Streams", "Views", crypto, deque, logging, nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS],
-        "Dashboard": ["Backup", "Basics", "BuiltInFiles", "Documents", "HTTP", "Host", "Identity", "Keyspace", "Kinds", "Objects", "Pipeline", "SignIn", "Store", crypto],
+        "APIServer": [
+            "Admission", "Audit", "Basics", "ClusterMutants", "CustomResources", "Documents",
+            "DynamicAdmission", "Fairness", "FieldManagement", "GateCalls", "HTTP", "History",
+            "HostState", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline",
+            "RBAC", "Store", "Streams", "Tokens", "Views", crypto, logging, nioCore, nioPosix,
+        ],
+        "Controllers": [
+            "AddressRecords", "Basics", "ClusterMutants", "ClusterView", "Documents", "HostState",
+            "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings",
+            "PodRules", "RBAC", "Reconciling", "Store", "Tokens", "Views", logging,
+        ],
+        "Scheduler": [
+            "Basics", "CEL", "ClusterMutants", "ClusterView", "ConfigFiles", "Documents", "HTTP",
+            "Host", "Kinds", "ObjectCache", "Objects", "PodRules", "Reconciling", "Store",
+            "Streams", "Views", logging, nioCore, nioPosix,
+        ],
+        "ServiceProxy": [
+            "AddressRecords", "Basics", "ClusterMutants", "ClusterView", "Documents", "HTTP",
+            "Host", "HostState", "Kinds", "ObjectCache", "Objects", "PluginSettings", "Reconciling",
+            "Store", "Views", crypto, logging, nioCore, nioPosix,
+        ],
+        "Addresses": [
+            "AddressRecords", "Basics", "Documents", "HostState", "Kinds", "ObjectCache", "Objects",
+            "Reconciling", "Store", "Views", logging,
+        ],
+        "ClusterDNS": [
+            "Basics", "CLDNS", "ClusterView", "Objects", "PluginSettings", "Views", logging,
+            nioCore, nioPosix,
+        ],
+        "Ingress": [
+            "AddressRecords", "Basics", "CCrypt", "ClusterView", "Documents", "GatewayKinds",
+            "HTTP", "Kinds", "ObjectCache", "Objects", "PKI", "RE2", "Reconciling", "Store",
+            "Streams", "Views", crypto, deque, logging, nioCore, nioHTTP1, nioPosix, nioSSL, nioTLS,
+        ],
+        "Dashboard": [
+            "Backup", "Basics", "BuiltInFiles", "Documents", "HTTP", "Host", "Identity", "Keyspace",
+            "Kinds", "Objects", "Pipeline", "SignIn", "Store", crypto,
+        ],
     ],
     "Plugins/NodeAgent": [
-        "Resources": ["Basics", "ConfigFiles", "Disks", "Documents", "Host", "Kinds", "Objects", "PodRules", "Views"],
-        "AgentCore": ["Basics", "ClusterMutants", "Documents", "Host", "HostState", "Kinds", "Objects", "PodRules", "Resources", "Store", "Views"],
+        "Resources": [
+            "Basics", "ConfigFiles", "Disks", "Documents", "Host", "Kinds", "Objects", "PodRules",
+            "Views",
+        ],
+        "AgentCore": [
+            "Basics", "ClusterMutants", "Documents", "Host", "HostState", "Kinds", "Objects",
+            "PodRules", "Resources", "Store", "Views",
+        ],
         "WireMessages": ["Basics", "Documents"],
         "CRIClient": ["Basics", "Documents", "HTTP", "WireMessages", nioCore],
-        "PodRuntime": ["AgentCore", "Basics", "BuiltInFiles", "CMartlet", "CNode", "COverlay", "CRIClient", "Documents", "GateCalls", "Host", "Kinds", "Objects", "PluginSettings", "Resources", "Store", "Streams", "Views", crypto, logging, nioCore, nioPosix],
-        "Volumes": ["AgentCore", "Basics", "CMartlet", "CNode", "Documents", "Host", "Kinds", "ObjectCache", "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Views", logging],
-        "DriverClient": ["AgentCore", "Basics", "CNode", "Documents", "HTTP", "Host", "HostState", "PodRuntime", "WireMessages", nioCore, nioPosix],
-        "CSI": ["AgentCore", "Basics", "CMartlet", "Documents", "DriverClient", "HTTP", "Host", "Kinds", "Objects", "PodRuntime", "Resources", "Store", "Views", "Volumes"],
-        "Devices": ["AgentCore", "Basics", "ConfigFiles", "Documents", "DriverClient", "HTTP", "Host", "Kinds", "Objects", "PodRuntime", "Store", "Views", "WireMessages"],
-        "CRI": ["AgentCore", "Basics", "CMartlet", "CNode", "CRIClient", "Documents", "Host", "Objects", "PluginSettings", "PodRules", "PodRuntime", "Resources", "Streams", "Views", logging, nioCore, nioPosix],
-        "ProcessRuntime": ["AgentCore", "Basics", "CMartlet", "Documents", "Host", "PluginSettings", "PodRuntime", "Resources", "Streams", "Views", "Volumes", nioCore, nioPosix],
-        "NodeAgent": ["AgentCore", "Basics", "CMartlet", "CNode", "CSI", "Devices", "Disks", "Documents", "DriverClient", "GateCalls", "HTTP", "Host", "HostState", "Kinds", "ObjectCache", "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Store", "Streams", "Views", "Volumes", crypto, logging, nioCore, nioPosix],
+        "PodRuntime": [
+            "AgentCore", "Basics", "BuiltInFiles", "CMartlet", "CNode", "COverlay", "CRIClient",
+            "Documents", "GateCalls", "Host", "Kinds", "Objects", "PluginSettings", "Resources",
+            "Store", "Streams", "Views", crypto, logging, nioCore, nioPosix,
+        ],
+        "Volumes": [
+            "AgentCore", "Basics", "CMartlet", "CNode", "Documents", "Host", "Kinds", "ObjectCache",
+            "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Views", logging,
+        ],
+        "DriverClient": [
+            "AgentCore", "Basics", "CNode", "Documents", "HTTP", "Host", "HostState", "PodRuntime",
+            "WireMessages", nioCore, nioPosix,
+        ],
+        "CSI": [
+            "AgentCore", "Basics", "CMartlet", "Documents", "DriverClient", "HTTP", "Host", "Kinds",
+            "Objects", "PodRuntime", "Resources", "Store", "Views", "Volumes",
+        ],
+        "Devices": [
+            "AgentCore", "Basics", "ConfigFiles", "Documents", "DriverClient", "HTTP", "Host",
+            "Kinds", "Objects", "PodRuntime", "Store", "Views", "WireMessages",
+        ],
+        "CRI": [
+            "AgentCore", "Basics", "CMartlet", "CNode", "CRIClient", "Documents", "Host", "Objects",
+            "PluginSettings", "PodRules", "PodRuntime", "Resources", "Streams", "Views", logging,
+            nioCore, nioPosix,
+        ],
+        "ProcessRuntime": [
+            "AgentCore", "Basics", "CMartlet", "Documents", "Host", "PluginSettings", "PodRuntime",
+            "Resources", "Streams", "Views", "Volumes", nioCore, nioPosix,
+        ],
+        "NodeAgent": [
+            "AgentCore", "Basics", "CMartlet", "CNode", "CSI", "Devices", "Disks", "Documents",
+            "DriverClient", "GateCalls", "HTTP", "Host", "HostState", "Kinds", "ObjectCache",
+            "Objects", "PodRules", "PodRuntime", "Reconciling", "Resources", "Store", "Streams",
+            "Views", "Volumes", crypto, logging, nioCore, nioPosix,
+        ],
     ],
     "Sandbox": [
-        "Sandbox": ["APIServer", "Admission", "AgentCore", "Basics", "ClusterView", "Controllers", "CustomResources", "Documents", "DynamicAdmission", "Host", "HostState", "Identity", "Journal", "Keyspace", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline", "PluginSettings", "Reconciling", "Resources", "Scheduler", "ServiceProxy", "Store", "Views", heap, logging],
-        "Planning": ["AgentCore", "Basics", "Controllers", "Documents", "History", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "PodRules", "Rewinding", "Sandbox", "Scheduler", "Store"],
+        "Sandbox": [
+            "APIServer", "Admission", "AgentCore", "Basics", "ClusterView", "Controllers",
+            "CustomResources", "Documents", "DynamicAdmission", "Host", "HostState", "Identity",
+            "Journal", "Keyspace", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline",
+            "PluginSettings", "Reconciling", "Resources", "Scheduler", "ServiceProxy", "Store",
+            "Views", heap, logging,
+        ],
+        "Planning": [
+            "AgentCore", "Basics", "Controllers", "Documents", "History", "Identity", "Kinds",
+            "ObjectCache", "Objects", "Pipeline", "PodRules", "Rewinding", "Sandbox", "Scheduler",
+            "Store",
+        ],
     ],
     "Libraries": [
-        "MartletTesting": ["Controllers", "History", "Identity", "MartletPlugin", "ObjectCache", "Pipeline", "Sandbox"],
-        "MartletStore": ["Basics", "HTTP", "Host", "Keyspace", "LocalStore", "Raft", "Replica", "ReplicaCore", "Store", nioCore, nioPosix],
-        "MartletPlugin": ["Admission", "Basics", "Documents", "DynamicAdmission", "HTTP", "Host", "Kinds", "ObjectCache", "Objects", "Pipeline", "Reconciling", "RemoteStore", "Store", "Streams", "Views", logging, nioCore, nioPosix],
+        "MartletTesting": [
+            "Controllers", "History", "Identity", "MartletPlugin", "ObjectCache", "Pipeline",
+            "Sandbox",
+        ],
+        "MartletStore": [
+            "Basics", "HTTP", "Host", "Keyspace", "LocalStore", "Raft", "Replica", "ReplicaCore",
+            "Store", nioCore, nioPosix,
+        ],
+        "MartletPlugin": [
+            "Admission", "Basics", "Documents", "DynamicAdmission", "HTTP", "Host", "Kinds",
+            "ObjectCache", "Objects", "Pipeline", "Reconciling", "RemoteStore", "Store", "Streams",
+            "Views", logging, nioCore, nioPosix,
+        ],
     ],
     "Programs": [
         "Supervisor": ["Basics", "CMartlet", "Documents", "Host", logging],
-        "Settings": ["AddressRecords", "Audit", "Basics", "CMartlet", "ConfigFiles", "Documents", "HTTP", "Host", "Kinds", "Objects", "PKI", "PluginSettings", "ReplicaCore", "SignIn", "Store", "Supervisor", "Tokens", asn1, crypto, logging, nioCore, x509],
-        "Joining": ["AddressRecords", "Addresses", "Basics", "CMartlet", "CRI", "Documents", "Encryption", "GateCalls", "GatewayKinds", "HTTP", "Host", "Identity", "Kinds", "LocalStore", "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings", "RemoteStore", "ReplicaCore", "ServiceProxy", "Settings", "Store", "Supervisor", "Tokens", "Views", asn1, crypto, logging, nioCore, nioPosix, x509],
-        "Recovery": ["APIServer", "AgentCore", "Backup", "Basics", "CHost", "Disks", "Documents", "Encryption", "EtcdAPI", "HTTP", "Host", "Identity", "Joining", "Journal", "Keyspace", "Kinds", "Migration", "Objects", "PodRuntime", "Raft", "Replica", "ReplicaCore", "Resources", "Settings", "Store", "Supervisor", "WriteAheadLog", logging, nioCore, nioPosix],
-        "ManifestFolder": ["Basics", "Documents", "HTTP", "History", "Host", "Joining", "Objects", "Settings", "Supervisor"],
-        "Housekeeping": ["Basics", "Disks", "Documents", "EtcdAPI", "Host", "Keyspace", "LocalStore", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Settings", "Store", "Supervisor", logging],
-        "Server": ["APIServer", "AddressRecords", "Addresses", "AgentCore", "Basics", "BuiltInFiles", "CMartlet", "CRI", "ClusterDNS", "Controllers", "Dashboard", "Documents", "EtcdAPI", "EtcdMessages", "GateCalls", "HTTP", "History", "Host", "HostState", "Housekeeping", "Identity", "Ingress", "Joining", "Keyspace", "Kinds", "LocalStore", "ManifestFolder", "MartletPlugin", "NodeAgent", "NodeGate", "ObjectCache", "Objects", "PKI", "Pipeline", "Planning", "PluginSettings", "PodRuntime", "ProcessRuntime", "RBAC", "Reconciling", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "ServiceProxy", "Settings", "SignIn", "Store", "Supervisor", "Tokens", "Views", logging, nioCore, nioPosix],
-        "Maintenance": ["Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds", "NodeAgent", "Objects", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Resources", "Server", "ServiceProxy", "Settings", "Store", "Supervisor", "Views", nioCore, nioPosix],
-        "CLI": ["APIServer", "AddressRecords", "AgentCore", "Backup", "Basics", "CMartlet", "ClusterDNS", "ConfigFiles", "Disks", "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "History", "Host", "Housekeeping", "Joining", "Keyspace", "Maintenance", "ManifestFolder", "Objects", "PKI", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "Server", "ServiceProxy", "Settings", "SignIn", "Store", "Streams", "Supervisor", arguments, logging, nioCore, nioPosix],
+        "Settings": [
+            "AddressRecords", "Audit", "Basics", "CMartlet", "ConfigFiles", "Documents", "HTTP",
+            "Host", "Kinds", "Objects", "PKI", "PluginSettings", "ReplicaCore", "SignIn", "Store",
+            "Supervisor", "Tokens", asn1, crypto, logging, nioCore, x509,
+        ],
+        "Joining": [
+            "AddressRecords", "Addresses", "Basics", "CMartlet", "CRI", "Documents", "Encryption",
+            "GateCalls", "GatewayKinds", "HTTP", "Host", "Identity", "Kinds", "LocalStore",
+            "ObjectCache", "Objects", "PKI", "Pipeline", "PluginSettings", "RemoteStore",
+            "ReplicaCore", "ServiceProxy", "Settings", "Store", "Supervisor", "Tokens", "Views",
+            asn1, crypto, logging, nioCore, nioPosix, x509,
+        ],
+        "Recovery": [
+            "APIServer", "AgentCore", "Backup", "Basics", "CHost", "Disks", "Documents",
+            "Encryption", "EtcdAPI", "HTTP", "Host", "Identity", "Joining", "Journal", "Keyspace",
+            "Kinds", "Migration", "Objects", "PodRuntime", "Raft", "Replica", "ReplicaCore",
+            "Resources", "Settings", "Store", "Supervisor", "WriteAheadLog", logging, nioCore,
+            nioPosix,
+        ],
+        "ManifestFolder": [
+            "Basics", "Documents", "HTTP", "History", "Host", "Joining", "Objects", "Settings",
+            "Supervisor",
+        ],
+        "Housekeeping": [
+            "Basics", "Disks", "Documents", "EtcdAPI", "Host", "Keyspace", "LocalStore", "Recovery",
+            "RemoteStore", "Replica", "ReplicaCore", "Settings", "Store", "Supervisor", logging,
+        ],
+        "Server": [
+            "APIServer", "AddressRecords", "Addresses", "AgentCore", "Basics", "BuiltInFiles",
+            "CMartlet", "CRI", "ClusterDNS", "Controllers", "Dashboard", "Documents", "EtcdAPI",
+            "EtcdMessages", "GateCalls", "HTTP", "History", "Host", "HostState", "Housekeeping",
+            "Identity", "Ingress", "Joining", "Keyspace", "Kinds", "LocalStore", "ManifestFolder",
+            "MartletPlugin", "NodeAgent", "NodeGate", "ObjectCache", "Objects", "PKI", "Pipeline",
+            "Planning", "PluginSettings", "PodRuntime", "ProcessRuntime", "RBAC", "Reconciling",
+            "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox",
+            "Scheduler", "ServiceProxy", "Settings", "SignIn", "Store", "Supervisor", "Tokens",
+            "Views", logging, nioCore, nioPosix,
+        ],
+        "Maintenance": [
+            "Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds",
+            "NodeAgent", "Objects", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore",
+            "Resources", "Server", "ServiceProxy", "Settings", "Store", "Supervisor", "Views",
+            nioCore, nioPosix,
+        ],
+        "CLI": [
+            "APIServer", "AddressRecords", "AgentCore", "Backup", "Basics", "CMartlet",
+            "ClusterDNS", "ConfigFiles", "Disks", "Documents", "EtcdAPI", "EtcdMessages", "HTTP",
+            "History", "Host", "Housekeeping", "Joining", "Keyspace", "Maintenance",
+            "ManifestFolder", "Objects", "PKI", "PluginSettings", "PodRuntime", "Recovery",
+            "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox", "Scheduler", "Server",
+            "ServiceProxy", "Settings", "SignIn", "Store", "Streams", "Supervisor", arguments,
+            logging, nioCore, nioPosix,
+        ],
     ],
 ]
 
 /// The folders of `Tests`, without that suffix. Tests/EndToEnd drives the built programs instead.
 let tests: KeyValuePairs<String, [Target.Dependency]> = [
-    "APIServer": ["APIServer", "Audit", "Basics", "Documents", "GateCalls", "HTTP", "Host", "Identity", "Kinds", "ObjectCache", "Objects", "PKI", "RBAC", "SignIn", "Store", "TestSupport", "Tokens", crypto, cryptoExtras, logging, nioCore, nioPosix],
-    "Admission": ["AddressRecords", "Admission", "Audit", "Basics", "Controllers", "Documents", "Encryption", "GateCalls", "Host", "Identity", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline", "RBAC", "Reconciling", "Store", "TestSupport", "Tokens", "Views"],
+    "Addresses": [
+        "AddressRecords", "Addresses", "Basics", "ClusterView", "Documents", "Kinds", "Objects",
+        "Pipeline", "Reconciling",
+    ],
+    "APIServer": [
+        "APIServer", "Audit", "Basics", "Documents", "GateCalls", "HTTP", "Host", "Identity",
+        "Kinds", "ObjectCache", "Objects", "PKI", "RBAC", "SignIn", "Store", "TestSupport",
+        "Tokens", crypto, cryptoExtras, logging, nioCore, nioPosix,
+    ],
+    "Admission": [
+        "AddressRecords", "Admission", "Audit", "Basics", "Controllers", "Documents", "Encryption",
+        "GateCalls", "Host", "Identity", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline",
+        "RBAC", "Reconciling", "Store", "TestSupport", "Tokens", "Views",
+    ],
     "Backup": ["Backup", "Basics", "Keyspace", "Raft", "TestSupport", "WriteAheadLog"],
     "Basics": ["Basics"],
     "Bolt": ["Basics", "Bolt"],
     "CEL": ["Basics", "CEL", "Documents", "RE2"],
-    "CLI": ["APIServer", "Admission", "Basics", "CLI", "Disks", "Documents", "Host", "Housekeeping", "Maintenance", "Pipeline", "ReplicaCore", "Server", "Settings", "SignIn", "Store", "Supervisor", "TestSupport"],
+    "CLI": [
+        "APIServer", "Admission", "Basics", "CLI", "Disks", "Documents", "Host", "Housekeeping",
+        "Maintenance", "Pipeline", "ReplicaCore", "Server", "Settings", "SignIn", "Store",
+        "Supervisor", "TestSupport",
+    ],
     "ClusterDNS": ["Basics", "ClusterDNS", "Documents", "PluginSettings", "Views"],
     "ConfigFiles": ["Basics", "ConfigFiles", "Documents"],
-    "Controllers": ["AddressRecords", "Admission", "Basics", "ClusterView", "Controllers", "Documents", "DynamicAdmission", "Host", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "PluginSettings", "Reconciling", "Scheduler", "Store", "TestSupport", "Tokens", "Views", logging],
+    "Controllers": [
+        "AddressRecords", "Admission", "Basics", "ClusterView", "Controllers", "Documents",
+        "DynamicAdmission", "Host", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline",
+        "PluginSettings", "Reconciling", "Scheduler", "Store", "TestSupport", "Tokens", "Views",
+        logging,
+    ],
     "CustomSchemas": ["CEL", "CustomSchemas", "Documents", "Objects"],
     "Dashboard": ["Basics", "Dashboard", "Identity", "TestSupport"],
     "Disks": ["Basics", "Disks", "Host", "TestSupport"],
     "Documents": ["Basics", "Documents"],
-    "EtcdAPI": ["Basics", "Bolt", "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "Host", "Keyspace", "LocalStore", "PKI", "RemoteStore", "ReplicaCore", "Store", "TestSupport", crypto, cryptoExtras, nioCore, nioPosix],
+    "EtcdAPI": [
+        "Basics", "Bolt", "Documents", "EtcdAPI", "EtcdMessages", "HTTP", "Host", "Keyspace",
+        "LocalStore", "PKI", "RemoteStore", "ReplicaCore", "Store", "TestSupport", crypto,
+        cryptoExtras, nioCore, nioPosix,
+    ],
     "EtcdMessages": ["Basics", "Documents", "EtcdMessages", "Keyspace"],
-    "ExtremeValues": ["Admission", "AgentCore", "Basics", "Controllers", "Documents", "Host", "Identity", "Kinds", "ObjectCache", "Objects", "Pipeline", "PluginSettings", "Reconciling", "Resources", "Scheduler", "Store", "TestSupport"],
+    "ExtremeValues": [
+        "Admission", "AgentCore", "Basics", "Controllers", "Documents", "Host", "Identity", "Kinds",
+        "ObjectCache", "Objects", "Pipeline", "PluginSettings", "Reconciling", "Resources",
+        "Scheduler", "Store", "TestSupport",
+    ],
     "Fairness": ["Basics", "Fairness", "Identity"],
     "FieldManagement": ["Basics", "Documents", "FieldManagement", "Kinds", "Objects"],
     "FuzzTargets": ["Basics", "FuzzTargets", "NetworkFuzzTargets", "ObjectFuzzTargets"],
     "HTTP": ["Basics", "HTTP", "PKI", "TestSupport", logging, nioCore, nioPosix],
-    "History": ["Basics", "Documents", "History", "Identity", "Journal", "Objects", "Pipeline", "Rewinding", "Store"],
-    "HostState": ["Basics", "Documents", "Host", "HostState", "Kinds", "Objects", "Store", "TestSupport", "Views", logging],
+    "History": [
+        "Basics", "Documents", "History", "Identity", "Journal", "Objects", "Pipeline", "Rewinding",
+        "Store",
+    ],
+    "HostState": [
+        "Basics", "Documents", "Host", "HostState", "Kinds", "Objects", "Store", "TestSupport",
+        "Views", logging,
+    ],
     "Host": ["Basics", "Host"],
-    "Ingress": ["AddressRecords", "Basics", "Documents", "GatewayKinds", "HTTP", "Ingress", "Kinds", "ObjectCache", "Objects", "PKI", "Pipeline", "Reconciling", "Store", "Streams", "Views", nioCore, nioEmbedded, nioHTTP1, nioPosix],
+    "Ingress": [
+        "AddressRecords", "Basics", "Documents", "GatewayKinds", "HTTP", "Ingress", "Kinds",
+        "ObjectCache", "Objects", "PKI", "Pipeline", "Reconciling", "Store", "Streams", "Views",
+        nioCore, nioEmbedded, nioHTTP1, nioPosix,
+    ],
     "Joining": ["Basics", "Host", "Joining", "PKI", "Settings", "Supervisor", "TestSupport"],
     "Keyspace": ["Basics", "Disks", "Host", "Keyspace", "LMDB", "Store", "TestSupport"],
     "Kinds": ["Basics", "Documents", "Kinds", "Objects", "PodRules", "Views"],
@@ -215,20 +451,43 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "ManifestFolder": ["Basics", "Host", "ManifestFolder", "Settings"],
     "MartletStore": ["Basics", "Host", "MartletStore", "PKI", "TestSupport"],
     "Migration": ["Basics", "Documents", "Migration", "Objects", crypto, cryptoExtras],
-    "NodeAgent": ["AgentCore", "Basics", "CRI", "CRIClient", "CSI", "Devices", "Disks", "Documents", "DriverClient", "HTTP", "Host", "Kinds", "NodeAgent", "Objects", "PluginSettings", "PodRules", "PodRuntime", "ProcessRuntime", "Resources", "Store", "Streams", "Views", "Volumes", "WireMessages", nioCore, nioPosix],
-    "ObjectCache": ["Basics", "Documents", "Kinds", "ObjectCache", "Objects", "Reconciling", "Store", "TestSupport"],
+    "NodeAgent": [
+        "AgentCore", "Basics", "CRI", "CRIClient", "CSI", "Devices", "Disks", "Documents",
+        "DriverClient", "HTTP", "Host", "Kinds", "NodeAgent", "Objects", "PluginSettings",
+        "PodRules", "PodRuntime", "ProcessRuntime", "Resources", "Store", "Streams", "Views",
+        "Volumes", "WireMessages", nioCore, nioPosix,
+    ],
+    "ObjectCache": [
+        "Basics", "Documents", "Kinds", "ObjectCache", "Objects", "Reconciling", "Store",
+        "TestSupport",
+    ],
     "Objects": ["Basics", "Documents", "Kinds", "Objects", "Store", "Views"],
     "PKI": ["Basics", "PKI"],
     "RE2": ["RE2"],
     "Raft": ["Basics", "Raft"],
     "Reconciling": ["Basics", "Documents", "Kinds", "Objects", "Reconciling", "Store"],
-    "Recovery": ["Backup", "Basics", "Documents", "Host", "Joining", "Keyspace", "Recovery", "ReplicaCore", "Settings", "Store", "TestSupport"],
-    "ReplicaCore": ["Basics", "Disks", "Keyspace", "Raft", "ReplicaCore", "Store", "TestSupport", "WriteAheadLog"],
-    "Replica": ["Basics", "HTTP", "Keyspace", "LMDB", "LocalStore", "PKI", "Raft", "Replica", "ReplicaCore", "Store", "TestSupport", "WriteAheadLog", nioCore, nioPosix],
+    "Recovery": [
+        "Backup", "Basics", "Documents", "Host", "Joining", "Keyspace", "Recovery", "ReplicaCore",
+        "Settings", "Store", "TestSupport",
+    ],
+    "ReplicaCore": [
+        "Basics", "Disks", "Keyspace", "Raft", "ReplicaCore", "Store", "TestSupport",
+        "WriteAheadLog",
+    ],
+    "Replica": [
+        "Basics", "HTTP", "Keyspace", "LMDB", "LocalStore", "PKI", "Raft", "Replica", "ReplicaCore",
+        "Store", "TestSupport", "WriteAheadLog", nioCore, nioPosix,
+    ],
     "Rewinding": ["Basics", "Documents", "Kinds", "Objects", "Rewinding"],
-    "Sandbox": ["Basics", "Documents", "History", "Kinds", "MartletPlugin", "MartletTesting", "Objects", "Planning", "Sandbox"],
+    "Sandbox": [
+        "Basics", "Documents", "History", "Kinds", "MartletPlugin", "MartletTesting", "Objects",
+        "Planning", "Sandbox",
+    ],
     "Scheduler": ["Basics", "Documents", "Kinds", "Objects", "Reconciling", "Scheduler", "Store"],
-    "ServiceProxy": ["Basics", "Documents", "HostState", "Kinds", "Objects", "Reconciling", "ServiceProxy", "Views"],
+    "ServiceProxy": [
+        "Basics", "Documents", "HostState", "Kinds", "Objects", "Reconciling", "ServiceProxy",
+        "Views",
+    ],
     "Settings": ["Host", "PluginSettings", "Settings", "TestSupport"],
     "Simulator": ["Basics", "Keyspace", "Raft", "ReplicaCore", "Simulator", "WriteAheadLog"],
     "StoreJudgement": ["Basics", "Keyspace", "Simulator", "Store", "StoreJudgement"],
@@ -242,38 +501,70 @@ let tools: [Target] = [
     program("martlet", "Sources/Programs/martlet", ["CJemalloc", "CLI"], isStandalone: true),
     library("TestSupport", "Tests/TestSupport", ["Basics", "Keyspace", "LocalStore", "Store"]),
     library(
-        "NetworkFuzzTargets", "fuzz/NetworkFuzzTargets", ["Basics", "ClusterDNS", "Ingress", "Streams", nioCore]),
+        "NetworkFuzzTargets", "fuzz/NetworkFuzzTargets",
+        ["Basics", "ClusterDNS", "Ingress", "Streams", nioCore]),
     library(
-        "ObjectFuzzTargets", "fuzz/ObjectFuzzTargets", ["Basics", "CEL", "Documents", "FieldManagement", "Objects"]),
+        "ObjectFuzzTargets", "fuzz/ObjectFuzzTargets",
+        ["Basics", "CEL", "Documents", "FieldManagement", "Objects"]),
     library(
-        "Simulator", "fuzz/Simulator", ["Basics", "Disks", "Keyspace", "LMDB", "Raft", "ReplicaCore", "WriteAheadLog"]),
+        "Simulator", "fuzz/Simulator",
+        ["Basics", "Disks", "Keyspace", "LMDB", "Raft", "ReplicaCore", "WriteAheadLog"]),
     library(
-        "ClusterSimulator", "fuzz/ClusterSimulator", ["AgentCore", "Basics", "Controllers", "Documents", "History", "HostState", "Identity", "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "Planning", "Reconciling", "Sandbox", "ServiceProxy", "Store"]),
+        "ClusterSimulator", "fuzz/ClusterSimulator",
+        [
+            "AgentCore", "Basics", "Controllers", "Documents", "History", "HostState", "Identity",
+            "Journal", "Kinds", "ObjectCache", "Objects", "Pipeline", "Planning", "Reconciling",
+            "Sandbox", "ServiceProxy", "Store",
+        ]),
     program(
-        "cluster-fuzz", "fuzz/cluster-fuzz", ["Basics", "CJemalloc", "ClusterMutants", "ClusterSimulator", "Host", "Rewinding", arguments],
+        "cluster-fuzz", "fuzz/cluster-fuzz",
+        [
+            "Basics", "CJemalloc", "ClusterMutants", "ClusterSimulator", "Host", "Rewinding",
+            arguments,
+        ],
         isStandalone: true),
     library(
-        "FuzzTargets", "fuzz/Targets", ["Backup", "Basics", "Bolt", "Documents", "EtcdMessages", "Keyspace", "LMDB", "Raft", "ReplicaCore", "WriteAheadLog"]),
+        "FuzzTargets", "fuzz/Targets",
+        [
+            "Backup", "Basics", "Bolt", "Documents", "EtcdMessages", "Keyspace", "LMDB", "Raft",
+            "ReplicaCore", "WriteAheadLog",
+        ]),
     program(
-        "crash-images", "fuzz/crash-images", ["Basics", "CRecorder", "Keyspace", "Raft", "ReplicaCore", "WriteAheadLog"]),
+        "crash-images", "fuzz/crash-images",
+        ["Basics", "CRecorder", "Keyspace", "Raft", "ReplicaCore", "WriteAheadLog"]),
     program(
         "raft-fuzz", "fuzz/raft-fuzz", ["Basics", "CJemalloc", "Simulator", arguments],
         isStandalone: true),
     program(
-        "json-bench", "tools/programs/json-bench", ["Basics", "CJemalloc", "Documents", "Host", "Kinds", "ObjectCache", "Objects"]),
+        "json-bench", "tools/programs/json-bench",
+        ["Basics", "CJemalloc", "Documents", "Host", "Kinds", "ObjectCache", "Objects"]),
     program("keyspace-bench", "tools/programs/keyspace-bench", ["Basics", "Keyspace", arguments]),
     program(
-        "martlet-dump", "tools/programs/martlet-dump", ["Backup", "Basics", "Documents", "Keyspace", "Kinds", "Migration", "Objects", "Raft", "WriteAheadLog", arguments],
+        "martlet-dump", "tools/programs/martlet-dump",
+        [
+            "Backup", "Basics", "Documents", "Keyspace", "Kinds", "Migration", "Objects", "Raft",
+            "WriteAheadLog", arguments,
+        ],
         isStandalone: true
     ),
     program(
-        "node-load", "tools/programs/node-load", ["Basics", "CJemalloc", "Documents", "GateCalls", "HTTP", "Host", "Kinds", "Objects", "PKI", "RemoteStore", "Store", arguments, nioCore, nioPosix], isStandalone: true),
+        "node-load", "tools/programs/node-load",
+        [
+            "Basics", "CJemalloc", "Documents", "GateCalls", "HTTP", "Host", "Kinds", "Objects",
+            "PKI", "RemoteStore", "Store", arguments, nioCore, nioPosix,
+        ], isStandalone: true),
     program(
-        "store-bench", "tools/programs/store-bench", ["Basics", "Documents", "EtcdMessages", "HTTP", "Store", arguments, nioCore, nioPosix]),
+        "store-bench", "tools/programs/store-bench",
+        ["Basics", "Documents", "EtcdMessages", "HTTP", "Store", arguments, nioCore, nioPosix]),
     library(
-        "StoreJudgement", "tools/programs/store-judgement", ["Basics", "Keyspace", "Simulator", "Store"]),
+        "StoreJudgement", "tools/programs/store-judgement",
+        ["Basics", "Keyspace", "Simulator", "Store"]),
     program(
-        "store-load", "tools/programs/store-load", ["Basics", "HTTP", "Keyspace", "RemoteStore", "Simulator", "Store", "StoreJudgement", arguments, nioCore, nioPosix]),
+        "store-load", "tools/programs/store-load",
+        [
+            "Basics", "HTTP", "Keyspace", "RemoteStore", "Simulator", "Store", "StoreJudgement",
+            arguments, nioCore, nioPosix,
+        ]),
 ]
 
 let cTargets: [Target] = [
