@@ -54,6 +54,19 @@ struct SurvivorTests {
         #expect(outcome.text.contains("data-db-1 would be deleted") == !prunes)
     }
 
+    @Test func pruningDoesNotReturnAPolicyThatWouldDeleteAnOlderClaim() throws {
+        let set = try database(policy: "whenScaled")
+        let left = [
+            try make(.pod, "db-1", "spec: {containers: [{name: c, image: i}]}"),
+            try storage("data-db-1").claim,
+        ]
+        let subjects = [try Subject(action: set, nil, now: nil)]
+        let outcome = try decide(subjects, then: [set] + left, now: left, prunes: true)
+        let policy = try outcome.written("db").spec["persistentVolumeClaimRetentionPolicy"]
+        #expect(policy?["whenScaled"] == "Retain")
+        #expect(outcome.text.contains("data-db-1 would be deleted, which it had then too"))
+    }
+
     @Test func anEphemeralClaimGoesWithItsPod() throws {
         let pod = try make(.pod, "p", "spec: {containers: [{name: c, image: i}]}")
         let now = [pod, try storage("p-scratch", owner: pod).claim]

@@ -33,7 +33,7 @@ extension Rewinder {
         }
         guard now.kind == .statefulSet, !RewindMutant.isOn(.scaleDownDeletesClaims) else { return }
         keepReplicas(&target, now, at: revision)
-        if !Growth(now, from: nil).deletesScaled { keepClaimsOfSurplusPods(&target) }
+        if !Growth(now, from: nil).deletesScaled { keepClaimsOfSurplusPods(&target, at: revision) }
     }
 
     private func keepReplicas(_ target: inout Object, _ now: Object, at revision: Int64) {
@@ -43,33 +43,39 @@ extension Rewinder {
         let claims: [Object] = list(.persistentVolumeClaim, in: now.namespace).filter {
             growth.removes(ObjectName($0))
         }
-        // Pruning is for what is newer.
-        let older: Object? = claims.first { object(ObjectName($0), at: revision)?.uid == $0.uid }
-        guard let first: Object = older ?? claims.first(where: { !mayLose($0) }) else {
+        guard let (first, end) = firstToKeep(of: claims, at: revision) else {
             for claim in claims {
                 outcome.notes.append("\(shown(claim)) is deleted when \(name) is scaled down")
             }
             return
         }
         for key in ["replicas", "ordinals"] { target.spec[key] = now.spec[key] }
-        let end: String = older == nil ? remedy(first) : ", which it had then too"
         outcome.addRemainder(
             name, "keeps its replicas: scaling down would delete \(shown(first))\(end)")
     }
 
     /// A StatefulSet that gets the policy back applies it to the pods that it still has to remove.
-    func keepClaimsOfSurplusPods(_ set: inout Object) {
+    func keepClaimsOfSurplusPods(_ set: inout Object, at revision: Int64) {
         let growth = Growth(set, from: nil)
         guard growth.deletesScaled else { return }
-        let lost: Object? = list(.persistentVolumeClaim, in: set.namespace).first { claim in
-            !claim.isBeingDeleted && !mayLose(claim)
+        let claims: [Object] = list(.persistentVolumeClaim, in: set.namespace).filter { claim in
+            !claim.isBeingDeleted
                 && growth.surplusPod(of: ObjectName(claim)).flatMap { object($0) } != nil
         }
-        guard let lost else { return }
+        guard let (lost, end) = firstToKeep(of: claims, at: revision) else { return }
         set.spec.set("Retain", at: "persistentVolumeClaimRetentionPolicy", "whenScaled")
         outcome.addRemainder(
-            ObjectName(set),
-            "has whenScaled: Retain, or \(shown(lost)) would be deleted\(remedy(lost))")
+            ObjectName(set), "has whenScaled: Retain, or \(shown(lost)) would be deleted\(end)")
+    }
+
+    /// A claim that must not be deleted, and the end of a sentence that says why. Pruning is for
+    /// what is newer than the revision.
+    private func firstToKeep(of claims: [Object], at revision: Int64) -> (Object, String)? {
+        if let older = claims.first(where: { object(ObjectName($0), at: revision)?.uid == $0.uid })
+        {
+            return (older, ", which it had then too")
+        }
+        return claims.first { !mayLose($0) }.map { ($0, remedy($0)) }
     }
 
     /// False if the volume would count as released after the update.

@@ -58,7 +58,7 @@ extension Rewinder {
             object.status = last.status
             revision = last.revision
         }
-        if object.kind == .statefulSet { keepClaimsOfSurplusPods(&object) }
+        if object.kind == .statefulSet { keepClaimsOfSurplusPods(&object, at: subject.revision) }
         let identity = Bytes("\(object.uid) \(object.revision)".utf8)
         returns.append(Return(object: object, revision: revision, way: .create, identity: identity))
         if object.holdsData, !object.isStorage { restoredContainers.insert(subject.name) }
