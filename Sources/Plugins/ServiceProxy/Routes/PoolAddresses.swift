@@ -1,5 +1,6 @@
 import AddressRecords
 import Basics
+import Kinds
 import Objects
 import Reconciling
 
