@@ -26,9 +26,9 @@ import Testing
             let rest = try await store.range(try #require(page.rest), reversed: true)
             #expect((page.entries + rest.entries).map(\.keyBytes) == Array(keys.reversed()))
             #expect(try await store.count(all) == 3)
-            let changes = try store.watch(all).makeAsyncIterator()
+            let changes = try store.watch(all).binary.makeAsyncIterator()
             let revision = try await store.delete(.key(keys[1]))
-            #expect(try await changes.next() == .deleteBinary(key: keys[1], revision: revision))
+            #expect(try await changes.next() == .delete(key: keys[1], revision: revision))
         }
     }
 
@@ -46,10 +46,7 @@ import Testing
                 try await tasks.waitForAll()
             }
             #expect(try await store.get("a", as: Account.self) == Account(balance: 12))
-            let wrong = await #expect(throws: EmbeddedStoreError.self) {
-                try await store.get("a", as: [Int].self)
-            }
-            #expect(wrong?.code == .invalidValue)
+            await #expect(throws: DecodingError.self) { try await store.get("a", as: [Int].self) }
         }
     }
 
@@ -57,7 +54,7 @@ import Testing
     func anyChangeOfARangeThatWasReadIsAConflict(other: Write) async throws {
         try await withStore { store in
             for key in ["r/1", "r/2"] { try await store.put(key, [1]) }
-            let error = await #expect(throws: EmbeddedStoreError.self) {
+            await #expect(throws: TransactionConflict.self) {
                 try await store.transaction(attempts: 1) { work in
                     work.delete("r/2")
                     work.put("r/0", [1])
@@ -66,7 +63,6 @@ import Testing
                     _ = try await store.transaction(then: [other])
                 }
             }
-            #expect(error?.code == .conflict)
             #expect(try await store.get("r/0") == nil)
         }
     }
@@ -92,9 +88,10 @@ import Testing
             return try await EmbeddedStore.open("\(path)/\(name)", replication: replication)
         }
         let two = ["a": "127.0.7.2:23801", "b": "127.0.7.2:23802"]
-        async let opening = open("b", two)
+        try await open("a", ["a": "127.0.7.2:23801"]).close()
         let a = try await open("a", two)
-        let b = try await opening
+        try await a.addPeer("b", at: "127.0.7.2:23802")
+        let b = try await open("b", two)
         try await a.put("k", [1])
         var three = two
         three["c"] = "127.0.7.2:23803"

@@ -8,12 +8,13 @@ public struct Changes: AsyncSequence, Sendable {
     public enum Element: Sendable, Hashable {
         case put(Entry)
         case delete(key: String, revision: Int64)
-        /// The deletion of a key that is not UTF-8.
-        case deleteBinary(key: [UInt8], revision: Int64)
     }
 
     let store: EmbeddedStore
     let request: WatchRequest
+
+    /// The same changes, with deleted keys as bytes.
+    public var binary: BinaryChanges { BinaryChanges(changes: self) }
 
     public func makeAsyncIterator() -> Iterator { Iterator(self) }
 
@@ -31,13 +32,15 @@ public struct Changes: AsyncSequence, Sendable {
         deinit { stream?.cancel() }
 
         public func next() async throws(EmbeddedStoreError) -> Element? {
-            while pending.isEmpty, !Task.isCancelled { try await fill() }
-            guard let event = pending.popFirst() else { return nil }
+            guard let event = try await nextEvent() else { return nil }
             let entry = Entry(event.keyValue)
-            if event.kind == .put { return .put(entry) }
-            return entry.key.keyBytes == entry.keyBytes
-                ? .delete(key: entry.key, revision: entry.revision)
-                : .deleteBinary(key: entry.keyBytes, revision: entry.revision)
+            return event.kind == .put
+                ? .put(entry) : .delete(key: entry.key, revision: entry.revision)
+        }
+
+        fileprivate func nextEvent() async throws(EmbeddedStoreError) -> Event? {
+            while pending.isEmpty, !Task.isCancelled { try await fill() }
+            return pending.popFirst()
         }
 
         private func fill() async throws(EmbeddedStoreError) {
@@ -59,6 +62,29 @@ public struct Changes: AsyncSequence, Sendable {
                 guard failure.code == .unavailable || Task.isCancelled else { throw failure }
                 try? await Task.sleep(for: .milliseconds(50))
             }
+        }
+    }
+}
+
+/// A watch of keys that need not be UTF-8. See `Changes`.
+public struct BinaryChanges: AsyncSequence, Sendable {
+    public enum Element: Sendable, Hashable {
+        case put(Entry)
+        case delete(key: [UInt8], revision: Int64)
+    }
+
+    let changes: Changes
+
+    public func makeAsyncIterator() -> Iterator { Iterator(events: changes.makeAsyncIterator()) }
+
+    public struct Iterator: AsyncIteratorProtocol {
+        let events: Changes.Iterator
+
+        public func next() async throws(EmbeddedStoreError) -> Element? {
+            guard let event = try await events.nextEvent() else { return nil }
+            let entry = Entry(event.keyValue)
+            return event.kind == .put
+                ? .put(entry) : .delete(key: entry.keyBytes, revision: entry.revision)
         }
     }
 }

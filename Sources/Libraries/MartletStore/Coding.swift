@@ -1,32 +1,24 @@
 import FoundationEssentials
 
 extension Entry {
-    /// The value, which is JSON, as this type. Throws `invalidValue` if it is not one.
-    public func decode<Value: Decodable>(_ type: Value.Type) throws(EmbeddedStoreError) -> Value {
-        do {
-            return try JSONDecoder().decode(type, from: Data(value))
-        } catch {
-            throw EmbeddedStoreError(.invalidValue, "the value of \(key) is no \(type): \(error)")
-        }
+    /// The value, which is JSON, as this type. Throws a `DecodingError` if it is not one.
+    public func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
+        try JSONDecoder().decode(type, from: Data(value))
     }
 }
 
 /// JSON with sorted keys.
-func encoded(_ value: some Encodable) throws(EmbeddedStoreError) -> [UInt8] {
+func encoded(_ value: some Encodable) throws -> [UInt8] {
     let encoder = JSONEncoder()
     encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-    do {
-        return Array(try encoder.encode(value))
-    } catch {
-        throw EmbeddedStoreError(.invalidValue, "the value cannot be JSON: \(error)")
-    }
+    return Array(try encoder.encode(value))
 }
 
 extension Write {
     /// Writes the value as JSON.
     public static func put(
         _ key: some KeyConvertible, encoding value: some Encodable, lease: Lease? = nil
-    ) throws(EmbeddedStoreError) -> Write {
+    ) throws -> Write {
         .put(key, try encoded(value), lease: lease)
     }
 }
@@ -35,7 +27,7 @@ extension EmbeddedStore {
     /// Reads a value that is JSON; nil if the key is absent.
     public func get<Value: Decodable>(
         _ key: some KeyConvertible, as type: Value.Type, at revision: Int64? = nil
-    ) async throws(EmbeddedStoreError) -> Value? {
+    ) async throws -> Value? {
         try await get(key, at: revision)?.decode(type)
     }
 
@@ -43,7 +35,7 @@ extension EmbeddedStore {
     @discardableResult
     public func put(
         _ key: some KeyConvertible, encoding value: some Encodable, lease: Lease? = nil
-    ) async throws(EmbeddedStoreError) -> Int64 {
+    ) async throws -> Int64 {
         try await put(key, try encoded(value), lease: lease)
     }
 }

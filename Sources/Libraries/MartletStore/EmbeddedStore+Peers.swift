@@ -14,7 +14,8 @@ extension EmbeddedStore {
         guard listensForPeers else {
             throw EmbeddedStoreError(
                 .invalidArgument,
-                "this store has no peer port; open it with the new peer in its list")
+                "this store has no peer port: open it with the new peer in its list, or, if it was"
+                    + " created without replication, restore a snapshot into new directories")
         }
         try await change(.add(member, staysLearner: false))
     }

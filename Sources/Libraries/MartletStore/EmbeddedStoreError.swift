@@ -10,10 +10,6 @@ public struct EmbeddedStoreError: Error, CustomStringConvertible {
         case closed
         /// A file or the peer port could not be used, or data is damaged.
         case failed
-        /// A transaction met other writes in each of its attempts.
-        case conflict
-        /// A `Codable` value cannot be encoded, or is not what is stored.
-        case invalidValue
     }
 
     public let code: Code

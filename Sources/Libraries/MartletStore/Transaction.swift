@@ -21,7 +21,7 @@ public struct Transaction: Sendable {
 
     public mutating func get<Value: Decodable>(
         _ key: some KeyConvertible, as type: Value.Type
-    ) async throws(EmbeddedStoreError) -> Value? {
+    ) async throws -> Value? {
         try await get(key)?.decode(type)
     }
 
@@ -50,7 +50,7 @@ public struct Transaction: Sendable {
 
     public mutating func put(
         _ key: some KeyConvertible, encoding value: some Encodable, lease: Lease? = nil
-    ) throws(EmbeddedStoreError) {
+    ) throws {
         put(key, try encoded(value), lease: lease)
     }
 
@@ -66,11 +66,17 @@ public struct Transaction: Sendable {
     }
 }
 
+/// Each attempt of a transaction met another write. Nothing was written.
+public struct TransactionConflict: Error, CustomStringConvertible {
+    public let attempts: Int
+    public var description: String { "the keys changed during each of \(attempts) attempts" }
+}
+
 extension EmbeddedStore {
     /// Runs `body`, and makes its writes at one revision if nothing that it read has changed.
     /// Otherwise it runs again, so it must have no other effects. If it throws, nothing is written.
     ///
-    /// Throws `conflict` after so many attempts.
+    /// Throws `TransactionConflict` after so many attempts.
     @discardableResult
     public func transaction<Value>(
         attempts: Int = 100, isolation: isolated (any Actor)? = #isolation,
@@ -95,6 +101,6 @@ extension EmbeddedStore {
             if writes.isEmpty { return value }
             if try await transaction(if: work.conditions, then: writes) != nil { return value }
         }
-        throw EmbeddedStoreError(.conflict, "the keys changed during each of \(attempts) attempts")
+        throw TransactionConflict(attempts: attempts)
     }
 }
