@@ -3,11 +3,13 @@
 import json
 import pathlib
 import signal
+import socket
 import subprocess
 import unittest
 
 from cluster import KUBECTL, MARTLET, free_ports, run, wait_for
 from etcd import DEBIAN, Etcd
+from test_etcd_flags import Members
 from test_move_from_kubernetes import APISERVER, DEFINITION, OBJECTS
 
 
@@ -135,6 +137,19 @@ class SwapEtcd(unittest.TestCase):
         serve()
         self.assertEqual(objects(), listed)
         kubectl("create", "configmap", "after")
+
+    def test_a_unit_of_type_notify_hears_of_the_start(self):
+        members = Members()
+        self.addCleanup(members.close)
+        for name in (f"{members.folder}/notify", f"@{members.folder}"):
+            with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+                manager.bind(name.replace("@", "\0"))
+                manager.settimeout(60)
+                members.start(1, members.place(1), {"NOTIFY_SOCKET": name})
+                self.assertEqual(manager.recv(100), b"READY=1")
+            members.ctl("put", "key", "value")
+            self.assertEqual(members.stop(1), 0)
+        self.assertIn("ready to serve client requests", members.log(1))
 
     def test_a_snapshot_of_etcd_is_restored_for_one_member(self):
         etcd = Etcd(members=1)

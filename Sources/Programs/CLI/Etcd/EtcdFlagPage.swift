@@ -37,7 +37,7 @@ public enum EtcdFlagPage {
 
         Run members under a supervisor. One that finds corruption exits with code 1 and repairs
         itself on restart. For systemd, use `Restart=on-failure` and
-        `RestartPreventExitStatus=70 71 72`.
+        `RestartPreventExitStatus=70 71 72`. `Type=notify` works.
 
         The first member of a kubeadm cluster has no peers in its flags. If it loses its data, start
         it with `--initial-cluster-state existing` and all members in `--initial-cluster`.

@@ -66,7 +66,6 @@ struct EtcdMember {
         replica.name = member.name
         replica.host = member.peerURL.address
         replica.peerPort = member.peerURL.port
-
         if let known { layout.replicas[known] = replica } else { layout.replicas.append(replica) }
     }
 
@@ -82,6 +81,9 @@ struct EtcdMember {
         server.compaction = options.compaction
         if let period = options.progressMilliseconds { server.progressMilliseconds = period }
         server.notesBootstrap = true
+        if let manager = ServiceManager(environment: ServerCommand.environment()) {
+            server.whenReady = manager.reportReady
+        }
         server.auth = EtcdAuthOptions(
             tokens: try tokens(), takesCertificateNames: try flags.isOn("client-cert-auth"))
         server.peerListener = (options.listenPeer.address, options.listenPeer.port)

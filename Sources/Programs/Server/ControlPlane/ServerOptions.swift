@@ -46,6 +46,8 @@ package struct ServerOptions: Sendable {
     package var auth = EtcdAuthOptions()
     /// Whether this process notes itself that the cluster is one; a supervisor does it for its own.
     package var notesBootstrap = false
+    /// Called once, when the store first answers.
+    package var whenReady: @Sendable () -> Void = {}
     package var kubernetes: KubernetesOptions = KubernetesOptions()
 
     package init() {}

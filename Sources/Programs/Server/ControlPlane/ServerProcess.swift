@@ -64,7 +64,10 @@ package struct ServerProcess {
                 ).withEncryption()
             apiPort = try await plane?.serve(APIServer.eventLoops, until: stop)
             try noteBootstrap()
+            // In etcd's words, for which scripts wait.
+            log.info("\(replica.name) is ready to serve client requests")
             link?.send(.ready)
+            options.whenReady()
             HugeCodePages.request()
             await runPlugins(plane, store, running, backups, group, until: stop)
         }
@@ -104,6 +107,7 @@ package struct ServerProcess {
             try noteBootstrap()
             log.info("\(replica.name) is a witness, and serves no clients")
             link?.send(.ready)
+            options.whenReady()
             await stop.wait()
         }
         await staying
