@@ -8,6 +8,20 @@ import Testing
 @Suite struct ServerTests {
     private typealias C = TestCluster
 
+    @Test func outOfServiceNothingOfTheCopyIsShown() async throws {
+        let cluster = try await TestCluster()
+        try await cluster.create(C.configMaps, C.configMap("a"))
+        let paths = [C.configMaps + "/a", C.configMaps + "?resourceVersion=0", C.pods, "/apis"]
+        for isOut in [false, true, false] {
+            cluster.isOutOfService.withLock { $0 = isOut }
+            for path in paths {
+                #expect(await cluster.ask("GET", path).status == (isOut ? 503 : 200), "\(path)")
+            }
+            #expect(await cluster.ask("GET", "/version").status == 200)
+            #expect(await cluster.ask("GET", "/livez").status == 200)
+        }
+    }
+
     @Test func whoMayDoWhat() async throws {
         let cluster = try await TestCluster()
         let bob = PeerIdentity(commonName: "bob", organizations: ["devs"])

@@ -15,6 +15,7 @@ final class TestCluster: Sendable {
     let store: KeyspaceStore
     let server: APIServer
     let tokenKey = TokenKey()
+    let isOutOfService = Locked(false)
     private let handler: any HTTPHandler
 
     init(serviceRange: String = "10.96.0.0/16", auditLog: AuditLog? = nil) async throws {
@@ -23,6 +24,7 @@ final class TestCluster: Sendable {
         options.serviceRange = serviceRange
         options.auditLog = auditLog
         options.tokenKey = tokenKey
+        options.isOutOfService = { [isOutOfService] in isOutOfService.withLock { $0 } }
         server = APIServer(store: store, options: options)
         handler = server.handler
         try await server.bootstrap()

@@ -119,6 +119,26 @@ struct GRPCTests {
         }
     }
 
+    @Test func `A call is made again only if its server has done nothing`() async throws {
+        var refusing = GRPCRouter()
+        refusing.unary("/test.Service/Reverse") { message, _, reply in
+            reply(message.isEmpty ? GRPCStatus(.unavailable, "unknown") : GRPCStatus.tryElsewhere)
+        }
+        try await withServer(refusing) { first, group in
+            try await withServer(router) { second, _ in
+                let path = "/test.Service/Reverse"
+                let channel = channel(first.port, second.port, group: group)
+                #expect(
+                    await call(channel, path, []) == .failure(GRPCStatus(.unavailable, "unknown")))
+                #expect(await call(channel, path, [1, 2]) == .success([2, 1]))
+                channel.close()
+                let nowhere = self.channel(first.port, first.port, group: group)
+                #expect(await call(nowhere, path, [1]) == .failure(.tryElsewhere))
+                nowhere.close()
+            }
+        }
+    }
+
     @Test func `A channel goes to the server that lives`() async throws {
         let dead = try #require(ReservedPort())
         try await withServer(router) { server, group in

@@ -38,8 +38,9 @@ package struct SupportBundle {
     package mutating func add(_ name: String, _ text: String) { files[name] = Bytes(text.utf8) }
 
     /// Adds the store's members, and the states of Nodes and pods without their specs or messages.
-    package mutating func addState(of store: any Store) async throws {
-        let status: StoreStatus = try await store.status()
+    package mutating func addState(
+        _ status: StoreStatus, reading range: (RangeRequest) async throws -> RangeResponse
+    ) async throws {
         let members: [String] = status.members.map { member in
             let role: String = member.id == status.leaderID ? "leader" : "follower"
             return "\(member.name): \(member.isLearner ? "learner" : role)\n"
@@ -52,7 +53,7 @@ package struct SupportBundle {
             var request = RangeRequest(kind.prefix(), limit: 500)
             request.isSerializable = true
             while true {
-                let page: RangeResponse = try await store.range(request)
+                let page: RangeResponse = try await range(request)
                 for found in page.keyValues {
                     guard let json = try? StoredValue(found.value).decode() else { continue }
                     var line: JSON = ["key": .string(found.key.readable)]

@@ -224,7 +224,7 @@ public struct LocalStore: Store {
         var status = StoreStatus()
         status.clusterID = replica.clusterID
         status.memberID = now.memberID
-        status.leaderID = now.leaderID
+        status.leaderID = replica.isOutOfService ? 0 : now.leaderID
         status.term = now.term
         status.commitIndex = now.commitIndex
         status.appliedIndex = now.appliedIndex

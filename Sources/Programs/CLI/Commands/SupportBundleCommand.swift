@@ -1,6 +1,7 @@
 import ArgumentParser
 import Host
 import Maintenance
+import RemoteStore
 import Server
 import Settings
 import Supervisor
@@ -23,7 +24,8 @@ struct SupportBundleCommand: AsyncParsableCommand {
             let certificates: String? = try? CertificateCommand.List.text(place.directory)
             bundle.add("certificates.txt", (certificates ?? "pki cannot be read") + "\n")
             do {
-                try await bundle.addState(of: try await place.impatientStore())
+                let store: RemoteStore = try await place.impatientStore()
+                try await bundle.addState(try await store.status(), reading: store.rangeOrCopy)
             } catch {
                 let reason: String = CommandError(wrapping: error).message
                 bundle.add("errors.txt", reason + "\n")

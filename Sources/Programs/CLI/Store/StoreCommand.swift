@@ -43,20 +43,10 @@ struct StoreGet: AsyncParsableCommand {
             var request = RangeRequest(keyRange(key, prefix: prefix), limit: limit, revision: rev)
             request.keysOnly = keysOnly
             request.isSerializable = serializable
-            for found in try await read(request, store).keyValues {
+            for found in try await store.rangeOrCopy(request).keyValues {
                 if !printValueOnly { printBytes(found.key) }
                 if !keysOnly { printBytes(found.value) }
             }
-        }
-    }
-
-    private func read(_ request: RangeRequest, _ store: RemoteStore) async throws -> RangeResponse {
-        do { return try await store.range(request) } catch {
-            guard error == .outOfService, serializable,
-                let copy: RangeResponse = try await store.callIfServed(
-                    AdminService.readCopyPath, request.protobufBytes)
-            else { throw error }
-            return copy
         }
     }
 }
