@@ -6,6 +6,7 @@ import Kinds
 import NIOCore
 import ObjectCache
 import Objects
+import Pipeline
 import Reconciling
 import Store
 import Streams
@@ -54,6 +55,22 @@ extension ClusterView {
     }
 }
 
+extension ReconcileContext {
+    static let empty = ReconcileContext(
+        view: ClusterView(kinds: []), now: WallTime(seconds: 0), random: SeededRandom(seed: 0))
+}
+
+extension Plan {
+    /// The first object that it creates or replaces.
+    var written: Object? {
+        guard case .replace(var object, let json)? = writes.first else {
+            return writes.first?.subject
+        }
+        object.json = json
+        return object
+    }
+}
+
 extension GatewayPlan {
     /// The objects are created in this order, within one second.
     init(_ objects: [Object], host: ListenerHost = ListenerHost()) {
@@ -69,7 +86,8 @@ extension GatewayPlan {
     }
 
     func status(_ reference: ObjectReference) -> JSON? {
-        statusUpdate(for: reference, now: WallTime(seconds: 0))?.status
+        var context = ReconcileContext.empty
+        return reconcile(reference, &context).written?.status
     }
 
     /// The reasons of the object's own conditions.

@@ -105,15 +105,24 @@ public struct IngressPlugin: Sendable {
             host: listenerHost, listenAddresses: options.listenAddresses,
             datagramAddresses: options.datagramAddresses ?? options.listenAddresses, store: store,
             watcher: watcher, proxy: proxy, recorder: recorder, log: log)
-        let status = StatusWriter(
-            store: store, hosts: listeners.isEmpty ? [] : options.statusAddresses,
-            ports: [port, tlsPort].compactMap { $0 }, log: log)
+        let writer = StatusWriter(store: store, log: log)
+        let status = Locked(
+            IngressStatusReconciler(
+                hosts: listeners.isEmpty ? [] : options.statusAddresses,
+                ports: [port, tlsPort].compactMap { $0 }))
         let compiler = RouteCompiler()
         let routeWarnings = Locked<[EventRecord]>([])
         let (wakeUps, wake) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await gateways.run(cache: cache) }
-            tasks.addTask { await followNode(status, gateways) }
+            tasks.addTask { await followNode(status, writer, gateways) }
+            tasks.addTask { await followClasses(status, writer) }
+            tasks.addTask {
+                await writer.run { key, given in
+                    var context: ReconcileContext = given
+                    return status.withLock { $0.reconcile(key, &context) }
+                }
+            }
             tasks.addTask {
                 while (try? await Task.sleep(for: .seconds(1))) != nil {
                     await proxy.tick()
@@ -122,24 +131,7 @@ public struct IngressPlugin: Sendable {
                 }
             }
             tasks.addTask {
-                let source = EventSource(component: "martlet-ingress", host: options.hostName)
-                var writer = EventWriter(store: store, source: source)
-                var schedule = WarningSchedule()
-                for await _ in wakeUps {
-                    if await status.write() { wake.yield() }
-                    let warnings = await secrets.warnings + routeWarnings.withLock { $0 }
-                    let due: [EventRecord] = schedule.takeDue(warnings, now: .now())
-                    do {
-                        try await writer.write(due)
-                    } catch {
-                        schedule.retry(due, now: .now())
-                        for one in due {
-                            log.warning(
-                                "Ingress \(one.regarding.name): \(one.message) (no Event: \(error))"
-                            )
-                        }
-                    }
-                }
+                await report(at: wakeUps) { await secrets.warnings + routeWarnings.withLock { $0 } }
             }
             tasks.addTask {
                 var plan = RoutePlan(tlsPort: tlsPort)
@@ -152,7 +144,9 @@ public struct IngressPlugin: Sendable {
                     }
                     await proxy.update(plan.router)
                     await secrets.follow(results)
-                    await status.plan(results)
+                    var dirty = DirtyKeys()
+                    for routes in results { status.withLock { $0.follow(routes, dirty: &dirty) } }
+                    writer.mark(dirty.keys)
                     routeWarnings.withLock { [warnings = plan.warnings] in $0 = warnings }
                     wake.yield()
                     if isComplete, !isAccepting { await accept(after: secrets, gateways) }
@@ -165,7 +159,6 @@ public struct IngressPlugin: Sendable {
                 compiler.observe(view, changes)
                 let removed = RemovedEndpoints(view, changes)
                 if !removed.isEmpty { await proxy.retire(removed) }
-                await status.planClass(among: view.all(.ingressClass))
             }
         }
         for listener in listeners { try? await listener.close().get() }
@@ -175,13 +168,52 @@ public struct IngressPlugin: Sendable {
         await compiler.stop()
     }
 
+    private func report(at wakeUps: AsyncStream<Void>, _ warnings: () async -> [EventRecord]) async
+    {
+        let source = EventSource(component: "martlet-ingress", host: options.hostName)
+        var writer = EventWriter(store: store, source: source)
+        var schedule = WarningSchedule()
+        for await _ in wakeUps {
+            let due: [EventRecord] = schedule.takeDue(await warnings(), now: .now())
+            do {
+                try await writer.write(due)
+            } catch {
+                schedule.retry(due, now: .now())
+                for one in due {
+                    log.warning(
+                        "Ingress \(one.regarding.name): \(one.message) (no Event: \(error))")
+                }
+            }
+        }
+    }
+
+    private func followClasses(_ status: Locked<IngressStatusReconciler>, _ writer: StatusWriter)
+        async
+    {
+        await ViewFollower(cache: cache, kinds: [.ingressClass]).run { view, changes in
+            var dirty = DirtyKeys()
+            let first: [ObjectReference] = status.withLock { reconciler in
+                for change in changes {
+                    reconciler.observe(change, in: view, now: .now(), dirty: &dirty)
+                }
+                return reconciler.startKeys
+            }
+            writer.mark(first + dirty.keys)
+        }
+    }
+
     /// A host must not add the address that `AddressController` withdraws.
-    private func followNode(_ status: StatusWriter, _ gateways: GatewayController) async {
+    private func followNode(
+        _ status: Locked<IngressStatusReconciler>, _ writer: StatusWriter,
+        _ gateways: GatewayController
+    ) async {
         guard options.joinedAddress != nil, !options.statusAddresses.isEmpty else { return }
         await ViewFollower(cache: cache, kinds: [.node]).run { view, _ in
             let node: Object? = view.object(.node, "", options.hostName)
             let isReady: Bool = node.map(AddressController.isReady) == true
-            await status.setHostReady(isReady)
+            var dirty = DirtyKeys()
+            status.withLock { $0.setHostReady(isReady, dirty: &dirty) }
+            writer.mark(dirty.keys)
             await gateways.setHostReady(isReady)
         }
     }

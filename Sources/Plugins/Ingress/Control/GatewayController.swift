@@ -16,13 +16,11 @@ actor GatewayController {
         stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation
     )
 
-    private static let writesPerTurn: Int = 20
-    /// For one object. Hosts whose views differ must not keep the store busy.
-    private static let writesPerSecondMax: Int = 4
     private static let ownClass: ObjectReference = ObjectReference(
         GatewayAPI.gatewayClass, namespace: "", name: GatewayAPI.className)
 
     private let store: any Store
+    private let writer: StatusWriter
     private let watcher: ObjectWatcher
     private let proxy: Proxy
     private let recorder: RequestRecorder?
@@ -31,15 +29,12 @@ actor GatewayController {
     private let log: Logger
     private var plan: GatewayPlan
     private var followed: [ObjectReference: Task<Void, Never>] = [:]
-    /// By namespace, so that each gets its turn.
-    private var pending: [String: Set<ObjectReference>] = [:]
     /// A status must not announce what the proxy does not do yet.
     private var unpublished: Set<ObjectReference> = []
-    private var recentWrites: [ObjectReference: Int] = [:]
-    private var lastFailure: String = ""
+    /// Whether a Gateway has changed since the newer kinds were last denied.
+    private var hasNewGateway: Bool = false
     private var hasView: Bool = false
     private let changed: Signal = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
-    private let due: Signal = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
     /// Whether the proxy has the routes that were there at the start, or there are none to be had.
     private(set) var isReady: Bool = false
 
@@ -52,6 +47,7 @@ actor GatewayController {
         self.listenAddresses = listenAddresses
         self.datagramAddresses = datagramAddresses
         self.store = store
+        writer = StatusWriter(store: store, log: log)
         self.watcher = watcher
         self.proxy = proxy
         self.recorder = recorder
@@ -71,7 +67,7 @@ actor GatewayController {
         let kinds: [ResourceKind] = GatewayPlan.kinds.filter { hasNewer || !newer.contains($0) }
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await self.publish() }
-            tasks.addTask { await self.writeStatuses() }
+            tasks.addTask { await self.writer.run { await self.reconcile($0, $1) } }
             await ViewFollower(cache: cache, kinds: kinds).run { view, changes in
                 take(changes, of: view)
                 guard !hasView else { return }
@@ -85,15 +81,16 @@ actor GatewayController {
     }
 
     private func take(_ changes: [Change], of view: ClusterView) {
-        for var change in changes {
-            // The changes that fill a view come without their cached form.
-            if change.cachedNew == nil { change.cachedNew = view.entry(change.reference) }
-            plan.apply(change)
+        var dirty = DirtyKeys()
+        for change in changes {
+            plan.observe(change, in: view, now: .now(), dirty: &dirty)
+            if change.kind == GatewayAPI.gateway { hasNewGateway = true }
         }
         changed.continuation.yield()
     }
 
-    /// False with a server of release 0.3, and without any server unless the host has a copy.
+    /// False while no Gateway needs them, with a server of release 0.3, and without any server
+    /// unless the host has a copy.
     private func canRead(_ kinds: [ResourceKind]) async -> Bool {
         for kind in kinds where (try? await store.range(RangeRequest(kind.prefix()))) == nil {
             return false
@@ -103,7 +100,11 @@ actor GatewayController {
 
     private func follow(later kinds: [ResourceKind], _ cache: ObjectCache) async {
         repeat {
-            guard (try? await Task.sleep(for: .seconds(5))) != nil else { return }
+            for _ in 0..<5 {
+                guard (try? await Task.sleep(for: .seconds(1))) != nil else { return }
+                if hasNewGateway { break }
+            }
+            hasNewGateway = false
         } while await !canRead(kinds)
         await ViewFollower(cache: cache, kinds: kinds).run { view, changes in
             take(changes, of: view)
@@ -140,9 +141,7 @@ actor GatewayController {
 
     private func tick() async {
         while (try? await Task.sleep(for: .seconds(1))) != nil {
-            recentWrites = [:]
             if plan.bindings.values.contains(where: { $0 != nil }) { changed.continuation.yield() }
-            if !pending.isEmpty { due.continuation.yield() }
         }
     }
 
@@ -154,9 +153,12 @@ actor GatewayController {
                 continue
             }
             await waitForDefinition()
-            let object = Object(kind: GatewayAPI.gatewayClass, json: GatewayAPI.ownClass)
+            var creation = Plan()
+            creation.create(Object(kind: GatewayAPI.gatewayClass, json: GatewayAPI.ownClass))
             // A new definition takes a moment to be established.
-            failures = await commit(object, isQuiet: failures < 8) ? 0 : failures + 1
+            let isDone: Bool = await writer.commit(
+                creation, for: Self.ownClass, isQuiet: failures < 8)
+            failures = isDone ? 0 : failures + 1
         } while (try? await Task.sleep(
             for: .milliseconds((1..<20).contains(failures) ? 250 : 2_000))) != nil
     }
@@ -180,11 +182,8 @@ actor GatewayController {
             if bindings != plan.bindings { changed.continuation.yield() }
             plan.setBindings(bindings)
             isReady = true
-            for reference in unpublished where isWriter || plan.announces(reference) {
-                pending[reference.namespace, default: []].insert(reference)
-            }
+            writer.mark(unpublished.filter { isWriter || plan.announces($0) }.sorted())
             unpublished = []
-            if !pending.isEmpty { due.continuation.yield() }
         }
         _ = await ports.open([])
     }
@@ -221,53 +220,13 @@ actor GatewayController {
 
     // MARK: Statuses
 
-    /// A write that fails stays pending. One that conflicts is planned again with the newer view.
-    private func writeStatuses() async {
-        for await _ in due.stream {
-            var hasMore: Bool = false
-            for namespace in Array(pending.keys) {
-                let ready: [ObjectReference] = Array(
-                    (pending[namespace] ?? []).lazy
-                        .filter { [recentWrites] in
-                            recentWrites[$0, default: 0] < Self.writesPerSecondMax
-                        }
-                        .prefix(Self.writesPerTurn))
-                var isWorking: Bool = ready.count == Self.writesPerTurn
-                for reference in ready where await !write(reference) { isWorking = false }
-                if pending[namespace]?.isEmpty == true { pending[namespace] = nil }
-                hasMore = hasMore || isWorking
-                // Changes of routes go first.
-                await Task.yield()
-            }
-            if hasMore { due.continuation.yield() }
-        }
-    }
-
-    private func write(_ reference: ObjectReference) async -> Bool {
+    /// A status that has become stale again is marked anew once the proxy has the change.
+    private func reconcile(_ reference: ObjectReference, _ given: ReconcileContext) -> Plan {
         settle()
-        pending[reference.namespace]?.remove(reference)
-        guard !unpublished.contains(reference), !plan.staleStatuses.contains(reference),
-            let object = plan.statusUpdate(for: reference, now: .now())
-        else { return true }
-        recentWrites[reference, default: 0] += 1
-        if await commit(object, isQuiet: false) { return true }
-        recentWrites[reference] = Self.writesPerSecondMax
-        pending[reference.namespace, default: []].insert(reference)
-        return false
-    }
-
-    private func commit(_ object: Object, isQuiet: Bool) async -> Bool {
-        let request = CommitRequest(
-            guards: [.modRevision(key: object.key, equals: object.revision)],
-            mutations: [.put(key: object.key, value: object.encodeStored(), lease: 0)])
-        do {
-            _ = try await store.commit(request)
-            return true
-        } catch {
-            guard !isQuiet, error.message != lastFailure, !Task.isCancelled else { return false }
-            lastFailure = error.message
-            log.warning("cannot write \(object.kind.kind) \(object.name): \(error.message)")
-            return false
+        if unpublished.contains(reference) || plan.staleStatuses.contains(reference) {
+            return Plan()
         }
+        var context: ReconcileContext = given
+        return plan.reconcile(reference, &context)
     }
 }

@@ -7,7 +7,7 @@ package import Reconciling
 
 /// Every server writes statuses. They agree on all but a Gateway's addresses and ports. The status
 /// of a Gateway with an address of its own is left to the host that announces it.
-extension GatewayPlan {
+extension GatewayPlan: Reconciler {
     private static let features: [Substring] = """
         BackendTLSPolicy BackendTLSPolicySANValidation GRPCRoute GRPCRouteNamedRouteRule \
         GRPCRouteRequestHeaderModifier Gateway GatewayAddressEmpty \
@@ -30,12 +30,29 @@ extension GatewayPlan {
         TLSRouteModeMixed TLSRouteModeTerminate UDPRoute
         """.split(separator: " ")
 
-    /// The object with the status that it should have. Nil if it has that, is another controller's,
-    /// or depends on something that is not known yet. The plan must be settled.
-    package func statusUpdate(for reference: ObjectReference, now: WallTime) -> Object? {
-        guard var object = sources[reference]?.transientObject else { return nil }
+    package var component: String { "martlet-gateway" }
+
+    package var observedKinds: [ResourceKind]? { Self.kinds }
+
+    /// It marks nothing: a status is due only once the proxy has the new routes, and
+    /// `takeStaleStatuses` then names it.
+    package mutating func observe(
+        _ change: Change, in view: borrowing ClusterView, now: WallTime, dirty: inout DirtyKeys
+    ) {
+        var whole: Change = change
+        // The changes that fill a view come without their cached form.
+        if whole.cachedNew == nil { whole.cachedNew = view.entry(change.reference) }
+        apply(whole)
+    }
+
+    /// It writes nothing if the status is right, is another controller's, or depends on something
+    /// that is not known yet. `settle` must have followed the last change.
+    package func reconcile(_ reference: ObjectReference, _ context: inout ReconcileContext) -> Plan
+    {
+        var plan = Plan()
+        guard let object = sources[reference]?.transientObject else { return plan }
         let old: JSON = object.json["status"] ?? [:]
-        let draft = StatusDraft(old: old, generation: object.generation, now: now)
+        let draft = StatusDraft(old: old, generation: object.generation, now: context.now)
         let new: JSON?
         switch reference.kind {
         case GatewayAPI.gatewayClass: new = classStatus(reference.name, draft)
@@ -44,9 +61,11 @@ extension GatewayPlan {
         case GatewayAPI.backendTLSPolicy: new = policyStatus(reference, draft)
         default: new = routeStatus(reference, draft)
         }
-        guard let new, new != old else { return nil }
-        object.json["status"] = new
-        return object
+        guard let new, new != old else { return plan }
+        var json: JSON = object.json
+        json["status"] = new
+        plan.update(object, to: json)
+        return plan
     }
 
     private func classStatus(_ name: String, _ draft: StatusDraft) -> JSON? {
