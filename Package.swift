@@ -391,8 +391,8 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     ],
     "Admission": [
         "AddressRecords", "Admission", "Audit", "Basics", "Controllers", "Documents", "Encryption",
-        "GateCalls", "Host", "Identity", "Kinds", "NodeGate", "ObjectCache", "Objects", "Pipeline",
-        "RBAC", "Reconciling", "Store", "TestSupport", "Tokens", "Views",
+        "GateCalls", "GatewayKinds", "Host", "Identity", "Kinds", "NodeGate", "ObjectCache",
+        "Objects", "Pipeline", "RBAC", "Reconciling", "Store", "TestSupport", "Tokens", "Views",
     ],
     "Backup": ["Backup", "Basics", "Keyspace", "Raft", "TestSupport", "WriteAheadLog"],
     "Basics": ["Basics"],

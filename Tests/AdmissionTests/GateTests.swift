@@ -1,6 +1,7 @@
 import AddressRecords
 import Basics
 import Documents
+import GatewayKinds
 import Kinds
 import NodeGate
 import Objects
@@ -181,6 +182,14 @@ struct GateTests {
             #expect(await failure(one, claim) == .permissionDenied)
             await #expect(throws: StoreError.permissionDenied) {
                 try await one.leaseKeepAlive(id: session)
+            }
+            for range in [AddressLease.Scope.pool.range, GatewayAPI.tcpRoute.prefix()] {
+                await #expect(throws: StoreError.permissionDenied) {
+                    try await one.range(RangeRequest(range))
+                }
+                await #expect(throws: StoreError.permissionDenied) {
+                    try await one.watch(WatchRequest(range, startRevision: 1)).next()
+                }
             }
             try await f.create(
                 .configMap, AddressPool.name,

@@ -122,10 +122,12 @@ struct EndpointsTests {
         #expect(cluster.ingress(of: "new") == ["10.244.1.1"])
     }
 
-    @Test func aSecondLoadBalancerIsHandedToTheLocalPool() throws {
+    @Test(arguments: [false, true])
+    func aSecondLoadBalancerIsHandedToTheLocalPoolUnlessItIsOlder(isOlder: Bool) throws {
+        let since = WallTime(seconds: isOlder ? 1 << 40 : 0)
         let pool = try AddressPool(parsing: "10.244.0.128/25")
         var cluster = TestCluster([
-            LoadBalancerController(pool: .local(services: pool, gateways: pool))
+            LoadBalancerController(pool: .local(services: pool, gateways: pool, since: since))
         ])
         var node = cluster.create(.node, ["metadata": ["name": "node-1"]], in: "")
         node.status = [
@@ -135,8 +137,8 @@ struct EndpointsTests {
         cluster.put(node)
         for name in ["a", "b"] { cluster.addService(name, ["type": "LoadBalancer"]) }
         #expect(["a", "b"].map(cluster.ingress) == [["10.244.1.1"], []])
-        #expect(cluster.all(.service).flatMap(ServiceAddress.all).map(\.state) == [.pending])
-        #expect(cluster.events.isEmpty)
+        #expect(cluster.all(.service).flatMap(ServiceAddress.all).isEmpty == isOlder)
+        #expect(cluster.events.isEmpty != isOlder)
     }
 
     @Test func aLoadBalancerGetsNoPortOfAHost() {

@@ -787,19 +787,22 @@ class GatewayAPI(unittest.TestCase):
 
     def test_tls_routes_and_ingresses_share_a_port(self):
         port = self.cluster.tls_port
-        self.addCleanup(self.extend_main)
-        streams = [
+        streams = gateway(
+            "streams",
             listener("pass", port, "TLS", hostname="pass.test", tls={"mode": "Passthrough"}),
             listener("end", port, "TLS", "main", hostname="end.test"),
-        ]
+        )
         self.put(
+            streams,
             self.secret("classic", "classic.test"),
             ingress("classic", "c", tls=[{"secretName": "classic"}]),
         )
-        self.extend_main(*streams)
         self.serve(
-            route("pass", {"backendRefs": [to("safe")]}, kind="TLSRoute"),
-            route("end", {"backendRefs": [to("b")]}, kind="TLSRoute"),
+            route("pass", {"backendRefs": [to("safe")]}, kind="TLSRoute", parent="streams"),
+            route("end", {"backendRefs": [to("b")]}, kind="TLSRoute", parent="streams"),
+        )
+        self.listeners(
+            streams, "Programmed", **{"pass": "True Programmed", "end": "True Programmed"}
         )
         for name, backend in [("pass.test", "safe"), ("end.test", "b")]:
             answer = self.ask(
@@ -816,18 +819,18 @@ class GatewayAPI(unittest.TestCase):
         wait_for("the Ingress's certificate", classic)
         for protocol, mode in [("HTTPS", "Terminate"), ("TLS", "Passthrough")]:
             tls = {"mode": mode, "certificateRefs": [{"name": "main"}]}
-            self.extend_main(listener("wide", port, protocol, hostname="*.test", tls=tls))
+            wide = gateway("wide", listener("wide", port, protocol, hostname="*.test", tls=tls))
+            self.put(wide)
+            self.listeners(wide, "Programmed", wide="True Programmed")
             self.assertTrue(classic(), protocol)
+        self.call("DELETE", wide)
+        wait_for("the listener goes", lambda: self.answers_tls("calls.test"))
 
-    def extend_main(self, *listeners):
-        own = [
-            listener("http", self.port, allowedRoutes=ALL),
-            listener("https", self.cluster.tls_port, "HTTPS", "main"),
-            *listeners,
-        ]
-        self.put(gateway("main", *own))
-        names = [one["name"] for one in own]
-        self.listeners(gateway("main"), "Programmed", **dict.fromkeys(names, "True Programmed"))
+    def answers_tls(self, name):
+        try:
+            return self.connect(self.cluster.tls_port, name)
+        except ssl.SSLCertVerificationError:
+            return None
 
     def address(self, item):
         programmed = {"Accepted": "True Accepted", "Programmed": "True Programmed"}

@@ -69,9 +69,27 @@ struct OwnAddressTests {
         return String(text.prefix { !": ".contains($0) })
     }
 
-    @Test(arguments: ["", "admin.t"])
-    func `With a local pool, the newer of two overlapping Gateways moves`(hostname: String) throws {
-        let (old, new) = (gateway("public"), gateway("internal", [hostname]))
+    @Test func `With a local pool, a Gateway that can share the host's address stays there`() {
+        var new = gateway("new", ["a.t"])
+        new.spec["infrastructure"] = ["labels": ["a": "1"]]
+        new.spec["allowedListeners"] = ["namespaces": ["from": "All"]]
+        let plan = GatewayPlan([gateway("old"), new], host: localHost)
+        let listed: JSON = [["type": "IPAddress", "value": "127.0.0.1"]]
+        #expect(plan.status(ObjectReference(new))?["addresses"] == listed)
+        let made = writes(for: new, plan).first?.subject
+        #expect(made?.spec["clusterIP"] == "None" && made?.label("a") == "1")
+        // Once it conflicts, that Service makes way for one with an address.
+        new.spec["listeners"] = gateway("new").spec["listeners"]
+        let moving = GatewayPlan([gateway("old"), new], host: localHost)
+        guard case .delete? = writes(for: new, moving, old: made).first else {
+            Issue.record("the headless Service stays")
+            return
+        }
+        #expect(writes(for: new, moving).first?.subject.spec["type"] == "LoadBalancer")
+    }
+
+    @Test func `With a local pool, the newer of two conflicting Gateways moves`() throws {
+        let (old, new) = (gateway("public"), gateway("internal"))
         let routes = [route("shop", on: "public"), route("admin", on: "internal", ["admin.t"])]
         var plan = GatewayPlan([old, new] + routes, host: localHost)
         #expect(writes(for: old, plan).isEmpty)

@@ -73,12 +73,26 @@ struct UpgradedGatewayTests {
         #expect(ports([old, set]) == [[80], [80], [80, 81]])
     }
 
-    @Test func `A served Gateway keeps the host's address until it changes`() {
+    @Test func `A served Gateway keeps the host's address`() {
         var old = gateway("g")
         old.spec["infrastructure"] = ["labels": ["a": "1"]]
         old.status["conditions"] = conditions("Accepted")
         old.status["addresses"] = [["type": "IPAddress", "value": "127.0.0.1"]]
-        #expect(ports([old], host: localHost) == [[80], [80], []])
+        #expect(ports([old], host: localHost) == [[80], [80], [80]])
+    }
+
+    @Test func `The newer kinds are needed only by a Gateway that takes them or is named`() {
+        var old = gateway("g")
+        let routes = ["g", "theirs"].map {
+            object(GatewayAPI.tcpRoute, $0, ["spec": ["parentRefs": [["name": .string($0)]]]])
+        }
+        #expect(routes.map { GatewayAPI.needNewerKinds([old], among: [$0]) } == [true, false])
+        old.spec["listeners"] = [["name": "l", "port": 80, "protocol": "TCP"]]
+        #expect(GatewayAPI.needNewerKinds([old], among: []))
+        old.status["conditions"] = conditions("ListenersNotValid")
+        old.status["listeners"] = listeners(
+            "UnsupportedProtocol", "the protocol must be HTTP, HTTPS or TLS")
+        #expect(!GatewayAPI.needNewerKinds([old], among: []))
     }
 
     @Test func `A Gateway that lost a conflict gets no address of its own`() {

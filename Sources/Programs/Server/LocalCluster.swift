@@ -137,6 +137,9 @@ package struct LocalCluster {
         if shape.nodeCount > network.podRanges.capacity {
             network.clusterRange = NetworkSettings.simulatedRange
         }
+        if network.localPoolSince == nil {
+            network.localPoolSince = directory.hasLayout ? .now() : WallTime(seconds: 0)
+        }
         return network
     }
 

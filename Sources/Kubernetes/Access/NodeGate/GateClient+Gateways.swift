@@ -18,6 +18,20 @@ extension GateClient {
         GatewayAPI.standIn(for: kind) != nil && kind.hasSubresource(.status)
     }
 
+    /// A status of one of the newer kinds is written only while they may be read. Martlet's entries
+    /// in a route that no longer names its Gateway can still be withdrawn.
+    static func mayWriteStatus(of old: Object?, _ cache: ObjectCache) async -> Bool {
+        guard let old, let standIn = GatewayAPI.standIn(for: old.kind),
+            GatewayAPI.newerKinds.contains(standIn)
+        else { return true }
+        let own: JSON = .string(GatewayAPI.controllerName)
+        if old.status["parents"]?.elements.contains(where: { $0["controllerName"] == own }) == true
+        {
+            return true
+        }
+        return (try? await gatewaysNeedNewerKinds(cache)) == true
+    }
+
     /// Takes nothing from the client's document but its status. The pipeline checks that.
     static func gatewayWrite(_ new: Object, over old: Object?) -> ObjectWrite? {
         if let old {
@@ -31,6 +45,31 @@ extension GateClient {
         return .create(own)
     }
 
+    static func gatewaysNeedNewerKinds(_ cache: ObjectCache) async throws(StoreError) -> Bool {
+        let classes: [JSON?] = try await list(GatewayAPI.gatewayClass, cache, .local)
+            .filter(GatewayAPI.isServed).map { .string($0.name) }
+        let gateways: [Object] = try await list(GatewayAPI.gateway, cache, .local).filter {
+            classes.contains($0.spec["gatewayClassName"])
+        }
+        if gateways.isEmpty { return false }
+        if GatewayAPI.needNewerKinds(gateways, among: []) { return true }
+        var objects: [Object] = []
+        for kind in GatewayAPI.newerKinds { objects += try await list(kind, cache, .local) }
+        return GatewayAPI.needNewerKinds(gateways, among: objects)
+    }
+
+    /// Empty for a kind that is not defined.
+    private static func list(
+        _ standIn: ResourceKind, in namespace: String? = nil, _ cache: ObjectCache,
+        _ freshness: ObjectCache.Freshness
+    ) async throws(StoreError) -> [Object] {
+        guard let kind = Kinds.all.first(where: { $0.storagePath == standIn.storagePath }) else {
+            return []
+        }
+        return try await cache.list(ObjectSelector(kind, namespace: namespace), freshness)
+            .objects.compactMap(\.object)
+    }
+
     /// Whether a Gateway of Martlet's or one of its ListenerSets may use the Secret or ConfigMap,
     /// or a policy names the ConfigMap.
     static func gatewaysNeed(
@@ -39,10 +78,7 @@ extension GateClient {
         func all(_ standIn: ResourceKind, in namespace: String? = nil) async throws(StoreError)
             -> [Object]
         {
-            guard let kind = Kinds.all.first(where: { $0.storagePath == standIn.storagePath })
-            else { return [] }
-            return try await cache.list(ObjectSelector(kind, namespace: namespace), freshness)
-                .objects.compactMap(\.object)
+            try await list(standIn, in: namespace, cache, freshness)
         }
         func isWanted(_ named: GatewayAPI.Reference) -> Bool {
             named.isCore(reference.kind.kind) && named.namespace == reference.namespace

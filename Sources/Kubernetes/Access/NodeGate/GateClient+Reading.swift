@@ -1,6 +1,7 @@
 import AddressRecords
 import Basics
 import GateCalls
+import GatewayKinds
 import Kinds
 import ObjectCache
 import Objects
@@ -20,7 +21,28 @@ extension GateClient {
         case ofNode(ResourceKind)
         /// One object, while one of the client's pods, an Ingress or a Gateway needs it.
         case ifReferenced(Reference)
+        /// Everything, if the cluster uses the feature when the read or watch starts.
+        case ifUsed(Feature)
         case nothing
+    }
+
+    /// What a network process of release 0.3 had no access to.
+    enum Feature: Sendable {
+        case addressPool, newerGatewayKinds
+
+        /// Throws `permissionDenied` unless this server sees the cluster use it.
+        func require(_ cache: ObjectCache) async throws(StoreError) {
+            let isUsed: Bool
+            switch self {
+            case .addressPool:
+                isUsed =
+                    try await cache.object(
+                        .configMap, namespace: AddressPool.namespace, name: AddressPool.name, .local
+                    ) != nil
+            case .newerGatewayKinds: isUsed = try await GateClient.gatewaysNeedNewerKinds(cache)
+            }
+            guard isUsed else { throw .permissionDenied }
+        }
     }
 
     struct Reference: Sendable {
@@ -34,10 +56,14 @@ extension GateClient {
         switch self {
         case .agent: if range == .key(TunnelParking.key(of: host)) { return .everything }
         case .network:
-            let ranges: [KeyRange] = [
-                .key(Self.gatewayDefinitionKey), .key(Self.poolKey), AddressLease.Scope.pool.range,
-            ]
-            if ranges.contains(range) { return .everything }
+            // The pool's key shows nothing until there is a pool.
+            if [.key(Self.gatewayDefinitionKey), .key(Self.poolKey)].contains(range) {
+                return .everything
+            }
+            if range == AddressLease.Scope.pool.range { return .ifUsed(.addressPool) }
+            if GatewayAPI.newerKinds.contains(where: { Self.lies(range, in: $0) }) {
+                return .ifUsed(.newerGatewayKinds)
+            }
         }
         if readableKinds.contains(where: { Self.lies(range, in: $0) }) { return .everything }
         if case .agent = self, Self.lies(range, in: .pod) { return .boundPods }

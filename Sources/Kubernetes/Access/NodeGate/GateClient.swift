@@ -44,7 +44,7 @@ public enum GateClient: Sendable, Hashable {
             [
                 .service, .endpointSlice, .ingress, .ingressClass, .networkPolicy, .namespace,
                 .serviceCIDR,
-            ] + GatewayAPI.kinds
+            ] + GatewayAPI.kinds.filter { !GatewayAPI.newerKinds.contains($0) }
         }
     }
 }

@@ -153,7 +153,9 @@ struct GatedCommit: Sendable {
         let new = Object(kind: kind, json: json)
         guard new.key == key else { return nil }
         if GateClient.hasGatewayStatus(kind) {
-            guard let write = GateClient.gatewayWrite(new, over: old) else { return nil }
+            guard await GateClient.mayWriteStatus(of: old, pipeline.cache),
+                let write = GateClient.gatewayWrite(new, over: old)
+            else { return nil }
             return try await pipeline.admit(write, client.writeOptions, session, now: now)
         }
         if case .network = client, kind == .lease {

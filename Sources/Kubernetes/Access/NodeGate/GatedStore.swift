@@ -61,6 +61,9 @@ public final class GatedStore: Store {
         switch client.visibility(of: request.range) {
         case .nothing: throw .permissionDenied
         case .everything: return try await store.range(request)
+        case .ifUsed(let feature):
+            try await feature.require(cache)
+            return try await store.range(request)
         case .ifReferenced(let reference):
             try await client.require(reference, cache)
             // An earlier value may belong to another namespace of the same name.
@@ -114,6 +117,7 @@ public final class GatedStore: Store {
         case .everything: gate.watch(request, nil)
         case .boundPods: cache.storeWatch(request, ObjectSelector(.pod, node: client.host))
         case .ifReferenced(let reference): ReferencedWatch(request, client, reference, cache)
+        case .ifUsed(let feature): FeatureWatch(gate.watch(request, nil), feature, cache)
         case .summaries(let kind): gate.watch(request, gate.summaries(of: kind))
         case .ownEvent, .ofNode, .nothing: RefusedWatch()
         }

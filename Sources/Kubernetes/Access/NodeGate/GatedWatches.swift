@@ -56,6 +56,38 @@ final class ReferencedWatch: WatchStream {
     func cancel() { watch.cancel() }
 }
 
+/// A watch that delivers nothing unless the cluster uses a feature at its start. It then goes on,
+/// so that the client sees the feature's last objects go.
+final class FeatureWatch: WatchStream {
+    private let watch: any WatchStream
+    private let feature: GateClient.Feature
+    private let cache: ObjectCache
+    private let isAdmitted: Locked<Bool> = Locked(false)
+
+    init(_ watch: any WatchStream, _ feature: GateClient.Feature, _ cache: ObjectCache) {
+        self.watch = watch
+        self.feature = feature
+        self.cache = cache
+    }
+
+    func next(bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void) {
+        if isAdmitted.withLock({ $0 }) { return watch.next(bytesMax: bytesMax, done) }
+        Task(priority: .utility) {
+            do throws(StoreError) {
+                try await feature.require(cache)
+                isAdmitted.withLock { $0 = true }
+                watch.next(bytesMax: bytesMax, done)
+            } catch {
+                watch.cancel()
+                done(.failure(error))
+            }
+        }
+    }
+
+    func requestProgress() { watch.requestProgress() }
+    func cancel() { watch.cancel() }
+}
+
 /// A watch on a range that the client may not read.
 final class RefusedWatch: WatchStream {
     func next(bytesMax: Int, _ done: @escaping @Sendable (Result<WatchBatch, StoreError>) -> Void) {

@@ -40,7 +40,7 @@ public enum GatewayAPI {
     public static let backendTLSPolicy: ResourceKind = kind(
         "BackendTLSPolicy", "backendtlspolicies")
 
-    /// The node gate of release 0.3 denies these.
+    /// The node gate of release 0.3 denies these, and later ones do until a Gateway needs them.
     public static let newerKinds: [ResourceKind] = [listenerSet, tcpRoute, udpRoute]
     public static let kinds: [ResourceKind] =
         [gatewayClass, gateway, httpRoute, grpcRoute, tlsRoute, referenceGrant, backendTLSPolicy]

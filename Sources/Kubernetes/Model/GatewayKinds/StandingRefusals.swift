@@ -1,5 +1,5 @@
 package import Documents
-package import Objects
+public import Objects
 
 /// What release 0.3 refused of a Gateway whose spec has not changed since. It stays refused, so
 /// that an upgrade opens no port and shows no further Secret to the hosts.
@@ -53,6 +53,29 @@ extension GatewayAPI {
         (holder["conditions"]?.elements ?? []).first { (one: JSON) -> Bool in
             one["type"]?.stringValue == type
                 && one["observedGeneration"]?.intValue == object.generation
+        }
+    }
+
+    /// Whether one of these Gateways takes objects of `newerKinds`, or one of those objects names
+    /// it as its parent.
+    public static func needNewerKinds(_ gateways: [Object], among objects: [Object]) -> Bool {
+        var names: Set<[String]> = []
+        for gateway in gateways {
+            let standing = StandingRefusals(gateway)
+            let hasRawListener: Bool = (gateway.spec["listeners"]?.elements ?? []).contains {
+                ["TCP", "UDP"].contains($0["protocol"]?.stringValue ?? "")
+                    && standing.listeners[$0["name"]?.stringValue ?? ""] == nil
+            }
+            if hasRawListener || allowsSets(gateway) && !standing.ignoresSets { return true }
+            names.insert([gateway.namespace, gateway.name])
+        }
+        return objects.contains { (object: Object) -> Bool in
+            let listed: [JSON] = object.spec["parentRefs"]?.elements ?? []
+            return (listed + [object.spec["parentRef"] ?? [:]]).contains { (json: JSON) -> Bool in
+                let parent = Reference(json, kind: gateway.kind, namespace: object.namespace)
+                return parent.kind == gateway.kind
+                    && names.contains([parent.namespace, parent.name])
+            }
         }
     }
 

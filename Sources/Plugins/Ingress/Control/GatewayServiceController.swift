@@ -9,10 +9,14 @@ package import Reconciling
 
 /// Keeps a LoadBalancer Service for each Gateway that needs addresses of its own. The Service holds
 /// those addresses, counts against its namespace's quota and has the Gateway's `infrastructure`
-/// labels and annotations. No traffic passes through it.
+/// labels and annotations. Any other Gateway with such labels gets a headless one for them. No
+/// traffic passes through either.
 package struct GatewayServiceController: Reconciler {
     /// Lists the labels and annotations that came from the Gateway, so that others' are kept.
     private static let keysAnnotation: String = "martlet.io/gateway-keys"
+
+    private static let proxyLabel: String = "service.kubernetes.io/service-proxy-name"
+    private static let proxyName: String = "martlet-gateway"
 
     package let component: String = "gateway-service-controller"
 
@@ -31,7 +35,9 @@ package struct GatewayServiceController: Reconciler {
     ) {
         let standIn: ResourceKind? = GatewayAPI.standIn(for: change.kind)
         if standIn == GatewayAPI.gateway { return dirty.mark(change.reference) }
-        let isService: Bool = change.kind == .service && ServiceAddress.isForGateway(change.latest)
+        let isService: Bool =
+            change.kind == .service
+            && [change.old, change.new].contains { $0?.label(Self.proxyLabel) == Self.proxyName }
         guard isService || standIn != nil || AddressPool.isStored(in: change.latest) else { return }
         for kind in view.kinds where GatewayAPI.standIn(for: kind) == GatewayAPI.gateway {
             if !isService {
@@ -58,18 +64,22 @@ package struct GatewayServiceController: Reconciler {
             .compactMap { view.object($0, "", className) }
         // A Gateway keeps its address while its class is being made anew.
         guard !classes.isEmpty else { return plan }
-        let isWanted: Bool =
-            classes.contains(where: GatewayAPI.isServed)
-            && (hasPool || !GatewayAddresses.wishes(of: gateway).isEmpty)
-        if let old = view[reference] {
+        let isServed: Bool = classes.contains(where: GatewayAPI.isServed)
+        let old: Object? = view[reference]
+        let holdsAddresses: Bool =
+            (hasPool || !GatewayAddresses.wishes(of: gateway).isEmpty)
+            && (Self.isWaiting(gateway) || old.map(ServiceAddress.isForGateway) == true)
+        let isWanted: Bool = isServed && (holdsAddresses || Self.hasInfrastructure(gateway))
+        if let old {
             guard old.controllerOwner?.uid == gateway.uid, !old.isBeingDeleted else { return plan }
-            if isWanted {
+            if isWanted, ServiceAddress.isForGateway(old) == holdsAddresses {
                 plan.update(old, to: Self.completed(old, for: gateway))
             } else {
                 plan.delete(old, now: context.now)
             }
-        } else if isWanted, !gateway.isBeingDeleted, Self.isWaiting(gateway) {
-            let json: JSON = Self.completed(Self.service(reference.name, of: gateway), for: gateway)
+        } else if isWanted, !gateway.isBeingDeleted, holdsAddresses || Self.isProgrammed(gateway) {
+            let new: Object = Self.service(reference.name, of: gateway, isHeadless: !holdsAddresses)
+            let json: JSON = Self.completed(new, for: gateway)
             do {
                 plan.create(try context.make(.service, json, namespace: gateway.namespace))
             } catch {
@@ -87,15 +97,26 @@ package struct GatewayServiceController: Reconciler {
         }
     }
 
-    private static func service(_ name: String, of gateway: Object) -> Object {
+    private static func isProgrammed(_ gateway: Object) -> Bool {
+        GatewayAPI.condition("Programmed", in: gateway.status, of: gateway)?["status"] == "True"
+    }
+
+    private static func hasInfrastructure(_ gateway: Object) -> Bool {
+        ["labels", "annotations"].contains {
+            gateway.spec.path("infrastructure", $0)?.objectValue?.isEmpty == false
+        }
+    }
+
+    private static func service(_ name: String, of gateway: Object, isHeadless: Bool) -> Object {
         let owner: JSON = [
             "apiVersion": .string(gateway.kind.apiVersion), "kind": .string(gateway.kind.kind),
             "name": .string(gateway.name), "uid": .string(gateway.uid), "controller": true,
         ]
-        let spec: JSON = [
+        let balancer: JSON = [
             "type": "LoadBalancer", "loadBalancerClass": .string(ServiceAddress.gatewayClass),
             "allocateLoadBalancerNodePorts": false, "ipFamilyPolicy": "PreferDualStack",
         ]
+        let spec: JSON = isHeadless ? ["clusterIP": "None"] : balancer
         return Object(
             kind: .service,
             json: [
@@ -112,7 +133,7 @@ package struct GatewayServiceController: Reconciler {
             return Dictionary(pairs) { first, _ in first }
         }
         var (labels, annotations) = (given("labels"), given("annotations"))
-        labels["service.kubernetes.io/service-proxy-name"] = "martlet-gateway"
+        labels[proxyLabel] = proxyName
         if gateway.name.utf8.count <= 63 {
             labels[GatewayAPI.group + "/gateway-name"] = gateway.name
         }

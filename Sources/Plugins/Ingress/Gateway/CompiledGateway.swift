@@ -199,8 +199,6 @@ struct CompiledGateway: Sendable {
     /// It holds the Gateway's own addresses, if there are any.
     let service: ObjectReference
     let wishes: [String]
-    /// Whether it has labels or annotations for that Service.
-    let hasInfrastructure: Bool
     /// Shown to backends.
     let clientCertificate: GatewayAPI.Reference?
     private let defaultCheck: ClientCheck?
@@ -232,9 +230,6 @@ struct CompiledGateway: Sendable {
         portChecks = Dictionary(checks) { first, _ in first }
         service = GatewayAddresses.service(of: object)
         wishes = GatewayAddresses.wishes(of: object)
-        hasInfrastructure = ["labels", "annotations"].contains {
-            spec.path("infrastructure", $0)?.objectValue?.isEmpty == false
-        }
         let asksForName: Bool = spec.items("addresses").contains {
             $0.text("type", or: "IPAddress") != "IPAddress"
         }

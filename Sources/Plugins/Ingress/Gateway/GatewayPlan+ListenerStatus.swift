@@ -114,9 +114,8 @@ extension GatewayPlan {
         of gateway: CompiledGateway, _ states: [ListenerState], _ common: GatewayState
     ) -> [Condition] {
         let invalid: [String] = states.filter { $0.refusal != nil }.map(\.listener.name)
-        var ignored: [String] = gateway.ignored
-        if gateway.hasInfrastructure, common.own == nil { ignored.append("spec.infrastructure") }
-        var accepted = Condition("Accepted", unless: refusal(of: gateway), note: Self.note(ignored))
+        var accepted = Condition(
+            "Accepted", unless: refusal(of: gateway), note: Self.note(gateway.ignored))
         if accepted.isTrue, !invalid.isEmpty {
             let cause = Fault(
                 "ListenersNotValid", "not accepted: " + invalid.joined(separator: ", "))

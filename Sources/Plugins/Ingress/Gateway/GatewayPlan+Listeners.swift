@@ -202,19 +202,18 @@ extension GatewayPlan {
         return ListenerSocket(address: address, port: key.port)
     }
 
-    /// With a stored pool every Gateway has its own addresses. With a local one, a Gateway stays on
-    /// the host's address as long as it can, moves only when it is new or changed, and does not
-    /// move back.
+    /// With a stored pool every Gateway has its own addresses. With a local one, a Gateway moves
+    /// only if it would be refused on the host's address, only when it is new or changed, and does
+    /// not move back.
     private func needsOwnAddress(_ gateway: CompiledGateway, _ claims: Claims) -> Bool {
         if gateway.precedent.refusals.gateway != nil { return false }
         if !gateway.wishes.isEmpty || hasStoredPool == true { return true }
         if hasStoredPool == nil, pooled[gateway.service] != nil { return true }
         guard host.hasLocalPool, !gateway.precedent.staysOnHost else { return false }
-        return gateway.hasInfrastructure || gateway.takesSets
-            || gateway.listeners.contains { listener in
-                guard listener.refusal == nil, let mode = listener.mode else { return false }
-                return claims.sites[nil]?.overlaps(listener.key, use: mode.use) == true
-            }
+        return gateway.listeners.contains { listener in
+            guard listener.refusal == nil, let use = listener.mode?.use else { return false }
+            return claims.sites[nil]?.conflict(listener.key, use: use, of: gateway.reference) != nil
+        }
     }
 
     private mutating func openListeners() {

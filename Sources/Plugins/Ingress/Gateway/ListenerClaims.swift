@@ -32,12 +32,6 @@ struct ListenerClaims {
         }
     }
 
-    /// Whether the listener and an older one would conflict, or one take requests from the other.
-    func overlaps(_ key: ListenerKey, use: PortUse) -> Bool {
-        uses[key.transportPort] ?? use != use || covered[key] != nil
-            || Self.covering(key).contains { holders[$0] != nil }
-    }
-
     mutating func add(_ key: ListenerKey, use: PortUse, of gateway: ObjectReference) {
         uses[key.transportPort] = use
         holders[key] = gateway

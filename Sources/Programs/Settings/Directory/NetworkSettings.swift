@@ -23,6 +23,9 @@ package struct NetworkSettings: Sendable, Hashable {
     package var proxyMode: ProxyMode = .nftables
     /// A host that release 0.2 ran in iptables mode keeps its node ports on the node's address.
     var hasPrimaryNodePorts: Bool = false
+    /// Under `martlet up`: a LoadBalancer Service from before this time gets no address of the pool
+    /// unasked, because the release that it was made for kept it pending.
+    package var localPoolSince: WallTime?
     /// Nil in an IPv4 cluster.
     package var ipv6: IPv6Ranges?
 
@@ -122,6 +125,9 @@ package struct NetworkSettings: Sendable, Hashable {
             settings.hasPrimaryNodePorts =
                 json["primaryNodePorts"]?.boolValue ?? !Files.exists(folder)
         }
+        if json["localPoolSince"] != nil {
+            settings.localPoolSince = try field("localPoolSince") { WallTime(rfc3339: $0) }
+        }
         if format > 1 {
             settings.ipv6 = IPv6Ranges(
                 service: try field("serviceCIDRv6", IPv6Ranges.serviceRange),
@@ -139,6 +145,7 @@ package struct NetworkSettings: Sendable, Hashable {
             "proxyMode": .string(proxyMode.rawValue),
         ]
         if proxyMode == .iptables { json["primaryNodePorts"] = .bool(hasPrimaryNodePorts) }
+        json["localPoolSince"] = localPoolSince.map { .string($0.rfc3339) }
         json["serviceCIDRv6"] = ipv6.map { .string($0.service.description) }
         json["clusterCIDRv6"] = ipv6.map { .string($0.cluster.description) }
         try Files.save(Self.path(in: directory), json.bytes() + [0x0a], mode: 0o600)
