@@ -6,7 +6,9 @@ import History
 public import Identity
 import Kinds
 public import Objects
+import Pipeline
 import RBAC
+import Store
 
 /// What happens to a request before it is routed.
 extension APIServer {
@@ -83,6 +85,7 @@ extension RequestInfo {
         let first: Substring = path.split(separator: "/").first ?? ""
         return ["healthz", "livez", "readyz", "version", "metrics"].contains(first)
     }
+
     /// The permission that the request needs.
     func action(_ query: QueryParameters, _ kind: ResourceKind?) -> AccessRequest {
         guard target == .resource else { return AccessRequest(verb: verb, path: path) }

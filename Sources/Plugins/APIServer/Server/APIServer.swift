@@ -183,7 +183,7 @@ public final class APIServer: Sendable {
         defer { if isLongList, let claim { flowControl.endLongList(claim) } }
         var turn: TenantTurns.Turn?
         defer { if let turn { historyTurns.end(turn) } }
-        do {
+        do throws(APIError) {
             if options.isOutOfService(), !info.isMonitoring { throw APIError(.outOfService) }
             let user: UserInfo = try await admit(
                 &request.head, as: given, info.action(query, kind), audit, &claim)
