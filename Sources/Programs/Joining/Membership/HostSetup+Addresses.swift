@@ -2,6 +2,7 @@ import AddressRecords
 import Addresses
 import Basics
 import Host
+import Kinds
 import Settings
 
 /// The checks of `--api-address` and `--address-pool`.
