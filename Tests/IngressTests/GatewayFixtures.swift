@@ -107,7 +107,7 @@ extension GatewayPlan {
 extension Routes {
     static let origin = Origin(client: "192.0.2.1", local: "::1", port: 80, isTLS: false)
 
-    init(_ objects: [Object]) {
+    convenience init(_ objects: [Object]) {
         self.init(
             ingresses: makePlan(objects.filter { $0.kind == .ingress }).router,
             gateways: GatewayPlan(objects.filter { $0.kind != .ingress }).router)

@@ -11,7 +11,7 @@ package struct ResponseHead {
     let keepsAlive: Bool
     /// With status 101, the protocols that follow.
     let upgrade: String?
-    private var hasDate: Bool
+    private(set) var hasDate: Bool
     /// No body or trailers follow. gRPC reports errors so, and needs them in one HTTP/2 frame.
     private(set) var isComplete: Bool
 

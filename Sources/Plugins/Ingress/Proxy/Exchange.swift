@@ -297,6 +297,10 @@ final class Exchange {
         status = head.status
         isStream = head.framing == .chunked || head.framing == .untilClose
         forgetBody()
+        if addedHeaders == nil, ruleState == nil {
+            downstream?.sendHead(head)
+            return
+        }
         var head: ResponseHead = addedHeaders.map(head.adding) ?? head
         if let ruleState {
             for changes in ruleState.responseHeaders { head.apply(changes) }

@@ -123,7 +123,7 @@ final class HTTP1Downstream: HTTP1Connection, Downstream {
     }
 
     func sendHead(_ head: ResponseHead) {
-        output.writeImmutableBuffer(head.dated(worker.dateText()).text)
+        output.writeImmutableBuffer(head.hasDate ? head.text : head.dated(worker.dateText()).text)
         if let protocols = head.upgrade {
             output.writeUpgrade(protocols)
             output.writeStaticString("\r\n")

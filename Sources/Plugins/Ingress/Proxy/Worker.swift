@@ -66,12 +66,12 @@ final class Worker: @unchecked Sendable {
 
     /// Open exchanges keep their backend connections.
     func update(_ router: Router) {
-        routes.ingresses = router
+        routes = Routes(ingresses: router, gateways: routes.gateways)
         cancelDialling()
     }
 
     func update(_ gateways: GatewayRouter) {
-        routes.gateways = gateways
+        routes = Routes(ingresses: routes.ingresses, gateways: gateways)
         cancelDialling()
     }
 

@@ -1,7 +1,9 @@
 import Basics
 
 /// Decides between the Ingresses and the Gateways of one host. Pure.
-package struct Routes: Sendable {
+///
+/// A class, so that a request retains one object of its own thread instead of each shared table.
+package final class Routes: Sendable {
     enum Choice {
         case ingress(Backend)
         case route(Candidate)
@@ -14,8 +16,8 @@ package struct Routes: Sendable {
         }
     }
 
-    var ingresses: Router
-    var gateways: GatewayRouter
+    let ingresses: Router
+    let gateways: GatewayRouter
 
     package init(ingresses: Router, gateways: GatewayRouter) {
         self.ingresses = ingresses
