@@ -100,11 +100,19 @@ def main(arguments: list[str]) -> int:
                       gateway("main", listener("http", port)), route("bench", rule("bench")))
         folder = pathlib.Path(os.path.dirname(cluster.directory))
         stack.enter_context(nginx(folder / "backend.conf", 1, BACKEND))
+
+        def rate(at: int) -> float:
+            return measure(at, options.seconds, options.connections)
+
+        # The two share their connections to the backend, so neither may always come first.
+        rate(port)
+        rates: dict[int, list[float]] = {port: [], cluster.http_port: []}
+        for number in range(options.rounds):
+            for one in sorted(rates, reverse=number % 2 == 1):
+                rates[one].append(rate(one))
+        ours, classic = map(statistics.median, rates.values())
         with traefik(options.traefik, folder, port + 1):
-            rounds = [[measure(one, options.seconds, options.connections)
-                       for one in (port, cluster.http_port, port + 1)]
-                      for _ in range(options.rounds)]
-        ours, classic, theirs = (statistics.median(rates) for rates in zip(*rounds, strict=True))
+            theirs = statistics.median(rate(port + 1) for _ in range(options.rounds))
         print(f"gateway, HTTP/1.1, 1 KiB, {options.connections} connections, median of "
               f"{options.rounds}: HTTPRoute {ours:,.0f}/s; Ingress {classic:,.0f}/s, ratio "
               f"{ours / classic:.2f} (target 0.95); Traefik {theirs:,.0f}/s, ratio "

@@ -81,5 +81,5 @@ def main(arguments: list[str]) -> int:
     ours, theirs = (statistics.median(rates) for rates in zip(*rounds, strict=True))
     print(f"ingress, HTTP/1.1, 1 KiB, {options.connections} connections, median of "
           f"{options.rounds}: Martlet {ours:,.0f}/s, nginx {theirs:,.0f}/s, "
-          f"ratio {ours / theirs:.2f} (target 0.70)")
+          f"ratio {ours / theirs:.2f} (target 1.1)")
     return 0
