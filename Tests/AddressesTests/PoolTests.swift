@@ -3,6 +3,7 @@ import Addresses
 import Basics
 import Kinds
 import Objects
+import Store
 import Testing
 
 func ip(_ text: String) -> IPAddress { IPAddress(text) ?? IPAddress(v4: 0) }
