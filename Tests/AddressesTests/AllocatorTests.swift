@@ -163,6 +163,8 @@ struct AllocatorTests {
         var world = World(pool: "192.0.2.104/30")
         world.setService("auto")
         world.setService("asks", ["loadBalancerIP": "192.0.2.107"])
+        world.wait(seconds: 20)
+        #expect(world.summary("auto") == ["NeverAnnounced 192.0.2.104"])
         for address in ["192.0.2.104", "192.0.2.107"] {
             world.hold(address, by: "s1", answeredBy: "02:00:00:00:00:01")
         }

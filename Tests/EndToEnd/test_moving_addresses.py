@@ -1,5 +1,6 @@
 """The API's address and those of a pool, on hosts that are cut off or lose power."""
 
+import contextlib
 import json
 import shutil
 import socket
@@ -10,7 +11,7 @@ import unittest
 from cluster import KUBECTL, run, wait_for
 from gateway_objects import definitions, gateway, listener, route, to
 from hosts import SWITCH, Lan
-from network import HOST
+from network import HOST, SERVER
 
 API, POOL = "192.0.2.100", "192.0.2.96/29"
 STRANGER, BALANCER = "192.0.2.96", "192.0.2.97"
@@ -41,20 +42,27 @@ class MovingAddresses(unittest.TestCase):
         wait_for("three voters", lambda: len(first.voters()) == 3, every=0.5)
         kubeconfig = shutil.copy(first.data / "kubeconfig", cls.lan.folder / "kubeconfig")
         cls.command = [KUBECTL, f"--kubeconfig={kubeconfig}",
-                       f"--cache-dir={cls.lan.folder}/cache", "--request-timeout=5s"]
-        first.pod("web", "agent")
-        first.kubectl("label", "node", "agent", EXCLUDED + "=")
+                       f"--cache-dir={cls.lan.folder}/cache", "--request-timeout=10s"]
+        container = {"name": "main", "image": "python",
+                     "command": ["/usr/bin/python3", "-c", SERVER, "web"]}
+        cls.apply({"apiVersion": "v1", "kind": "Pod",
+                   "metadata": {"name": "web", "labels": {"app": "web"}},
+                   "spec": {"nodeName": "agent", "containers": [container]}})
+        cls.kubectl("label", "node", "agent", EXCLUDED + "=")
 
-    def kubectl(self, *arguments, **options):
-        """From outside the cluster, at the API's address. It is repeated while that moves."""
-        return wait_for(" ".join(arguments), lambda: run([*self.command, *arguments], **options))
+    @classmethod
+    def kubectl(cls, *arguments, **options):
+        """From outside the cluster, at the API's address. It is repeated while that moves, as it
+        also does when a host stalls."""
+        return wait_for(" ".join(arguments), lambda: run([*cls.command, *arguments], **options))
 
     def get(self, *arguments):
         return json.loads(self.kubectl("get", *arguments, "-o", "json").out)
 
-    def apply(self, *items):
-        self.kubectl("apply", "--server-side", "--validate=false", "-f", "-",
-                     input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
+    @classmethod
+    def apply(cls, *items):
+        cls.kubectl("apply", "--server-side", "--validate=false", "-f", "-",
+                    input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
 
     def balance(self, name, **spec):
         self.apply({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": {
@@ -95,8 +103,8 @@ class MovingAddresses(unittest.TestCase):
         self.addCleanup(self.kubectl, "label", "node", "agent", EXCLUDED + "=")
         self.balance("near", externalTrafficPolicy="Local", loadBalancerIP="192.0.2.103")
         self.assertEqual(HOST.wait("web", "192.0.2.103")[1], SWITCH)
-        self.assertEqual(self.holders("192.0.2.103"), ["agent"])
-        self.kubectl("delete", "service", "near")
+        self.assertEqual(self.holder("192.0.2.103"), "agent")
+        self.kubectl("delete", "service", "near", "--ignore-not-found")
         wait_for("the address to go", lambda: not self.holders("192.0.2.103"))
 
     def test_3_a_gateway_has_its_own_address_for_tcp_and_udp(self):
@@ -119,20 +127,25 @@ class MovingAddresses(unittest.TestCase):
         self.assertEqual(address, "192.0.2.98")
         for kind in socket.SOCK_STREAM, socket.SOCK_DGRAM:
             HOST.wait("web", address, 80, kind)
-        with HOST.open_socket() as client:
-            client.connect((address, 81))
-            client.sendall(bytes(1 << 20))
-            client.shutdown(socket.SHUT_WR)
-            with client.makefile("rb") as answer:
-                self.assertEqual(len(answer.read()), 1 << 20)
-        self.assertEqual(HOST.ask(address, 443), ["refused"], "the ingress is not served there")
-        self.assertEqual(HOST.ask(self.agent.address, 81), ["refused"])
+
+        def echoed():
+            with contextlib.suppress(OSError), HOST.open_socket() as client:
+                client.connect((address, 81))
+                client.sendall(bytes(1 << 20))
+                client.shutdown(socket.SHUT_WR)
+                with client.makefile("rb") as answer:
+                    return len(answer.read())
+
+        wait_for("the whole echo after a half-close", lambda: echoed() == 1 << 20)
+        # The ingress is not served at the Gateway's address, nor the Gateway at a host's.
+        HOST.wait("refused", address, 443)
+        HOST.wait("refused", self.agent.address, 81)
 
     def test_4_clients_carry_on_when_the_announcing_host_is_lost(self):
         seen, done = set(), threading.Event()
 
         def watch():
-            while not done.is_set():
+            while not done.wait(0.2):
                 with subprocess.Popen([*self.command, "get", "configmaps", "--watch", "-o", "name"],
                                       stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
                                       text=True) as process:

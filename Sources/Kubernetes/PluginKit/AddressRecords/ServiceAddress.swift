@@ -18,6 +18,7 @@ package struct ServiceAddress: Sendable, Hashable {
         case assigned = "Assigned"
         case announced = "Announced"
         case local = "Local"
+        case neverAnnounced = "NeverAnnounced"
         case unannounced = "Unannounced"
         case inUse = "AddressInUse"
     }

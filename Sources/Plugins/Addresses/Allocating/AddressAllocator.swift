@@ -159,13 +159,14 @@ package struct AddressAllocator: Reconciler {
         silences[address] = since
         let patience: UInt64 =
             record.state == .announced ? Self.moveMilliseconds : Self.startMilliseconds
-        if record.state != .unannounced,
+        if record.state != .unannounced, record.state != .neverAnnounced,
             !plan.isDue(since.advanced(milliseconds: patience), uptime: uptime)
         {
             return record
         }
         return ServiceAddress(
-            address, .unannounced, "is not announced: no Ready host on its subnet can serve it")
+            address, record.isUnknown ? .neverAnnounced : .unannounced,
+            "is not announced: no Ready host on its subnet can serve it")
     }
 
     private static func isProblem(_ state: ServiceAddress.State) -> Bool {

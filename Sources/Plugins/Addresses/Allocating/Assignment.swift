@@ -52,7 +52,7 @@ struct Assignment {
                     guard let address = one.address, one.family == family else { return false }
                     // An address that clients may know stays, even if another machine takes it.
                     return pool.contains(address)
-                        && !(one.state == .assigned && foreign.contains(address))
+                        && !(one.isUnknown && foreign.contains(address))
                 }
                 return kept ?? take(family, for: reference, from: pool)
             }
@@ -130,4 +130,9 @@ struct Assignment {
     {
         ServiceAddress(family, lacking: .invalidPool, "the address pool \(error)")
     }
+}
+
+extension ServiceAddress {
+    /// Whether no client can have learnt the address yet.
+    var isUnknown: Bool { state == .assigned || state == .neverAnnounced }
 }
