@@ -50,10 +50,15 @@ extension PodDirectory {
     }
 
     /// Records that a container which must not run twice is about to start. The record outlives
-    /// whatever the runtime keeps of it.
+    /// whatever the runtime keeps of it, and is on the disk when this returns.
     package func markBegun(_ container: String) throws(FileError) {
         try Files.makeDirectories(path + "/begun")
-        try Files.write([], to: path + "/begun/" + container)
+        try Files.write([], to: path + "/begun/" + container, syncs: true)
+        // Nothing else has synced the folders that lead to it.
+        let pods: String = Files.folder(of: path)
+        for folder in [path + "/begun", path, pods, Files.folder(of: pods)] {
+            try Files.sync(directory: folder)
+        }
     }
 
     /// The containers that `markBegun` has recorded.

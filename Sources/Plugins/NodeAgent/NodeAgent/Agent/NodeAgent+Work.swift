@@ -266,7 +266,11 @@ extension NodeAgent {
         let id = try await runtime.createContainer(sandbox: object.uid, configuration)
         try await runtime.host.blocking("CreateContainerError") {
             self.linkLog(of: object, container.name, attempt: attempt, id: id)
-            if runsOnce { try self.runtime.host.pod(object.uid).markBegun(container.name) }
+        }
+        if runsOnce {
+            try await guarded(object, mayBeSlow: true) {
+                try self.runtime.host.pod(object.uid).markBegun(container.name)
+            }
         }
         return try await runtime.startContainer(id)
     }
