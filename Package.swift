@@ -361,10 +361,9 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
             "Views", logging, nioCore, nioPosix,
         ],
         "Maintenance": [
-            "Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds",
-            "NodeAgent", "Objects", "PluginSettings", "PodRuntime", "Recovery", "RemoteStore",
-            "Resources", "Server", "ServiceProxy", "Settings", "Store", "Supervisor", "Views",
-            nioCore, nioPosix,
+            "Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds", "Objects",
+            "PluginSettings", "PodRuntime", "Recovery", "RemoteStore", "Resources", "Server",
+            "ServiceProxy", "Settings", "Store", "Supervisor", "Views", nioCore, nioPosix,
         ],
         "CLI": [
             "APIServer", "AddressRecords", "AgentCore", "Backup", "Basics", "CMartlet",

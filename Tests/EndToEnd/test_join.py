@@ -1,7 +1,9 @@
 """Tokens, joining, renewal and removal of hosts, with direct routes and the process runtime."""
 
+import contextlib
 import json
 import os
+import pathlib
 import shutil
 import socket
 import ssl
@@ -24,6 +26,15 @@ def plant_certificate(host, server, end):
     for path in Maker(str(host.home / "made")).issue("node", authority, end=end):
         shutil.copy(path, host.data / "pki")
     return (host.home / "made/node.crt").read_text()
+
+
+def is_running(pod):
+    """Whether the program of a `Machine.pod` runs."""
+    for path in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
+        with contextlib.suppress(OSError):
+            if path.read_bytes().endswith(f"\0{pod}\0".encode()):
+                return True
+    return False
 
 
 class JoinTests(unittest.TestCase):
@@ -128,22 +139,34 @@ class JoinTests(unittest.TestCase):
             client.connect((self.s2.address, 6443))
 
     def test_6_a_removed_host_is_locked_out(self):
-        self.spare.join("agent", self.s2, *PROCESS).ready().stop()
+        self.spare.join("agent", self.s2, *PROCESS).ready()
+        self.s1.pod("on-spare", "spare")
+        wait_for("its pod", lambda: is_running("on-spare"))
+        self.spare.stop()
         pair = ["--cert", f"{self.spare.data}/pki/node.crt",
                 "--key", f"{self.spare.data}/pki/node.key"]
         wait_for("s1 knows the host", lambda: self.request("/api", *pair) == "200")
         self.assertEqual(self.request("/dashboard/api/links", "-d", "{}", *pair), "403")
         self.s2.run("martlet", "node", "remove", "spare")
         wait_for("the revocation", lambda: self.request("/api", *pair) == "403")
+        # Without a certificate, it learns of the removal before its agent has started.
+        plant_certificate(self.spare, self.s1, "20210101000000Z")
+        self.assertTrue(is_running("on-spare"))
         self.assertEqual(self.spare.start().process.wait(timeout=60), 71)
+        self.assertFalse(is_running("on-spare"))
+        self.assertFalse((self.spare.data / "node/last-known").exists())
         self.assertIn("was removed from the cluster", self.spare.output)
         wait_for("its route is gone",
                  lambda: self.spare.address not in self.s1.run("ip", "route").out)
 
     def test_7_the_cluster_shrinks_and_the_agent_follows(self):
         for server in (self.s1, self.s2):
+            pod = f"on-{server.name}"
+            server.pod(pod, server.name)
+            wait_for("its pod", lambda pod=pod: is_running(pod))
             server.run("martlet", "node", "remove", server.name)
             self.assertEqual(server.process.wait(timeout=60), 71, server.logs())
+            self.assertFalse(is_running(pod), server.logs())
         self.assertEqual(self.s3.voters(), ["s3"])
         wait_for("two nodes", lambda: self.s3.nodes() == {"s3": True, "worker": True})
         wait_for("the saved list", lambda: self.s3.known_servers() == ["s3"])

@@ -57,6 +57,20 @@ import Testing
         #expect(try await read(known, for: "b") == nil)
     }
 
+    @Test func nothingIsSavedAfterAnErasure() async throws {
+        let known = try await filled()
+        known.track("unwritten")
+        known.save(PodBuilder.pod("unwritten", uid: "unwritten"))
+        try known.erase()
+        known.track("late")
+        known.save(PodBuilder.pod("late", uid: "late"))
+        #expect(try await read(known, for: "late") == secret.json)
+        try known.flush()
+        #expect(try !Files.isPresent(directory))
+        #expect(known.pods.isEmpty)
+        try known.erase()
+    }
+
     @Test func aSecretIsPrivateAndGoesWithItsLastPod() async throws {
         let known = try await filled()
         for name in try Files.entries(directory) + ["."] {

@@ -1,7 +1,5 @@
 import Basics
 package import Host
-import NIOPosix
-import NodeAgent
 import PodRuntime
 import Server
 import ServiceProxy
@@ -105,18 +103,10 @@ package struct HostReset {
     }
 
     private func stopPods(of node: String) async throws {
-        let joined: HostSettings? = try HostSettings.read(directory)
-        let runtime: any ContainerRuntime = try await AgentProcess(
+        try await AgentProcess(
             directory: directory, layout: layout, node: node, log: .process, link: nil,
             kubernetes: KubernetesOptions()
-        ).makeRuntime(
-            podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
-            network.nodeNetwork(ofNode: node, joined), MultiThreadedEventLoopGroup.singleton)
-        await runtime.stopEverything(graceMilliseconds: 2_000)
-        let own: String = directory.nodePath(node)
-        try NodeAgent.dropMounts(
-            directory: own, kubeletRoot: joined == nil ? own + "/kubelet" : "/var/lib/kubelet")
-        await runtime.shutdown()
+        ).stopPods()
     }
 
     private func removeNetwork() async throws {

@@ -1,4 +1,4 @@
-package import Basics
+import Basics
 import BuiltInFiles
 import CRI
 import Documents
@@ -8,13 +8,13 @@ import Host
 import Joining
 import Kinds
 package import Logging
-package import NIOCore
+import NIOCore
 import NIOPosix
 import NodeAgent
 import Objects
 import PKI
-package import PluginSettings
-package import PodRuntime
+import PluginSettings
+import PodRuntime
 import ProcessRuntime
 import Recovery
 import RemoteStore
@@ -49,6 +49,7 @@ package struct AgentProcess {
         let membership: HostMembership? = joined.map {
             HostMembership(directory, $0, servers, link)
         }
+        await membership?.whenRemoved { await leaveWithoutAgent() }
         await membership?.repair(until: stop)
         let tls = try clientTLS()
         let channel: GRPCChannel = try servers.channel(tls, group, isAgent: true)
@@ -104,7 +105,33 @@ package struct AgentProcess {
         try? await group.shutdownGracefully()
     }
 
-    package func makeRuntime(
+    /// Ends the node's pods and detaches their mounts, while no agent runs.
+    package func stopPods() async throws {
+        let joined: HostSettings? = try HostSettings.read(directory)
+        let network: NetworkSettings = try NetworkSettings.read(directory)
+        let runtime: any ContainerRuntime = try await makeRuntime(
+            podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
+            network.nodeNetwork(ofNode: node, joined), MultiThreadedEventLoopGroup.singleton)
+        await runtime.stopEverything(graceMilliseconds: 2_000)
+        let own: String = directory.nodePath(node)
+        try NodeAgent.dropMounts(
+            directory: own, kubeletRoot: joined == nil ? own + "/kubelet" : "/var/lib/kubelet")
+        await runtime.shutdown()
+    }
+
+    /// For a host that learns of its removal while it asks for the certificates to start with.
+    private func leaveWithoutAgent() async {
+        do { try NodeAgent.forgetPods(directory: directory.nodePath(node)) } catch {
+            log.warning("cannot forget the saved pods: \(error)")
+        }
+        do {
+            try await abandonable(after: .seconds(60)) { try await stopPods() }
+        } catch {
+            log.warning("cannot stop the pods: \(error); run `martlet reset`")
+        }
+    }
+
+    private func makeRuntime(
         podRange: IPNetwork?, _ network: NodeNetwork, _ group: any EventLoopGroup,
         clusterRange: IPNetwork? = nil
     ) async throws -> any ContainerRuntime {

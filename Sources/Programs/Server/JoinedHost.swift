@@ -86,6 +86,7 @@ package struct JoinedHost {
             },
             upkeep: { if options.role == .server { renewal.renewIfDue(now: .now()) } })
         supervisor.needsEveryChild = true
+        supervisor.isAgentLeaving = { directory.hasRemovedReplica }
         let node = try? NodeSettings(arguments: options.kubernetes.kubeletArguments)
         if let grace: Duration = node?.shutdownGrace, grace > .zero {
             supervisor.agentStopMilliseconds += UInt64(grace.wholeMilliseconds) + 6_000

@@ -13,6 +13,13 @@ package struct Supervisor {
     package var agentStopMilliseconds: UInt64 = 4_500
     /// Whether to exit when a child stops for good at the start, or is removed from its cluster.
     package var needsEveryChild: Bool = false
+    /// Asked when a server has stopped for good: whether the agent is about to exit by itself,
+    /// after it has ended its pods. The supervisor then waits for that.
+    package var isAgentLeaving: () -> Bool = { false }
+    /// How long it waits.
+    private static let leavingMilliseconds: UInt64 = 75_000
+    /// The failure to exit with when the agent has left, or at this time.
+    private var parting: (error: CommandError, until: MonotonicTime)?
     /// The longest pause between two calls of `upkeep`.
     private static let upkeepMilliseconds: UInt64 = 1_000
 
@@ -72,8 +79,13 @@ package struct Supervisor {
         for signal in takeSignals() where signal != SIGCHLD { shouldStop = true }
         for index in children.indices where children[index].link >= 0 { hear(index) }
         for (index, exit) in reap() { try childDied(index, exit) }
-        try noteReadiness()
         let now = MonotonicTime.now()
+        if let parting {
+            let hasAgent: Bool = children.contains { $0.role == .agent && $0.pid != nil }
+            guard hasAgent, !shouldStop, now < parting.until else { throw parting.error }
+            return false
+        }
+        try noteReadiness()
         if !shouldStop { retireOutdated(now: now) }
         for index in children.indices {
             if case .waiting(let until) = children[index].state, until <= now {
@@ -183,7 +195,11 @@ package struct Supervisor {
         case .leaveDead(let final):
             children[index].state = .final(final)
             if needsEveryChild, !hasBeenReady || final == .foreignDirectory {
-                throw CommandError(children[index].lastWords ?? what, exitCode: final.rawValue)
+                let error = CommandError(
+                    children[index].lastWords ?? what, exitCode: final.rawValue)
+                guard children[index].isServer, isAgentLeaving() else { throw error }
+                parting = (error, now.advanced(milliseconds: Self.leavingMilliseconds))
+                return
             }
             sayOnce("\(what); stays stopped; its log: \(log)", of: index)
             // Whoever runs the supervisor must see that this host has no replica left.
@@ -231,7 +247,7 @@ package struct Supervisor {
     private func millisecondsToNextStart() -> Int32 {
         let now = MonotonicTime.now()
         var least = Self.upkeepMilliseconds
-        for child in children {
+        for child in children where parting == nil {
             guard case .waiting(let until) = child.state else { continue }
             least = min(least, until.milliseconds(since: now) + 1)
         }

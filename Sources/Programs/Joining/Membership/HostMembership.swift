@@ -5,6 +5,7 @@ import Host
 import Logging
 import Objects
 import PKI
+import ReplicaCore
 package import Settings
 package import Supervisor
 
@@ -54,6 +55,7 @@ package actor HostMembership {
     package func run(isConnected: @Sendable () async -> Bool) async {
         var isRegistered: Bool = false
         for second in 0... {
+            if directory.hasRemovedReplica { return await followReplica() }
             var isDue: Bool = !isRegistered || isBehind || (!isRotationReported && isSettled)
             if !isDue, second.isMultiple(of: 5) { isDue = await !isConnected() }
             if isDue || (second.isMultiple(of: 60) && isRenewalDue) {
@@ -61,6 +63,17 @@ package actor HostMembership {
             }
             guard (try? await Task.sleep(for: .seconds(isRegistered ? 1 : 5))) != nil else { break }
         }
+    }
+
+    /// Ends the process of a server whose replica was removed. `martlet node remove` revokes the
+    /// host just after that. If only the replica is gone, the pods keep running for `--rejoin`.
+    private func followReplica() async {
+        for _ in 1...10 {
+            await register()
+            guard (try? await Task.sleep(for: .milliseconds(500))) != nil else { return }
+        }
+        await leaving?.value
+        end("this replica was removed from the cluster", code: FatalExit.foreignDirectory.rawValue)
     }
 
     /// Has a server create the Node if it is missing. Returns whether one answered.
@@ -188,4 +201,9 @@ package actor HostMembership {
             return CertificatePair.invalidity(pair.certificatePEM, at: time) == nil
         }
     }
+}
+
+extension DataDirectory {
+    /// Whether the replica of a joined host has learned that it is no longer a member.
+    package var hasRemovedReplica: Bool { Files.exists(ReplicaDirectory(replicaPath(1)).removal) }
 }

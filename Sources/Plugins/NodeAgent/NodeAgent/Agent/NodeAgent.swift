@@ -56,6 +56,8 @@ public final class NodeAgent: Sendable {
         }
     }
 
+    private static let lastKnownFolder: String = "/last-known"
+
     let configuration: Configuration
     let store: any Store
     let runtime: any ContainerRuntime
@@ -98,7 +100,7 @@ public final class NodeAgent: Sendable {
         events = AgentEvents(store: store, nodeName: configuration.nodeName)
         probes = ProbeRunner(runtime: runtime, group: runtime.host.group)
         try? Files.makeDirectories(configuration.directory)
-        lastKnown = LastKnown(directory: configuration.directory + "/last-known")
+        lastKnown = LastKnown(directory: configuration.directory + Self.lastKnownFolder)
         var begun: [String: Set<String>] = [:]
         for uid in try Files.directories(in: runtime.host.directory + "/pods") {
             let names: Set<String> = try runtime.host.pod(uid).begun()
@@ -238,8 +240,16 @@ public final class NodeAgent: Sendable {
     /// none starts again without a server. Call while `run()` runs. It gives up after a minute.
     public func leaveCluster() async {
         post(.stopping)
-        for pod in lastKnown.pods { lastKnown.forget(pod.uid) }
+        do {
+            try await onOwnThread { [lastKnown] in try lastKnown.erase() }
+        } catch {
+            configuration.log.warning("cannot forget the saved pods: \(error)")
+        }
         try? await abandonable(after: .seconds(60)) { await self.stopPods() }
-        try? await runtime.host.blocking { [lastKnown] in try lastKnown.flush() }
+    }
+
+    /// Forgets the pods that are saved in a node's directory, while no agent runs there. Blocking.
+    public static func forgetPods(directory: String) throws {
+        try LastKnown(directory: directory + lastKnownFolder).erase()
     }
 }

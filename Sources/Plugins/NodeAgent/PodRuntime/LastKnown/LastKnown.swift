@@ -28,6 +28,7 @@ package final class LastKnown: Sendable {
         var hashes: [String: Int] = [:]
         var unwritten: [String: Change] = [:]
         var changes: Int = 0
+        var isErased: Bool = false
 
         mutating func set(_ name: String, _ record: LastKnownRecord?) {
             changes += 1
@@ -50,6 +51,8 @@ package final class LastKnown: Sendable {
     private let directory: String
     private let state: Watched<State>
     private let readFailure: FileError?
+    /// Held while the files are changed.
+    private let disk: Locked<Void> = Locked(())
     /// Whether the last attempt to reach a server failed.
     package let isServerAway: Locked<Bool> = Locked(false)
 
@@ -92,7 +95,7 @@ package final class LastKnown: Sendable {
 
     /// From now on, keeps what is read for the pod.
     package func track(_ uid: String) {
-        state.update { $0.pods[uid] = $0.pods[uid] ?? Pod() }
+        state.update { if !$0.isErased { $0.pods[uid] = $0.pods[uid] ?? Pod() } }
     }
 
     /// Does nothing for a pod that is not tracked.
@@ -181,6 +184,20 @@ package final class LastKnown: Sendable {
 
     /// Puts all changes on the disk. Those that fail are kept for the next call. Blocking.
     package func flush() throws(FileError) {
+        try disk.withLock { _ throws(FileError) in try writeChanges() }
+    }
+
+    /// Removes all files, also those that could not be read, and saves no pod after that. Blocking.
+    package func erase() throws(FileError) {
+        state.update { $0 = State(isErased: true) }
+        try disk.withLock { _ throws(FileError) in
+            guard try Files.isPresent(directory) else { return }
+            Files.remove(directory)
+            try Files.sync(directory: Files.folder(of: directory))
+        }
+    }
+
+    private func writeChanges() throws(FileError) {
         let changes: [String: Change] = state.value.unwritten
         guard !changes.isEmpty else { return }
         try Files.makeDirectories(directory)
