@@ -1,5 +1,6 @@
 public import Basics
 public import ClusterView
+import Glibc
 public import Logging
 public import NIOCore
 import NIOPosix
@@ -14,9 +15,12 @@ public struct DNSPlugin: Sendable {
     private let service: NIOLoopBound<DNSService>
     private let listeners: [any Channel]
 
-    /// Binds the port. Requests are answered after the first call of `observe`.
+    /// Binds the port. Requests are answered after the first call of `observe`, or at once from
+    /// the `first` view. With `sharesPort`, another server of the same user may listen meanwhile;
+    /// datagrams go to the later one.
     public static func start(
-        address: IPAddress, port: Int, zone: ClusterZone, loop: any EventLoop,
+        address: IPAddress, port: Int, sharesPort: Bool = false, zone: ClusterZone,
+        first: (view: ClusterView, changes: [Change])? = nil, loop: any EventLoop,
         upstreams: @escaping @Sendable () -> [DNSUpstream],
         log: Logger
     ) async throws -> DNSPlugin {
@@ -25,11 +29,14 @@ public struct DNSPlugin: Sendable {
             return NIOLoopBound(
                 DNSService(resolver: Resolver(zone: zone), forwarder: forwarder), eventLoop: loop)
         }.get()
+        if let first {
+            await DNSPlugin(service: service, listeners: []).observe(first.view, first.changes)
+        }
         let local = try SocketAddress(ipAddress: address.description, port: port)
         let udp: any Channel = try await listenUDP(local, service)
         do {
-            return DNSPlugin(
-                service: service, listeners: [udp, try await listenTCP(local, service)])
+            let tcp: any Channel = try await listenTCP(local, service, sharesPort: sharesPort)
+            return DNSPlugin(service: service, listeners: [udp, tcp])
         } catch {
             // Beside a server on 0.0.0.0:53, only the UDP port can be bound.
             log.warning(
@@ -54,6 +61,11 @@ public struct DNSPlugin: Sendable {
             }
             service.value.isLoaded = true
         }.get()
+    }
+
+    /// Closes the TCP port. Open connections and the UDP port are still served.
+    public func stopAccepting() async {
+        for listener in listeners.dropFirst() { try? await listener.close() }
     }
 
     public func stop() async {
@@ -81,9 +93,10 @@ public struct DNSPlugin: Sendable {
     }
 
     private static func listenTCP(
-        _ address: SocketAddress, _ service: NIOLoopBound<DNSService>
+        _ address: SocketAddress, _ service: NIOLoopBound<DNSService>, sharesPort: Bool
     ) async throws -> any Channel {
         try await ServerBootstrap(group: service.eventLoop)
+            .serverChannelOption(.socketOption(.init(rawValue: SO_REUSEPORT)), value: sharesPort ? 1 : 0)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

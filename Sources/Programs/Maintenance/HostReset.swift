@@ -43,6 +43,7 @@ package struct HostReset {
         where Files.exists(path) {
             locks.append(try DirectoryLock(path: path, holder: "martlet"))
         }
+        await ServiceRestart(directory).endLeftovers()
         guard try !isRangeServed() || layout.isStoreOnly else {
             throw CommandError(
                 "a running cluster uses the pod range \(network.clusterRange); stop it first")

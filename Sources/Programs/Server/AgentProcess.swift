@@ -56,9 +56,11 @@ package struct AgentProcess {
         let store = RemoteStore(channel: channel)
         let network: NetworkSettings = try NetworkSettings.read(directory)
         keepRuntimeID()
+        let outlivesAgent: Bool = joined != nil && ServiceRestart.isEnabled
         let runtime: any ContainerRuntime = try await makeRuntime(
             podRange: joined?.identity.podCIDR ?? network.podRange(ofNode: node),
-            network.nodeNetwork(ofNode: node, joined), group, clusterRange: network.clusterRange)
+            network.nodeNetwork(ofNode: node, joined), group, clusterRange: network.clusterRange,
+            outlivesAgent: outlivesAgent)
         await (runtime as? CRIRuntime)?.trySandbox()
         var configuration = NodeAgent.Configuration(
             nodeName: node, directory: directory.nodePath(node), hiddenPaths: [directory.path])
@@ -100,6 +102,8 @@ package struct AgentProcess {
             if reason() == .signal, joined != nil { await agent.stopPodsIfHostShutsDown() }
             tasks.cancelAll()
         }
+        // The next agent adopts containerd.
+        if outlivesAgent, reason() == .supervisorGone, runtime is CRIRuntime { return }
         await runtime.shutdown()
         channel.close()
         try? await group.shutdownGracefully()
@@ -133,14 +137,14 @@ package struct AgentProcess {
 
     private func makeRuntime(
         podRange: IPNetwork?, _ network: NodeNetwork, _ group: any EventLoopGroup,
-        clusterRange: IPNetwork? = nil
+        clusterRange: IPNetwork? = nil, outlivesAgent: Bool = false
     ) async throws -> any ContainerRuntime {
         let settings: RuntimeSettings = try RuntimeSettings.read(directory)
         guard settings.kind == .process else {
             let backend: CRIRuntime.Backend =
                 settings.kind == .cri
                 ? .socket(path: settings.socketPath, cniFolder: settings.cniFolder)
-                : .containerd(mirrors: settings.mirrors)
+                : .containerd(mirrors: settings.mirrors, outlivesAgent: outlivesAgent)
             return try await CRIRuntime(
                 backend, directory: directory.nodePath(node), nodeName: node,
                 clusterID: try runtimeID,

@@ -38,8 +38,10 @@ package struct JoinedHost {
             say("the node stays NotReady until \(folder) holds a CNI configuration")
         }
         try RuntimeSettings.read(directory).lowerOOMScore()
+        let outcome = Result { try supervise(setup.host, manifests) }
+        if (try? outcome.get()) != true { await ServiceRestart(directory).endLeftovers() }
         do {
-            try supervise(setup.host, manifests)
+            _ = try outcome.get()
         } catch let error as CommandError
             where error.message.contains("was removed from") && !error.message.contains("--rejoin")
         {
@@ -68,7 +70,8 @@ package struct JoinedHost {
         }
     }
 
-    private func supervise(_ host: HostSettings, _ manifests: ManifestFolder?) throws {
+    /// Returns whether the service is restarting.
+    private func supervise(_ host: HostSettings, _ manifests: ManifestFolder?) throws -> Bool {
         var applying: Task<Void, Never>?
         defer { applying?.cancel() }
         var renewal = CertificateRenewal(directory: directory, issuedAt: .now())
@@ -87,6 +90,7 @@ package struct JoinedHost {
             upkeep: { if options.role == .server { renewal.renewIfDue(now: .now()) } })
         supervisor.needsEveryChild = true
         supervisor.isAgentLeaving = { directory.hasRemovedReplica }
+        supervisor.restartsOnHangup = ServiceRestart.isEnabled
         let node = try? NodeSettings(arguments: options.kubernetes.kubeletArguments)
         if let grace: Duration = node?.shutdownGrace, grace > .zero {
             supervisor.agentStopMilliseconds += UInt64(grace.wholeMilliseconds) + 6_000
@@ -95,6 +99,7 @@ package struct JoinedHost {
         var watch = AddressWatch(directory, host, isFixed: options.address != nil)
         supervisor.needsRestart = { installer.update(isSettled: $0) || watch.hasMoved(now: .now()) }
         try supervisor.run()
+        return supervisor.isRestarting
     }
 
     private func children(_ host: HostSettings) -> [ChildProcess] {

@@ -20,6 +20,11 @@ package struct Supervisor {
     private static let leavingMilliseconds: UInt64 = 75_000
     /// The failure to exit with when the agent has left, or at this time.
     private var parting: (error: CommandError, until: MonotonicTime)?
+    /// Whether SIGHUP announces a restart. The agents and the network process are then not
+    /// signalled: they see their supervisor go, and leave running what the pods need.
+    package var restartsOnHangup: Bool = false
+    /// Whether that is why `run` has returned.
+    package private(set) var isRestarting: Bool = false
     /// The longest pause between two calls of `upkeep`.
     private static let upkeepMilliseconds: UInt64 = 1_000
 
@@ -65,6 +70,7 @@ package struct Supervisor {
             for index in children.indices { try children[index].start(program: program) }
             while try !step() {}
         } catch {
+            isRestarting = false
             stopAll()
             throw error
         }
@@ -75,8 +81,9 @@ package struct Supervisor {
     private mutating func step() throws(CommandError) -> Bool {
         rotateLogs(until: .now().advanced(milliseconds: UInt64(millisecondsToNextStart())))
         upkeep()
-        var shouldStop = false
-        for signal in takeSignals() where signal != SIGCHLD { shouldStop = true }
+        let received: [Int32] = takeSignals().filter { $0 != SIGCHLD }
+        let shouldStop: Bool = !received.isEmpty
+        isRestarting = restartsOnHangup && shouldStop && received.allSatisfy { $0 == SIGHUP }
         for index in children.indices where children[index].link >= 0 { hear(index) }
         for (index, exit) in reap() { try childDied(index, exit) }
         let now = MonotonicTime.now()
@@ -276,9 +283,16 @@ package struct Supervisor {
 
     private mutating func stopAll() {
         let start = MonotonicTime.now()
-        for child in children where child.role == .agent { child.send(SIGTERM) }
+        for index in children.indices where children[index].role == .agent {
+            if isRestarting { children[index].closeLink() } else { children[index].send(SIGTERM) }
+        }
         wait(until: start.advanced(milliseconds: agentStopMilliseconds)) {
             $0.role == .agent
+        }
+        for index in children.indices where isRestarting && children[index].role == .network {
+            children[index].closeLink()
+            children[index].state = .stopped
+            unsafe unlink(children[index].pidPath)
         }
         for child in children where child.role != .agent { child.send(SIGTERM) }
         let latest: MonotonicTime = MonotonicTime.now().advanced(milliseconds: 3_000)

@@ -16,8 +16,9 @@ import Resources
 /// this node; the copy here answers the agent's reads and is refreshed by `monitor`.
 public final class CRIRuntime: ContainerRuntime {
     public enum Backend: Sendable {
-        /// A containerd that this runtime starts and supervises.
-        case containerd(mirrors: [RegistryMirror])
+        /// A containerd that this runtime starts and supervises. One that `outlivesAgent` ends only
+        /// with `shutdown`, and the next such runtime adopts it.
+        case containerd(mirrors: [RegistryMirror], outlivesAgent: Bool = false)
         /// Somebody else's runtime. Its CNI configuration is written to `cniFolder`, if given.
         case socket(path: String, cniFolder: String? = nil)
     }
@@ -73,9 +74,9 @@ public final class CRIRuntime: ContainerRuntime {
         let state = Watched(State())
         let address: UInt32
         switch backend {
-        case .containerd(let mirrors):
+        case .containerd(let mirrors, let outlivesAgent):
             let files = ContainerdFiles(nodeDirectory: directory, clusterID: clusterID)
-            let daemon = Containerd(files)
+            let daemon = Containerd(files, outlivesAgent: outlivesAgent)
             EnclosingCgroup().delegate()
             try await daemon.start(network: network, mirrors: mirrors) { text in
                 log.warning(text)

@@ -8,7 +8,8 @@ import NIOPosix
 import PluginSettings
 import PodRuntime
 
-/// Supervises a node's private containerd. It ends with the agent; its containers do not.
+/// Supervises a node's private containerd. It ends with the agent, unless it `outlivesAgent`. Its
+/// containers keep running either way.
 public final class Containerd: Sendable {
     private struct State: Sendable {
         var pid: Int32?
@@ -17,6 +18,7 @@ public final class Containerd: Sendable {
     }
 
     let files: ContainerdFiles
+    private let outlivesAgent: Bool
     private let state = Watched(State())
     /// The kernel ties containerd's life to the thread that started it.
     private let thread = NIOThreadPool(numberOfThreads: 1)
@@ -39,7 +41,10 @@ public final class Containerd: Sendable {
         ["/usr/lib/cni", "/usr/libexec/cni", "/opt/cni/bin"].first { Files.exists($0 + "/bridge") }
     }
 
-    init(_ files: ContainerdFiles) { self.files = files }
+    init(_ files: ContainerdFiles, outlivesAgent: Bool) {
+        self.files = files
+        self.outlivesAgent = outlivesAgent
+    }
 
     /// Returns when the socket exists. `onExit` describes each unexpected exit.
     func start(
@@ -50,9 +55,15 @@ public final class Containerd: Sendable {
             throw RuntimeError("RuntimeNotReady", Self.obstacle() ?? "cannot find containerd")
         }
         try files.write(network: network, plugins: plugins, mirrors: mirrors)
-        Files.remove(files.socket)
+        let adopted: Int32? = outlivesAgent ? adoptable(program: program) : nil
+        if adopted == nil {
+            await Self.endLeftover(files)
+            Files.remove(files.socket)
+            try Files.replace(files.loadedConfig, with: try Files.read(files.config))
+        }
+        state.update { $0.pid = adopted }
         thread.start()
-        thread.submit { _ in self.supervise(program, onExit) }
+        thread.submit { _ in self.supervise(program, adopting: adopted, onExit) }
         while !Files.exists(files.socket) {
             guard state.value.exits < 3 else {
                 throw RuntimeError("RuntimeNotReady", "containerd does not start: \(lastLogLine)")
@@ -111,7 +122,14 @@ public final class Containerd: Sendable {
         return String(decoding: file.read().dropLast(), as: UTF8.self)
     }
 
-    private func supervise(_ program: String, _ onExit: (String) -> Void) {
+    private func supervise(_ program: String, adopting adopted: Int32?, _ onExit: (String) -> Void) {
+        if let adopted {
+            // It is not a child of this process.
+            while Self.isRunning(adopted, files) { usleep(250_000) }
+            state.update { $0.pid = nil }
+            if state.value.isStopping { return }
+            onExit("containerd has ended and is restarted; its log: \(files.log)")
+        }
         var pause: UInt64 = 100
         while let pid = spawn(program) {
             let began = MonotonicTime.now()
@@ -131,7 +149,9 @@ public final class Containerd: Sendable {
 
     /// The process id or a negative errno; nil after `stop`.
     private func spawn(_ program: String) -> Int32? {
-        let arguments: [String] = [program, "--config", files.config]
+        let untie: String? = outlivesAgent ? Subprocess.find("setpriv") : nil
+        let prefix: [String] = untie.map { [$0, "--pdeathsig", "clear"] } ?? []
+        let arguments: [String] = prefix + [program, "--config", files.config]
         let variables: [String] = Self.environment()
         let log: String = files.log
         return state.update { state -> Int32? in
@@ -153,7 +173,7 @@ public final class Containerd: Sendable {
     }
 
     /// The search path, proxy settings and trusted certificates are passed on.
-    private static func environment() -> [String] {
+    static func environment() -> [String] {
         let own: [Substring] = (Files.kernelText("/proc/self/environ") ?? "").split(separator: "\0")
         let path: Substring = own.first { $0.hasPrefix("PATH=") } ?? "PATH=/usr/local/bin"
         let names: [String] = ["HTTP_PROXY=", "HTTPS_PROXY=", "NO_PROXY=", "SSL_CERT_"]

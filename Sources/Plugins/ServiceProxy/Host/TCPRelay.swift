@@ -16,14 +16,16 @@ public enum TCPRelay {
     }
 
     /// For targets that change. The one that accepted last is tried first, so that only a few
-    /// connections wait for a silent one.
+    /// connections wait for a silent one. With `sharesPort`, another relay of the same user may
+    /// listen on the address meanwhile.
     public static func listen(
-        on address: AddressPort, group: any EventLoopGroup,
+        on address: AddressPort, sharesPort: Bool = false, group: any EventLoopGroup,
         targets: @escaping @Sendable () -> [AddressPort]
     ) async throws -> any Channel {
         let preferred: Locked<SocketAddress?> = Locked(nil)
         return try await ServerBootstrap(group: group)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .serverChannelOption(.socketOption(.init(rawValue: SO_REUSEPORT)), value: sharesPort ? 1 : 0)
             .serverChannelOption(.backlog, value: 1024)
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Basics
 import Host
 import Server
 import Settings
@@ -19,11 +20,18 @@ struct NetworkCommand: AsyncParsableCommand {
         let link: SupervisorLink? = SupervisorLink()
         try await reportingErrors(to: link) {
             let stop = StopLatch()
-            StopSignals.whenRaised { stop.raise() }
-            link?.whenSupervisorEnds { stop.raise() }
+            let isOrphaned = Locked(false)
+            StopSignals.whenRaised {
+                isOrphaned.withLock { $0 = false }
+                stop.raise()
+            }
+            link?.whenSupervisorEnds {
+                isOrphaned.withLock { $0 = !stop.isRaised }
+                stop.raise()
+            }
             try await NetworkProcess(
                 directory: DataDirectory(dataDir), kubernetes: kubernetes.options, link: link
-            ).run(until: stop)
+            ).run(until: stop) { isOrphaned.withLock { $0 } }
         }
     }
 }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Basics
 import Glibc
 import Host
+import Server
 import Settings
 import Supervisor
 
@@ -23,6 +24,7 @@ struct StopCommand: AsyncParsableCommand {
                 try cluster.directory(dataDir: place.dataDir) ?? place.directory
             guard let running = RunningSupervisor(lockPath: directory.lockPath) else {
                 _ = try directory.readLayout()
+                await ServiceRestart(directory).endAbandoned()
                 return say("the cluster in \(directory.path) is not running")
             }
             try await Self.stop(running, in: directory)

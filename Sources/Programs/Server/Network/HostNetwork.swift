@@ -1,5 +1,6 @@
 import Basics
 import ClusterDNS
+import ClusterView
 import Joining
 import Logging
 import NIOCore
@@ -14,7 +15,10 @@ import Supervisor
 /// A part that cannot start is reported and stays nil; the others run without it.
 struct HostNetwork: Sendable {
     private(set) var policies: PolicyEnforcer?
-    private(set) var dns: DNSPlugin?
+    private let dns: Locked<DNSPlugin?> = Locked(nil)
+    /// What DNS is to be started with, while a predecessor still answers in its place.
+    private var deferredDNS: (settings: NetworkSettings, group: any EventLoopGroup)?
+    private let hasView: Locked<Bool> = Locked(false)
     /// IPv4 first.
     private var families: [FamilyNetwork] = []
     private var relay: (any Channel)?
@@ -39,7 +43,33 @@ struct HostNetwork: Sendable {
             }
         }
         await startRelay(settings, group)
-        if process.kubernetes.isEnabled(.dns) { await startDNS(settings, group) }
+        guard process.kubernetes.isEnabled(.dns) else { return }
+        if process.restart.hasPredecessor {
+            deferredDNS = (settings, group)
+        } else {
+            await startDNS(settings, group)
+        }
+    }
+
+    /// Whether DNS answers here, and any predecessor has been relieved.
+    var hasTakenOver: Bool { hasView.withLock { $0 } }
+
+    /// Takes the changes of a view of Services and EndpointSlices, one call at a time.
+    func observe(_ view: ClusterView, _ changes: [Change]) async {
+        await dns.withLock { $0 }?.observe(view, changes)
+        guard !hasTakenOver else { return }
+        if let deferredDNS {
+            await startDNS(deferredDNS.settings, deferredDNS.group, with: (view, changes))
+        }
+        process.restart.relievePredecessor()
+        hasView.withLock { $0 = true }
+    }
+
+    /// Accepts no more connections, and gives the requests that are under way time to end.
+    func drain() async {
+        try? await relay?.close()
+        await dns.withLock { $0 }?.stopAccepting()
+        try? await Task.sleep(for: .seconds(2))
     }
 
     var proxies: [ProxyPlugin] { families.compactMap(\.proxy) }
@@ -77,7 +107,7 @@ struct HostNetwork: Sendable {
     }
 
     func remove() async {
-        await dns?.stop()
+        await dns.withLock { $0 }?.stop()
         try? await relay?.close()
         // The pods of a joined host outlive its processes.
         guard process.joined == nil else { return }
@@ -106,7 +136,9 @@ struct HostNetwork: Sendable {
         let port: UInt16 = process.joined == nil ? first.port : HostSettings.relayPort
         let address = AddressPort(settings.hostAddress, port)
         do {
-            relay = try await TCPRelay.listen(on: address, group: group) {
+            relay = try await TCPRelay.listen(
+                on: address, sharesPort: process.sharesPorts, group: group
+            ) {
                 servers.all.compactMap { server in
                     IPAddress(server.host).map { AddressPort($0, server.port) }
                 }
@@ -116,7 +148,10 @@ struct HostNetwork: Sendable {
         }
     }
 
-    private mutating func startDNS(_ settings: NetworkSettings, _ group: any EventLoopGroup) async {
+    private func startDNS(
+        _ settings: NetworkSettings, _ group: any EventLoopGroup,
+        with first: (view: ClusterView, changes: [Change])? = nil
+    ) async {
         let address: IPAddress = settings.hostAddress
         let given: [DNSUpstream] = process.kubernetes.network.dnsUpstreams
         let log: Logger = process.log
@@ -124,12 +159,14 @@ struct HostNetwork: Sendable {
             serverAddress: address,
             ranges: families.flatMap { [$0.host.serviceRange, $0.host.clusterRange] })
         do {
-            dns = try await DNSPlugin.start(
-                address: address, port: 53, zone: zone, loop: group.next(),
+            let started: DNSPlugin = try await DNSPlugin.start(
+                address: address, port: 53, sharesPort: process.sharesPorts, zone: zone,
+                first: first, loop: group.next(),
                 upstreams: {
                     // The file is read anew because a laptop's resolvers change with its network.
                     given.isEmpty ? DNSUpstream.ofHost().filter { $0.address != address } : given
                 }, log: log)
+            dns.withLock { $0 = started }
         } catch {
             process.warn("cluster DNS is off: cannot listen on \(address):53: \(error)")
         }

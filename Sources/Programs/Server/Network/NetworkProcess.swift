@@ -48,9 +48,12 @@ package struct NetworkProcess: Sendable {
     }
 
     /// A stop under `martlet up` removes the rules. Otherwise they work on until the next start.
-    package func run(until stop: StopLatch) async throws {
-        let lock: DirectoryLock = try await waitForPredecessor()
-        defer { lock.release() }
+    /// `isOrphaned` tells whether the stop came from the supervisor's end, and no signal has come.
+    package func run(until stop: StopLatch, isOrphaned: () -> Bool) async throws {
+        var lock: DirectoryLock? = try await waitForPredecessor()
+        defer { lock?.release() }
+        let program: String? = try? executablePath()
+        if !sharesPorts { await restart.endPredecessor() }
         DescriptorLimit.raise()
         let settings: NetworkSettings = try NetworkSettings.read(directory)
         let group: any EventLoopGroup = MultiThreadedEventLoopGroup(
@@ -86,9 +89,25 @@ package struct NetworkProcess: Sendable {
                 tasks.addTask { await follow(cache, network, announcer) }
             }
         }
+        if sharesPorts, isOrphaned(), network.hasTakenOver {
+            do {
+                try restart.announce()
+                lock.take()?.release()
+                log.info("serving DNS and the API relay until the next network process does")
+                await restart.waitForRelief(program: program, while: isOrphaned)
+                await network.drain()
+            } catch {
+                log.warning("DNS and the API relay pause during the restart: \(error)")
+            }
+        }
         await network.remove()
         channel.close()
     }
+
+    var restart: ServiceRestart { ServiceRestart(directory) }
+
+    /// Whether DNS and the API relay pass from one network process to the next without a pause.
+    var sharesPorts: Bool { joined != nil && ServiceRestart.isEnabled }
 
     func warn(_ text: String) {
         log.warning(text)
@@ -174,7 +193,7 @@ package struct NetworkProcess: Sendable {
             servesServices: kubernetes.isEnabled(.proxy) && !network.proxies.isEmpty,
             servesGateways: kubernetes.isEnabled(.ingress))
         await follower.run { view, changes in
-            await network.dns?.observe(view, changes)
+            await network.observe(view, changes)
             if kubernetes.isEnabled(.proxy) {
                 for proxy in network.proxies { proxy.observe(view, changes) }
             } else if isFirst {

@@ -26,6 +26,8 @@ package struct ContainerdFiles: Sendable {
 
     package var socket: String { run + "/containerd.sock" }
     package var config: String { root + "/config.toml" }
+    /// A copy of the configuration with which the running containerd was started.
+    package var loadedConfig: String { run + "/loaded.toml" }
     package var pidFile: String { root + "/pid" }
 
     /// What `write` chose. An agent of release 0.3 left no record, and had a simpler rule.
