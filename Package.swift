@@ -351,14 +351,14 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
         ],
         "Server": [
             "APIServer", "AddressRecords", "Addresses", "AgentCore", "Basics", "BuiltInFiles",
-            "CMartlet", "CRI", "ClusterDNS", "Controllers", "Dashboard", "Documents", "EtcdAPI",
-            "EtcdMessages", "GateCalls", "HTTP", "History", "Host", "HostState", "Housekeeping",
-            "Identity", "Ingress", "Joining", "Keyspace", "Kinds", "LocalStore", "ManifestFolder",
-            "MartletPlugin", "NodeAgent", "NodeGate", "ObjectCache", "Objects", "PKI", "Pipeline",
-            "Planning", "PluginSettings", "PodRuntime", "ProcessRuntime", "RBAC", "Reconciling",
-            "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources", "Sandbox",
-            "Scheduler", "ServiceProxy", "Settings", "SignIn", "Store", "Supervisor", "Tokens",
-            "Views", logging, nioCore, nioPosix,
+            "CMartlet", "CRI", "ClusterDNS", "ClusterView", "Controllers", "Dashboard", "Documents",
+            "EtcdAPI", "EtcdMessages", "GateCalls", "HTTP", "History", "Host", "HostState",
+            "Housekeeping", "Identity", "Ingress", "Joining", "Keyspace", "Kinds", "LocalStore",
+            "ManifestFolder", "MartletPlugin", "NodeAgent", "NodeGate", "ObjectCache", "Objects",
+            "PKI", "Pipeline", "Planning", "PluginSettings", "PodRuntime", "ProcessRuntime", "RBAC",
+            "Reconciling", "Recovery", "RemoteStore", "Replica", "ReplicaCore", "Resources",
+            "Sandbox", "Scheduler", "ServiceProxy", "Settings", "SignIn", "Store", "Supervisor",
+            "Tokens", "Views", logging, nioCore, nioPosix,
         ],
         "Maintenance": [
             "Basics", "CRI", "Documents", "HTTP", "Host", "Joining", "Keyspace", "Kinds", "Objects",
@@ -381,7 +381,7 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
 let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Addresses": [
         "AddressRecords", "Addresses", "Basics", "ClusterView", "Documents", "Kinds", "Objects",
-        "Pipeline", "Reconciling",
+        "Pipeline", "Reconciling", "Store",
     ],
     "APIServer": [
         "APIServer", "Audit", "Basics", "Documents", "GateCalls", "HTTP", "Host", "Identity",

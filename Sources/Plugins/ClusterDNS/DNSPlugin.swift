@@ -96,7 +96,9 @@ public struct DNSPlugin: Sendable {
         _ address: SocketAddress, _ service: NIOLoopBound<DNSService>, sharesPort: Bool
     ) async throws -> any Channel {
         try await ServerBootstrap(group: service.eventLoop)
-            .serverChannelOption(.socketOption(.init(rawValue: SO_REUSEPORT)), value: sharesPort ? 1 : 0)
+            .serverChannelOption(
+                .socketOption(.init(rawValue: SO_REUSEPORT)), value: sharesPort ? 1 : 0
+            )
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

@@ -3,7 +3,6 @@ import CRI
 import Glibc
 import Host
 import PodRuntime
-import Recovery
 package import Settings
 import Supervisor
 

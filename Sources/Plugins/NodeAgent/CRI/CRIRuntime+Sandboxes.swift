@@ -154,13 +154,12 @@ extension CRIRuntime {
     }
 
     public func removePodSandbox(_ uid: String) async {
-        let directory: PodDirectory = host.pod(uid)
         await retryUntilDone("removing pod \(uid)") {
             let listed = try await client.retrying.sandboxes(labels: mapping.selector(pod: uid))
             for id in try await sandboxes(listed, of: uid).keys {
                 try await client.removeSandbox(id)
             }
-            try await host.blocking {
+            try await host.removeFiles(of: uid) { directory in
                 try HostIDRanges().release(directory.path)
                 try directory.remove()
             }

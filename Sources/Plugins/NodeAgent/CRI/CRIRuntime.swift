@@ -213,7 +213,7 @@ public final class CRIRuntime: ContainerRuntime {
             for uid in state.value.sandboxes.keys {
                 group.addTask {
                     await self.stopPodSandbox(uid)
-                    try? await self.host.blocking { try self.host.pod(uid).unmountVolumes() }
+                    try? await self.host.removeFiles(of: uid) { try $0.unmountVolumes() }
                 }
             }
         }

@@ -122,7 +122,8 @@ public final class Containerd: Sendable {
         return String(decoding: file.read().dropLast(), as: UTF8.self)
     }
 
-    private func supervise(_ program: String, adopting adopted: Int32?, _ onExit: (String) -> Void) {
+    private func supervise(_ program: String, adopting adopted: Int32?, _ onExit: (String) -> Void)
+    {
         if let adopted {
             // It is not a child of this process.
             while Self.isRunning(adopted, files) { usleep(250_000) }

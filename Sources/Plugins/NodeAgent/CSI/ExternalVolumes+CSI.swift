@@ -164,9 +164,13 @@ extension ExternalVolumes {
         let target: String = local(volume.target)
         let group: UInt32? = volume.group(for: session.details, session.settings)
         let policy: String? = CoreV1.Pod(volume.pod).spec.securityContext.fsGroupChangePolicy
-        let isThere: Bool = try await onOwnThread {
+        let isThere: Bool = try await host.runtime.fileWork.run(
+            "the setup of \(target)", of: volume.pod.uid, .resumable
+        ) { isStopped in
             guard Files.resolved(target) == target else { return false }
-            if let group { try VolumeTree.share(target, with: group, policy: policy) }
+            if let group {
+                try VolumeTree.share(target, with: group, policy: policy, isStopped: isStopped)
+            }
             return true
         }
         guard !isThere else { return }

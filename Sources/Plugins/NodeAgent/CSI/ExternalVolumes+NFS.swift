@@ -11,7 +11,7 @@ import Volumes
 
 /// In-tree `nfs` volumes.
 extension ExternalVolumes {
-    func mountNFS(_ use: VolumeUse, within deadline: Duration) async throws {
+    func mountNFS(_ use: VolumeUse, of pod: String, within deadline: Duration) async throws {
         let source: CoreV1.NFSVolumeSource = use.spec.ifPresent?.nfs ?? use.volume.nfs
         guard let program: String = Subprocess.find("mount.nfs") else {
             throw DriverError("mount.nfs is not installed on the node; Debian has it in nfs-common")
@@ -20,7 +20,6 @@ extension ExternalVolumes {
             throw DriverError("\"\(source.server)\" is not the name of a server")
         }
         let target: String = local(use.path)
-        try await host.runtime.blocking { try Files.makeDirectories(target, mode: 0o750) }
         let isIPv6: Bool = source.server.contains(":") && !source.server.hasPrefix("[")
         let export: String = (isIPv6 ? "[\(source.server)]" : source.server) + ":" + source.path
         let options: [String] =
@@ -28,9 +27,11 @@ extension ExternalVolumes {
         let seconds = String(deadline.wholeMilliseconds / 1_000)
         var arguments: [String] = ["--kill-after=5", seconds, program, export, target]
         if !options.isEmpty { arguments += ["-o", options.joined(separator: ",")] }
-        // Never abandoned, or the mount could appear after the pod's clean-up.
-        let result: Subprocess.Result = try await onOwnThread { [arguments] in
-            try Subprocess.runBlocking("timeout", arguments)
+        let result: Subprocess.Result = try await host.runtime.fileWork.run(
+            Self.work(at: target), of: pod, within: deadline + .seconds(10)
+        ) { [arguments] _ in
+            try Files.makeDirectories(target, mode: 0o750)
+            return try Subprocess.runBlocking("timeout", arguments)
         }
         guard result.status == 0 else {
             let problem: String =
@@ -39,13 +40,18 @@ extension ExternalVolumes {
         }
     }
 
-    func unmountNFS(at path: String) async throws {
+    func unmountNFS(at path: String, of pod: String) async throws {
         endUpkeep(of: path)
-        guard try await isMounted(path) else { return }
         let target: String = local(path)
-        let code: Int32 = try await onOwnThread { unsafe martlet_unmount(target) }
+        let code: Int32 = try await host.runtime.fileWork.run(Self.work(at: target), of: pod) { _ in
+            guard try MountTable.contains(target) else { return 0 }
+            return unsafe martlet_unmount(target)
+        }
         guard code == 0 else { throw FileError(operation: "unmount", path: target, code: code) }
     }
+
+    /// One name for both, so that a late mount cannot appear after its unmount.
+    private static func work(at target: String) -> String { "the mount or unmount of \(target)" }
 
     /// Keeps the usage of a mount current, until the task is cancelled.
     func measure(_ path: String) async {

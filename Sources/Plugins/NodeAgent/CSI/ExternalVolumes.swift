@@ -131,8 +131,9 @@ package final class ExternalVolumes: Sendable {
             try await undo("NodeUnpublishVolume", volume, at: path, for: request.pod)
         case .unstage(let volume, let path):
             try await undo("NodeUnstageVolume", volume, at: path, for: request.pod)
-        case .mountNFS(let use): try await mountNFS(use, within: deadline ?? .seconds(60))
-        case .unmountNFS(let path): try await unmountNFS(at: path)
+        case .mountNFS(let use):
+            try await mountNFS(use, of: request.pod, within: deadline ?? .seconds(60))
+        case .unmountNFS(let path): try await unmountNFS(at: path, of: request.pod)
         case .removeFolders(let path):
             try await host.runtime.blocking { self.removeFolders(of: path) }
         case .saveGrant, .saveClaim, .preferDevices, .allocate, .prepareClaim, .unprepareClaim:
@@ -171,8 +172,8 @@ package final class ExternalVolumes: Sendable {
                 host.warn(pod, "SlowDriver", "\(source): the mount \(target) does not answer")
             }
             defer { warning.cancel() }
-            _ = try await abandonable {
-                try await onOwnThread { (Files.resolved(target), FileSystemUsage(at: target)) }
+            _ = try await host.runtime.fileWork.run("the check of \(target)", of: pod) { _ in
+                (Files.resolved(target), FileSystemUsage(at: target))
             }
         }
     }

@@ -17,7 +17,9 @@ public struct RuntimeHost: Sendable {
     package let directory: String
     /// What hostPath volumes must not show.
     package let hiddenPaths: [String]
+    /// For short work on the node's own files. Anything else belongs in `fileWork`.
     package let pool: NIOThreadPool
+    package let fileWork: PodFileWork = PodFileWork()
 
     package init(
         isolation: Isolation, podRange: IPNetwork, address: String, group: any EventLoopGroup,
@@ -36,6 +38,16 @@ public struct RuntimeHost: Sendable {
 
     package func pod(_ uid: String) -> PodDirectory {
         PodDirectory(path: directory + "/pods/" + uid)
+    }
+
+    /// Unmounts or deletes a pod's files, which may be many. After a time-out the work goes on.
+    package func removeFiles(
+        of uid: String, _ body: @escaping @Sendable (PodDirectory) throws -> Void
+    ) async throws {
+        let directory: PodDirectory = pod(uid)
+        try await fileWork.run("the removal of the pod's files", of: uid) { _ in
+            try body(directory)
+        }
     }
 
     /// Runs file operations on the pool. An error without a reason of its own gets `reason`.

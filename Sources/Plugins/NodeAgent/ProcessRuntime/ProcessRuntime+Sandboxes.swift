@@ -176,7 +176,7 @@ extension ProcessRuntime {
 
     public func removePodSandbox(_ id: String) async {
         let directory = directory(id)
-        try? await host.blocking { try directory.remove() }
+        try? await host.removeFiles(of: id) { _ in try directory.remove() }
         state.withLock { _ = $0.sandboxes.removeValue(forKey: id) }
     }
 

@@ -98,7 +98,14 @@ package struct LocalStorage: Sendable {
             throw failure(volume, "is on the node \(node)")
         }
         if spec.local.exists {
-            return try await host.blocking("FailedMount") { try open(volume, for: pod) }
+            do {
+                let name: String = "the search for the directory of \(volume.name)"
+                return try await host.fileWork.run(name, of: pod.uid) { _ in
+                    try open(volume, for: pod)
+                }
+            } catch {
+                throw error as? RuntimeError ?? RuntimeError("FailedMount", "\(error)")
+            }
         }
         guard spec.hostPath.exists else {
             throw failure(volume, "needs one of the sources csi, nfs, local and hostPath")

@@ -33,7 +33,7 @@ extension VolumeDirectory {
         }
         try turn.withLock { _ throws(FileError) in
             if let group, try !isLinked(target) {
-                try VolumeTree.share(target, with: group, policy: policy)
+                try VolumeTree.share(target, with: group, policy: policy, isStopped: isStopped)
             }
             try Files.makeDirectories(root, mode: 0o755)
             unsafe unlink(root + "/" + name)

@@ -17,6 +17,8 @@ package struct VolumeDirectory: Sendable {
     /// What no hostPath may reach.
     package let hiddenPaths: [String]
     let aliases: [HostPathAlias]
+    /// Asked during the `fsGroup` walk of a claim, which fails once this is true.
+    package var isStopped: @Sendable () -> Bool = { false }
 
     package init(
         root: String, isolation: RuntimeHost.Isolation, hiddenPaths: [String],

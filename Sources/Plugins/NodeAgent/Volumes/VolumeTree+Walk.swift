@@ -15,8 +15,10 @@ extension VolumeTree {
 
     /// Visits the root and then everything below it but symbolic links, at any depth and under any
     /// name. It passes over what has gone or is closed to this user. After any other failure it
-    /// still visits the rest, and then throws.
-    static func walk(_ path: String, _ visit: (Entry) -> Void) throws(FileError) {
+    /// still visits the rest, and then throws. It throws at once when `isStopped` turns true.
+    static func walk(_ path: String, isStopped: () -> Bool = { false }, _ visit: (Entry) -> Void)
+        throws(FileError)
+    {
         var levels: [Level] = []
         var failure: FileError?
         func step(to name: [CChar], in parent: Entry?) {
@@ -34,6 +36,7 @@ extension VolumeTree {
         }
         step(to: Array(path.utf8CString), in: nil)
         while let current: Entry = levels.last?.directory {
+            if isStopped() { throw FileError(operation: "walk", path: path, code: ECANCELED) }
             if let name = levels[levels.count - 1].remaining.popLast() {
                 step(to: name, in: current)
                 continue

@@ -68,7 +68,9 @@ package enum VolumeTree {
 
     /// Gives a pod's `fsGroup` access to everything in a volume. The root comes last, and only
     /// after a whole walk, because `OnRootMismatch` takes it as the sign that all is done.
-    static func share(_ path: String, with group: UInt32, isReadOnly: Bool) throws(FileError) {
+    static func share(
+        _ path: String, with group: UInt32, isReadOnly: Bool, isStopped: () -> Bool = { false }
+    ) throws(FileError) {
         func share(_ entry: Entry) {
             var mode: mode_t = entry.status.st_mode & 0o7777
             mode |= isReadOnly ? 0o440 : 0o660
@@ -79,21 +81,22 @@ package enum VolumeTree {
             }
         }
         var root: Entry?
-        try walk(path) { entry in
+        try walk(path, isStopped: isStopped) { entry in
             if root == nil { root = entry } else { share(entry) }
         }
         if let root { share(root) }
     }
 
     /// The same under a pod's `fsGroupChangePolicy`.
-    package static func share(_ path: String, with group: UInt32, policy: String?) throws(FileError)
-    {
+    package static func share(
+        _ path: String, with group: UInt32, policy: String?, isStopped: () -> Bool = { false }
+    ) throws(FileError) {
         if policy == "OnRootMismatch", let root = Entry(path), root.status.st_gid == group,
             root.status.st_mode & 0o2770 == 0o2770
         {
             return
         }
-        try share(path, with: group, isReadOnly: false)
+        try share(path, with: group, isReadOnly: false, isStopped: isStopped)
     }
 
     /// Nil unless the path leads to a regular file inside the volume.

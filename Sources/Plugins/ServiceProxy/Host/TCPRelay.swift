@@ -25,7 +25,9 @@ public enum TCPRelay {
         let preferred: Locked<SocketAddress?> = Locked(nil)
         return try await ServerBootstrap(group: group)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
-            .serverChannelOption(.socketOption(.init(rawValue: SO_REUSEPORT)), value: sharesPort ? 1 : 0)
+            .serverChannelOption(
+                .socketOption(.init(rawValue: SO_REUSEPORT)), value: sharesPort ? 1 : 0
+            )
             .serverChannelOption(.backlog, value: 1024)
             .childChannelOption(.allowRemoteHalfClosure, value: true)
             .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)

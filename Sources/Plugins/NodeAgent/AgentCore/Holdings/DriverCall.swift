@@ -39,8 +39,8 @@ package enum DriverCall: Sendable {
     case prepareClaim(PreparedClaim)
     case unprepareClaim(PreparedClaim)
 
-    /// How long the shell waits for the driver. Nil for work on the node's own files, which cannot
-    /// be abandoned.
+    /// How long the shell waits for the driver. Nil for work on files, for which the shell has a
+    /// deadline of its own.
     package var deadline: Duration? {
         switch self {
         case .describeDriver, .awaitAttachment: .seconds(30)

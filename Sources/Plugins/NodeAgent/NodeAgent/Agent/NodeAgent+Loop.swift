@@ -183,6 +183,7 @@ extension NodeAgent {
         case .stopSandbox(let uid): group.addTask { await self.stopSandbox(uid) }
         case .removeSandbox(let uid):
             group.addTask {
+                await self.finishFileWork(of: uid)
                 await self.runtime.removePodSandbox(uid)
                 self.report(uid, .sandboxRemoved)
             }

@@ -103,27 +103,6 @@ extension NodeAgent {
         }
     }
 
-    /// Runs blocking work on a pod's values; a crash in it counts against the pod. Work that
-    /// `mayBeSlow` gets a thread of its own, so that it holds up no other pod.
-    func guarded<Value: Sendable>(
-        _ pod: Object, mayBeSlow: Bool = false, _ body: @escaping @Sendable () throws -> Value
-    ) async throws(RuntimeError) -> Value {
-        let work: @Sendable () throws -> Value = { [crashGuard] in
-            guard let result = crashGuard.run(pod, { Result(catching: body) }) else {
-                throw RuntimeError(CrashGuard.eventReason, "the pod crashed the agent twice")
-            }
-            return try result.get()
-        }
-        guard mayBeSlow else {
-            return try await runtime.host.blocking("CreateContainerError", work)
-        }
-        do {
-            return try await onOwnThread(work)
-        } catch {
-            throw error as? RuntimeError ?? RuntimeError("CreateContainerError", error)
-        }
-    }
-
     // MARK: Sandboxes
 
     /// Blocking.
@@ -189,6 +168,7 @@ extension NodeAgent {
 
     func stopSandbox(_ uid: String) async {
         await runtime.stopPodSandbox(uid)
+        await finishFileWork(of: uid)
         lastKnown.release(uid)
         let volumes: VolumeDirectory = volumeDirectory(uid)
         try? await runtime.host.blocking { try volumes.unlinkClaims() }
@@ -212,8 +192,10 @@ extension NodeAgent {
             started = try await launch(spec, attempt, of: pod, runsOnce: runsOnce, isObsolete)
             metrics.started(name, of: pod.object)
         } catch {
+            await unpin(name, of: uid)
             return report(uid, .containerStarted(name: name, .failure(error)))
         }
+        await unpin(name, of: uid)
         report(uid, .containerStarted(name: name, .success(started)))
         // It may have ended before the agent's loop knew that it runs.
         if let current = await runtime.containerStatus(started.id), current.state != .running {
@@ -236,11 +218,10 @@ extension NodeAgent {
         let hasMounts: Bool = drivers.volumes.hasMounts(object.uid)
         if hasMounts { try await drivers.awaitMounts(of: object.uid, isObsolete: isObsolete) }
         let edits: DeviceEdits = try await drivers.edits(for: container, of: object)
-        // Outside the data directory, so that removing that never reaches into a volume.
-        let pins: String = "/run/martlet/subpaths/\(object.uid)_\(container.name)"
-        defer { try? VolumeTree.unpinAll(in: pins) }
-        let configuration: ContainerConfiguration = try await guarded(object, mayBeSlow: hasMounts)
-        {
+        let pins: String = Self.pins(of: container.name, in: object.uid)
+        let configuration: ContainerConfiguration = try await guarded(
+            object, as: Self.mountWork(of: container.name), unless: isObsolete
+        ) { _ in
             // An agent without root pins nothing, and may not read what root's agents pinned.
             if geteuid() == 0 { try VolumeTree.unpinAll(in: pins) }
             try self.writeNameFiles(object, podIP: lifecycle.podIP, ipv6: lifecycle.podIPv6)

@@ -111,8 +111,8 @@ extension NodeAgent {
         for container in await runtime.listContainers(sandbox: uid) where isEvicted {
             await runtime.removeContainer(container.id)
         }
-        let directory: PodDirectory = runtime.host.pod(uid)
-        try? await runtime.host.blocking {
+        await finishFileWork(of: uid)
+        try? await runtime.host.removeFiles(of: uid) { directory in
             try directory.unmountVolumes()
             Files.remove(directory.volumes)
         }

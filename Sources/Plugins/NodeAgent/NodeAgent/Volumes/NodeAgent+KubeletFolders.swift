@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import DriverClient
 import Host
 import Objects
 import PodRuntime
@@ -58,13 +59,15 @@ extension NodeAgent {
         for shown in [pod] + (isReader ? known.values.filter { $0.uid != pod.uid } : []) {
             let volumes: VolumeDirectory = volumeDirectory(shown.uid)
             do {
-                try await host.blocking { [storage] in
+                try await host.fileWork.run("the mounts under \(root)", of: shown.uid, .setUp) {
+                    [storage] _ in
                     try host.pod(shown.uid).publishVolumes {
                         try volumes.bind(shown, under: $0, storage: storage.directory)
                     }
                 }
             } catch {
-                let message: String = "a volume is not shown under \(root): \(error.message)"
+                let cause: String = RuntimeError("FailedMount", error).message
+                let message: String = "a volume is not shown under \(root): \(cause)"
                 events.record(PodEvent("FailedMount", message, isWarning: true), pod: shown)
             }
         }

@@ -55,7 +55,10 @@ extension NodeAgent {
             sources.tokens = try await currentTokens(of: object)
             let (facts, directory) = (podFacts(object, pod.lifecycle), volumeDirectory(object.uid))
             // A claim may have to get the `fsGroup`, file by file, or wait while another pod does.
-            try await guarded(object, mayBeSlow: claims?.isEmpty == false) { [sources] in
+            let name: String? = claims == nil ? nil : "the setup of the pod's volumes"
+            try await guarded(object, as: name, unless: isObsolete) { [sources] isStopped in
+                var directory: VolumeDirectory = directory
+                directory.isStopped = isStopped
                 try directory.prepare(object, facts: facts, sources: sources, claims: claims)
             }
         } catch {

@@ -170,7 +170,7 @@ public struct ImageStore: Sendable {
         }
         let command: [String] = [
             "-c", "gzip -dcf <\"$0\" | \"$@\"", input, program, "--address", client.socketPath,
-            "--namespace", "k8s.io", "images",
+            "--timeout", "1h", "--namespace", "k8s.io", "images",
         ]
         let result: Subprocess.Result = try await onOwnThread {
             try Subprocess.runBlocking("sh", command + arguments)
