@@ -125,6 +125,18 @@ import Views
         #expect(node.cadvisorMetrics.contains(#"image="a\"b\n""#))
     }
 
+    @Test(arguments: [true, false])
+    func onlyCgroupsV2KillAsAGroup(isV2: Bool) throws {
+        let root: String = "/tmp/martlet-cgroups-\(UInt64.random(in: 0...UInt64.max))"
+        defer { Files.remove(root) }
+        let file: String = root + (isV2 ? "" : "/unified") + "/c/memory.oom.group"
+        try Files.makeDirectories(Files.folder(of: file))
+        try Files.write([], to: file)
+        if isV2 { try Files.write([], to: root + "/cgroup.controllers") }
+        try Cgroup(membership: "0::/c", root: root).killAsGroup()
+        #expect(try Files.readTextIfPresent(file) == (isV2 ? "1" : ""))
+    }
+
     @Test func theFilesOfCgroupsV2() throws {
         let root: String = "/tmp/martlet-cgroups-\(UInt64.random(in: 0...UInt64.max))"
         defer { Files.remove(root) }

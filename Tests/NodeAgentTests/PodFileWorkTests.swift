@@ -28,8 +28,13 @@ struct PodFileWorkTests {
     let gate = Gate()
 
     private func timeOut(_ kind: PodFileWork.Kind, pod: String = "a") async {
-        let error = await #expect(throws: RuntimeError.self) { [work, gate] in
-            try await work.run("walk", of: pod, kind, within: .milliseconds(5)) { _ in gate.pass() }
+        var error: RuntimeError?
+        do {
+            _ = try await work.run("walk", of: pod, kind, within: .milliseconds(5)) { [gate] _ in
+                gate.pass()
+            }
+        } catch let thrown {
+            error = thrown as? RuntimeError
         }
         #expect(error?.reason == "Timeout")
         #expect(error?.message.hasPrefix("walk has not ended") == true)
@@ -40,7 +45,8 @@ struct PodFileWorkTests {
             for _ in 0..<3 { await timeOut(.harmless, pod: "\(pod)") }
         }
         await gate.entered.wait { $0 >= 8 }
-        #expect(try await work.run("walk", of: "other") { _ in 7 } == 7)
+        let other: Int = try await work.run("walk", of: "other") { _ in 7 }
+        #expect(other == 7)
         #expect(gate.entered.value == 8)
         gate.open()
     }
@@ -49,9 +55,10 @@ struct PodFileWorkTests {
     func onlyResumableWorkAnswersTheNextTry(kind: PodFileWork.Kind, expected: Int) async throws {
         await timeOut(kind)
         gate.open()
-        #expect(try await work.run("walk", of: "a", kind) { [gate] _ in gate.pass() } == expected)
-        #expect(
-            try await work.run("walk", of: "a", kind) { [gate] _ in gate.pass() } == expected + 1)
+        for number in [expected, expected + 1] {
+            let found: Int = try await work.run("walk", of: "a", kind) { [gate] _ in gate.pass() }
+            #expect(found == number)
+        }
     }
 
     @Test func aCleanUpWaitsForLateSetUpAndSaysSo() async {
@@ -73,11 +80,14 @@ struct PodFileWorkTests {
 
     @Test func obsoleteWorkIsAskedToStop() async {
         let hasStopped = Watched(false)
-        let error = await #expect(throws: RuntimeError.self) { [work] in
+        var error: RuntimeError?
+        do {
             try await work.run("walk", of: "a", unless: Watched(true)) { isStopped in
                 while !isStopped() { usleep(1_000) }
                 hasStopped.update { $0 = true }
             }
+        } catch let thrown {
+            error = thrown as? RuntimeError
         }
         #expect(error?.reason == RuntimeError.interrupted)
         await hasStopped.wait { $0 }
