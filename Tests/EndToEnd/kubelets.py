@@ -35,9 +35,10 @@ def sysctl_mounts(folder):
         yield ["mount", "--bind", str(file), "/proc/sys/" + name]
 
 
-def join_script(server, guest):
+def join_script(server, guest, **more):
     """Prepares a hosts.Machine for a kubelet, as docs/guides/hosts.md says. Returns shell commands
-    to run first, and the kubelet's command. Both belong in the script of `containerd`."""
+    to run first, and the kubelet's command. Both belong in the script of `containerd`. `more` is
+    added to the kubelet's settings."""
     text = (ROOT / "docs/guides/hosts.md").read_text().split("## Add a kubelet")[1]
     commands, settings = re.findall(r"(?s)```\w+\n(.*?)```", text)[:2]
     server.run("bash", "-ec", commands, timeout=120)
@@ -49,7 +50,7 @@ def join_script(server, guest):
     (home / "kubelet.json").write_text(json.dumps({
         **settings, **SETTINGS, "containerRuntimeEndpoint": "unix://" + socket,
         "volumePluginDir": f"{home}/plugins", "makeIPTablesUtilChains": False,
-        "resolvConf": "/dev/null", "healthzPort": 0}))
+        "resolvConf": "/dev/null", "healthzPort": 0, **more}))
     (home / "cni").mkdir()
     (home / "cni/own.conflist").write_text(json.dumps({
         "cniVersion": "0.4.0", "name": "own", "plugins": [{
@@ -104,7 +105,7 @@ def private_cgroups():
 
 
 @contextlib.contextmanager
-def containerd(machine, then=None):
+def containerd(machine, then=None, snapshotter="native"):
     """Runs a containerd with BUSYBOX on a hosts.Machine, and yields its socket. It reads CNI files
     from `cni` in the machine's home. The script `then` runs beside it, in the same namespaces."""
     home = machine.home
@@ -116,10 +117,11 @@ def containerd(machine, then=None):
 root = "{home}/containerd"
 disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.nri.v1.nri"]
 grpc.address = "{socket}"
+timeouts."io.containerd.timeout.task.state" = "30s"
 [plugins."io.containerd.grpc.v1.cri"]
 sandbox_image = "{PAUSE}"
 restrict_oom_score_adj = true
-containerd.snapshotter = "native"
+containerd.snapshotter = "{snapshotter}"
 cni = {{bin_dir = {json.dumps(plugins)}, conf_dir = "{home}/cni"}}
 """)
     script = ("containerd --config containerd.toml &"
@@ -131,7 +133,7 @@ cni = {{bin_dir = {json.dumps(plugins)}, conf_dir = "{home}/cni"}}
             wait_for("containerd", lambda: os.path.exists(socket))
             for name, image in (BUSYBOX, Image()), (PAUSE, Image(Cmd=["sleep", "86400"])):
                 run(["ctr", "-a", socket, "-n", "k8s.io", "images", "import",
-                     "--snapshotter=native",
+                     "--snapshotter=" + snapshotter,
                      image.save(home / "image.tar", name)])
             (home / "imported").touch()
             yield socket

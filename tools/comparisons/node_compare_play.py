@@ -1,120 +1,137 @@
-"""Takes the pods of tools/node-compare through their phases, some seeds at a time."""
+"""Plays many seeds of tools/node-compare at once. A seed takes its next step as soon as its pods
+have settled and agree. The agents restart when every seed in play is waiting for that."""
 
+import json
 import time
-from collections.abc import Callable
-from pathlib import Path
+from collections import Counter, deque
+from dataclasses import dataclass
 
-from cluster import wait_for
-from node_compare_pods import Json, Scenario, objects
-from node_compare_site import OURS, SIDES, THEIRS, Site
-from node_compare_summary import Summary, differences, statuses, summarize
+from node_compare_explained import EXCUSES, differences
+from node_compare_pods import Scenario
+from node_compare_site import BASE, OURS, THEIRS, Site
+from node_compare_steps import Attempt
+from node_compare_summary import Summary
 
-SEEDS_AT_ONCE = 8
-# Longer than the first back-off of a container, so that a restart cannot be missed.
-QUIET_SECONDS = 15
-PHASE_SECONDS_MAX = 240
-
-
-def has_ended(pod: Json) -> bool:
-    return pod["status"]["phase"] in ("Succeeded", "Failed")
+# Load slows pods down, but something keeps changing. Longer than any retry period of an agent.
+STALL_SECONDS = 90
+STEP_SECONDS_MAX = 900
 
 
-def is_settled(pod: Json) -> bool:
-    return has_ended(pod) or (pod["status"]["phase"] == "Running" and all(
-        status["ready"] or "terminated" in status["state"] for status in statuses(pod)))
+@dataclass
+class Options:
+    attempts: int
+    at_once: int
+    # How long settled pods may differ, in the first attempt. Each later one waits that much longer.
+    patience: float
+    is_verbose: bool
 
 
-class Batch:
-    """Each seed has a namespace on each side, with one pod."""
+class Play:
+    def __init__(self, site: Site, seed: int, number: int, options: Options) -> None:
+        self.seed, self.options = seed, options
+        self.attempt = Attempt(site, Scenario(seed), number)
+        self.steps = self.attempt.steps()
+        self.has_differed = False
+        # A later step would repeat these.
+        self.reported: set[str] = set()
+        self.excused: set[str] = set()
+        self.seen: list[Summary] = []
+        self.is_over = False
+        self.changed = time.monotonic()
+        self.advance()
 
-    def __init__(self, site: Site, seeds: list[int], attempt: int, is_verbose: bool) -> None:
-        self.site, self.is_verbose = site, is_verbose
-        self.scenarios = [Scenario(seed) for seed in seeds]
-        self.names = {(seed, side): f"{side}-{seed}-{attempt}" for seed in seeds for side in SIDES}
-        self.problems: dict[int, list[str]] = {seed: [] for seed in seeds}
-        self.pods: dict[str, Json] = {}
+    def advance(self) -> None:
+        self.begun = self.changed = time.monotonic()
+        self.name, self.condition = next(self.steps, ("", None))
+        self.is_over = not self.name
 
-    def out(self, namespace: str) -> Path:
-        return self.site.folder / "out" / namespace
-
-    def run(self) -> dict[int, list[str]]:
-        self.create()
-        self.compare("after the start", is_settled)
-        with self.site.agents_away():
-            self.prune()
-        self.compare("after the agent's restart", is_settled)
-        for name in self.names.values():
-            self.site.server.kubectl("delete", "pod", "p", "-n", name, "--wait=false")
-        self.compare("after the deletion", has_ended)
-        for name in self.names.values():
-            self.site.server.kubectl("patch", "pod", "p", "-n", name, "--type=merge",
-                                     "-p", '{"metadata": {"finalizers": null}}')
-        self.site.server.kubectl("delete", "namespace", *self.names.values(), "--wait=false")
-        return self.problems
-
-    def create(self) -> None:
-        names = set(self.names.values())
-        self.site.create([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}
-                          for name in names])
-        wait_for("the accounts", lambda: names <= set(self.site.by_namespace("serviceaccounts")))
-        wanted: list[Json] = []
-        for scenario in self.scenarios:
-            for side in SIDES:
-                out = self.out(self.names[scenario.seed, side])
-                out.mkdir(parents=True)
-                (out / "log").touch()
-                # Also for a user without root, and for root without its capabilities.
-                for path in out, out / "log":
-                    path.chmod(0o777)
-                wanted += objects(scenario, out.name, side, str(out))
-        self.site.create(wanted)
-
-    def prune(self) -> None:
-        for scenario in self.scenarios:
-            for side in SIDES:
-                for status in statuses(self.pods[self.names[scenario.seed, side]]):
-                    is_over = "terminated" in status["state"]
-                    if status.get("containerID") and scenario.prunes in (
-                            ("all", "ended") if is_over else ("all",)):
-                        self.site.prune(side, status["containerID"])
-
-    def look(self) -> dict[str, Summary]:
-        pods, events = map(self.site.by_namespace, ["pods", "events"])
-        self.pods = {name: pods[name][0] for name in self.names.values()}
-        return {name: summarize(pod, events.get(name, []), self.out(name))
-                for name, pod in self.pods.items()}
-
-    def compare(self, phase: str, is_done: Callable[[Json], bool]) -> None:
-        """Waits until all pods are done and nothing changes. One that never is, is a problem."""
-        begun = changed = time.monotonic()
-        seen = self.look()
-        while time.monotonic() - begun < PHASE_SECONDS_MAX and not (
-                time.monotonic() - changed > QUIET_SECONDS
-                and all(map(is_done, self.pods.values()))):
-            time.sleep(1)
-            if (latest := self.look()) != seen:
-                seen, changed = latest, time.monotonic()
-        for seed, problems in self.problems.items():
-            ours, theirs = self.names[seed, OURS], self.names[seed, THEIRS]
-            if self.is_verbose:
-                print(f"seed {seed} {phase}:\n  {OURS}: {seen[ours]}\n  {THEIRS}: {seen[theirs]}")
-            # A later phase would repeat the differences of an earlier one.
-            if not problems:
-                found = differences(seen[ours], seen[theirs]) + [
-                    f"{name} did not settle" for name in (ours, theirs)
-                    if not is_done(self.pods[name])]
-                problems += [f"{phase}: {line}" for line in found]
+    def look(self, last_change: float) -> None:
+        """`last_change` is that of any seed."""
+        if self.condition is None:
+            return
+        twins, now = self.attempt.twins, time.monotonic()
+        late = [twin.side for twin in twins if not (self.condition(twin) and twin.is_settled())]
+        is_stuck = now - max(last_change, self.changed) > STALL_SECONDS
+        versions: list[Summary] = [{"status": twin.pod["status"]} for twin in twins]
+        if late and not is_stuck and now - self.begun < STEP_SECONDS_MAX:
+            if versions != self.seen:
+                self.seen, self.changed = versions, now
+            return
+        if (latest := [twin.summary() for twin in twins]) != self.seen:
+            self.seen, self.changed = latest, now
+        found, used = differences(*latest)
+        found = [one for one in found if one.key not in self.reported]
+        if found and not late and now - self.changed < self.options.patience * self.attempt.number:
+            return
+        self.excused |= set(used)
+        self.reported |= {one.key for one in found}
+        lines = [f"the pod of {side} did not settle" for side in late] or list(map(str, found))
+        lines += [f"{twin.side}: {json.dumps(twin.pod['status'])}" for twin in twins if late]
+        if lines:
+            self.has_differed = True
+            print(f"seed {self.seed}, attempt {self.attempt.number}, after {self.name}:", *lines,
+                  sep="\n  ", flush=True)
+        if self.options.is_verbose:
+            print(f"seed {self.seed} after {self.name}:", *(
+                f"  {twin.side}: {json.dumps(twin.pod['status'])}" for twin in twins), sep="\n")
+        if late:
+            self.attempt.abandon()
+            self.is_over = True
+        else:
+            self.advance()
 
 
-def play(site: Site, seeds: list[int], attempts: int, is_verbose: bool) -> int:
+def prepare(site: Site) -> None:
+    """What the pods of all seeds refer to."""
+    site.send("POST", BASE + "/secrets", {"metadata": {"name": "words"}, "stringData": {"w": "fig"}})
+    site.send("POST", BASE + "/serviceaccounts", {"metadata": {"name": "cook"}})
+    site.send("POST", "/apis/node.k8s.io/v1/runtimeclasses", {
+        "metadata": {"name": "plain"}, "handler": "runc",
+        "overhead": {"podFixed": {"cpu": "5m", "memory": "8Mi"}}})
+
+
+def play(site: Site, seeds: list[int], options: Options) -> int:
     """Returns the number of seeds that differ in every attempt."""
-    for attempt in range(1, attempts + 1):
-        failed: list[int] = []
-        for start in range(0, len(seeds), SEEDS_AT_ONCE):
-            batch = Batch(site, seeds[start:start + SEEDS_AT_ONCE], attempt, is_verbose)
-            for seed, problems in batch.run().items():
-                if problems:
-                    failed.append(seed)
-                    print(f"seed {seed}, attempt {attempt}:", *problems, sep="\n  ", flush=True)
-        seeds = failed
-    return len(seeds)
+    prepare(site)
+    waiting = deque((seed, 1) for seed in seeds)
+    plays: list[Play] = []
+    excused: Counter[str] = Counter()
+    failed, repeated, last_change = 0, [], time.monotonic()
+    while waiting or plays:
+        if site.failure:
+            raise RuntimeError(f"a watch failed: {site.failure!r}")
+        if waiting and len(plays) < options.at_once:
+            plays.append(Play(site, *waiting.popleft(), options))
+            continue
+        if all(one.condition is None for one in plays):
+            with site.agents_away():
+                for one in plays:
+                    one.attempt.while_away()
+            for one in plays:
+                one.advance()
+        # The containers' files announce nothing. Changes that come close together are taken as one.
+        site.changed.wait(1)
+        time.sleep(0.2)
+        site.changed.clear()
+        last_change = max(last_change, *(one.changed for one in plays))
+        for one in list(plays):
+            one.look(last_change)
+            if not one.is_over:
+                continue
+            plays.remove(one)
+            number = one.attempt.number
+            if not one.has_differed:
+                excused.update(one.excused)
+                repeated += [one.seed] * (number > 1)
+                continue
+            if options.is_verbose:
+                print(site.logs(one.attempt.theirs.name))
+            if number < options.attempts:
+                waiting.appendleft((one.seed, number + 1))
+            else:
+                failed += 1
+    for excuse in EXCUSES:
+        print(f"excused in {excused[excuse.name]} seeds: {excuse.name}")
+    if repeated:
+        print(f"{OURS} and {THEIRS} agreed in a later attempt on seeds", *sorted(repeated))
+    return failed

@@ -1,43 +1,28 @@
-"""The pod of each seed of tools/node-compare. Its containers write what they see to /out."""
+"""The pod of each seed of tools/node-compare, and what is done to it."""
 
+import json
 import random
 from typing import Any
 
-Json = dict[str, Any]
-IMAGE = "martlet.local/busybox:1"
-FINALIZER = "example.com/compare"
+from node_compare_images import CONFIGURED, PLAIN
 
-# A container's facts, one `KEY=VALUE` a line. Its mounts are below /v.
-FACTS = r"""
-facts() {
-  echo "user=$(id -u):$(id -g)"; echo "groups=$(id -G | tr ' ' '\n' | sort -n | xargs)"
-  echo "hostname=$(hostname)"; echo "directory=$PWD"; echo "arguments=$*"
-  echo "first=$(test $$ = 1 && echo yes || echo no)"; echo "tty=$(test -t 1 && echo yes || echo no)"
-  env | sed 's/^/variable /'
-  grep -E '^(Cap(Eff|Bnd)|NoNewPrivs|Seccomp):' /proc/self/status | sed 's/:[[:space:]]*/=/'
-  echo "resolver=$(xargs </etc/resolv.conf)"; echo "aliases=$(grep alias /etc/hosts | xargs)"
-  echo "sysctl=$(cat /proc/sys/net/ipv4/tcp_fin_timeout)"
-  awk '$2 == "/" || $2 ~ /^\/v\// { print "mount " $2 "=" substr($4, 1, 2) }' /proc/mounts
-  find -L /v -path '*/..*' -prune -o -print 2>/dev/null | while read -r path; do
-    test "$path" = /v || echo "file $path=$(stat -Lc '%a %u %g' "$path") $(cksum <"$path")"
-  done 2>/dev/null
-  for name in memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us cpu/cpu.shares memory.max cpu.max
-  do echo "limit $name=$(cat /sys/fs/cgroup/$name 2>/dev/null)"; done
-}
-"""
-SCRIPT = FACTS + r"""
-umask 0; note() { echo "$NAME $1" >>/out/log; }
-runs=$(grep -c "^$NAME start" /out/log)
-trap 'note signal; test "$ROLE" != stubborn && sleep 2 && note exit && exit 0' TERM
-note start; facts "$@" >"/out/$NAME.new"; mv "/out/$NAME.new" "/out/$NAME.facts"
-touch "/out/$NAME.up"
-case $ROLE:$runs in
-  succeeds:*) sleep 1; note exit; exit 0 ;;
-  fails:* | flaky:0) sleep 1; echo "it failed" | tee "$MESSAGE"; note exit; exit 3 ;;
-  flaky:*) test -z "$IS_INIT" || { note exit; exit 0; } ;;
-esac
-while :; do sleep 0.2; done
-"""
+Json = dict[str, Any]
+FINALIZER = "example.com/compare"
+GATE = "example.com/gate"
+# No grace period or probe of a pod that is meant to stop by itself runs out, whatever the load.
+LONG_SECONDS = 1800
+# Why a pod is rejected, or why its last container does not start.
+REJECTIONS: dict[str, Json] = {
+    "selector": {"nodeSelector": {"absent": "label"}},
+    "affinity": {"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {
+        "nodeSelectorTerms": [{"matchExpressions": [{"key": "absent", "operator": "Exists"}]}]}}}},
+    "sysctl": {"securityContext": {"sysctls": [{"name": "kernel.msgmax", "value": "9000"}]}},
+    "size": {"resources": {"requests": {"cpu": "900"}}}}
+OBSTACLES: dict[str, Json] = {
+    "key": {"envFrom": [{"secretRef": {"name": "@late"}}]},
+    "root": {"image": PLAIN, "securityContext": {"runAsNonRoot": True, "runAsUser": 0}},
+    "image": {"image": "martlet.local/absent:1", "imagePullPolicy": "Never"},
+    "name": {"image": "martlet.local/Capitals:1"}}
 
 
 def shell(script: str) -> Json:
@@ -49,150 +34,251 @@ def field(path: str) -> Json:
 
 
 class Scenario:
-    """`spec` lacks only the node and the volume `out`."""
+    """In `spec`, `@` stands for the prefix of the attempt's objects, and `/OUT` for a folder."""
 
     def __init__(self, seed: int) -> None:
         self.seed = seed
         self.random = random.Random(seed)
-        self.policy = self.random.choice(["Always", "Always", "OnFailure", "Never"])
-        self.volumes = self.some(self.volume_choices())
-        sidecars = [self.container(f"side{n}", "serves", is_sidecar=True)
-                    for n in range(self.random.choice([0, 0, 1, 2]))]
-        inits = [self.container(f"init{n}", self.init_role(), is_init=True)
-                 for n in range(self.random.choice([0, 1, 1, 2]))]
-        first = inits + sidecars
+        self.policy = self.pick("Always", "Always", "OnFailure", "Never")
+        # Its containers ignore signals, so it has a short grace period and no hooks.
+        self.is_stubborn = self.chance(0.1)
+        self.has_host_network = self.chance(0.12)
+        self.is_guaranteed = self.chance(0.08)
+        self.ports = iter(range(10000 + seed % 2000 * 10, 32000))
+        self.volumes = self.some(self.volume_choices(), 0.25)
+        first = [self.container(f"init{n}", self.pick(*["succeeds"] * 4, "flaky"))
+                 for n in range(self.pick(0, 0, 0, 1, 1, 2))]
+        first += [self.container(f"side{n}", "serves")
+                  for n in range(0 if self.is_stubborn else self.pick(0, 0, 0, 0, 1, 1, 2))]
         self.random.shuffle(first)
-        mains = [self.container(f"main{n}", self.main_role())
-                 for n in range(self.random.choice([1, 1, 2]))]
-        self.spec: Json = {
-            "restartPolicy": self.policy, "initContainers": first, "containers": mains,
-            "terminationGracePeriodSeconds": 15, "automountServiceAccountToken": False,
-            "dnsPolicy": "None", "dnsConfig": self.resolver(), "enableServiceLinks": False,
-            "volumes": [{"name": name, **source} for name, source in self.volumes.items()],
-            "securityContext": self.pod_security(),
-            **self.some({"hostname": "larder", "shareProcessNamespace": True,
-                         "hostAliases": [{"ip": "192.0.2.9", "hostnames": ["alias", "alias2"]}]})}
-        if self.chance(0.15):
-            self.spec["volumes"].append({"name": "unused", "secret": {"secretName": "absent"}})
-        self.prunes = self.random.choice(["nothing", "ended", "ended", "all"])
+        mains = [self.container(f"main{n}", self.main_role()) for n in range(self.pick(1, 1, 2))]
+        hooked = [one["name"] for one in first
+                  if {"exec", "httpGet"} & set(one.get("lifecycle", {}).get("preStop", {}))]
+        for main in mains:
+            main["env"].append({"name": "AWAITS", "value": " ".join(hooked)})
+        self.spec: Json = {"initContainers": first, "containers": mains, **self.pod_fields()}
+        self.obstacle = self.pick(*REJECTIONS, *OBSTACLES, "key", "volume", "volume", "command",
+                                  "path") if self.chance(0.15) else None
+        self.add_obstacle()
+        steps = ["exit 0", "exit 3", "exit 42", "unready", "unlive", "unlive", "edit", "image",
+                 "resize", "debug"]
+        self.before = self.random.sample(steps, self.pick(1, 2, 3))
+        self.away = self.pick("nothing", "prune ended", "prune ended", "prune all", "prune one",
+                              "stop sandbox", "exit 0", "exit 3", "delete")
+        self.after = self.random.sample([*steps, "deadline"], self.pick(0, 1, 1))
 
     def chance(self, share: float) -> bool:
         return self.random.random() < share
 
-    def some(self, choices: Json) -> Json:
-        return {key: value for key, value in choices.items() if self.chance(0.35)}
+    def pick(self, *choices: Any) -> Any:
+        return self.random.choice(choices)
 
-    def init_role(self) -> str:
-        return self.random.choice(["succeeds"] * 5 + ["flaky"])
+    def some(self, choices: Json, share: float = 0.3) -> Json:
+        return {key: value for key, value in choices.items() if self.chance(share)}
 
     def main_role(self) -> str:
         """No container ends again and again, because a back-off has no settled state."""
-        ending = {"Always": [], "OnFailure": ["succeeds"], "Never": ["succeeds", "fails"]}
-        return self.random.choice(["serves"] * 3 + ["stubborn", "flaky"] + ending[self.policy])
+        ending = {"Always": [], "OnFailure": ["succeeds", "flaky"], "Never": ["succeeds", "fails"]}
+        return str(self.pick(*["stubborn" if self.is_stubborn else "serves"] * 6,
+                             *ending[self.policy]))
 
-    def resolver(self) -> Json:
-        return {"nameservers": ["192.0.2.53"], **self.some({
-            "searches": ["a.test", "b.test"], "options": [{"name": "ndots", "value": "2"}]})}
+    def pod_fields(self) -> Json:
+        spec: Json = {
+            "restartPolicy": self.policy, "tolerations": [{"operator": "Exists"}],
+            "terminationGracePeriodSeconds": 2 if self.is_stubborn else LONG_SECONDS,
+            "dnsPolicy": self.pick("ClusterFirst", "ClusterFirstWithHostNet", "Default", "None"),
+            "volumes": [{"name": "out", "hostPath": {"path": "/OUT"}},
+                        *({"name": name, **source} for name, source in self.volumes.items())],
+            "securityContext": self.some({
+                "runAsUser": 4100, "fsGroup": 4200,
+                "supplementalGroups": [4300], "supplementalGroupsPolicy": "Merge",
+                "fsGroupChangePolicy": self.pick("OnRootMismatch", "Always"),
+                "seccompProfile": {"type": "RuntimeDefault"}}),
+            **self.some({
+                "hostname": "larder", "subdomain": "cellar", "automountServiceAccountToken": False,
+                "enableServiceLinks": False, "serviceAccountName": "cook", "os": {"name": "linux"},
+                "hostAliases": [{"ip": "192.0.2.9", "hostnames": ["alias", "alias2"]}]}),
+            **self.some({"hostIPC": True, "readinessGates": [{"conditionType": GATE}],
+                         "runtimeClassName": "plain", "priorityClassName": "system-node-critical",
+                         self.pick("hostPID", "shareProcessNamespace"): True}, 0.12)}
+        # containerd refuses the kubelet's sandbox for a group without a user.
+        if "runAsUser" in spec["securityContext"] and self.chance(0.5):
+            spec["securityContext"]["runAsGroup"] = 4150
+        if spec["dnsPolicy"] == "None" or self.chance(0.3):
+            spec["dnsConfig"] = {"nameservers": ["192.0.2.53"], **self.some({
+                "searches": ["a.test", "host.test"],
+                "options": [{"name": "ndots", "value": "2"}, {"name": "edns0"}]}, 0.5)}
+        if self.has_host_network:
+            spec["hostNetwork"] = True
+        else:
+            spec |= self.some(self.pick({"setHostnameAsFQDN": True}, {"hostnameOverride": "o.p"}))
+            if "hostIPC" not in spec and self.chance(0.3):
+                spec["securityContext"]["sysctls"] = [
+                    {"name": "net.ipv4.tcp_fin_timeout", "value": "41"},
+                    {"name": "kernel/shm_rmid_forced", "value": "1"}]
+        if not self.is_guaranteed and self.chance(0.08):
+            spec["resources"] = {"limits": {"cpu": "900m", "memory": "300Mi"},
+                                 "requests": {"cpu": "80m", "memory": "200Mi"}}
+        if self.chance(0.15):
+            spec["volumes"].append({"name": "unused", "secret": {"secretName": "absent"}})
+        return spec
 
-    def pod_security(self) -> Json:
-        return self.some({
-            "runAsUser": 4100, "fsGroup": 4200, "supplementalGroups": [4300],
-            "fsGroupChangePolicy": "OnRootMismatch", "seccompProfile": {"type": "RuntimeDefault"},
-            "sysctls": [{"name": "net.ipv4.tcp_fin_timeout", "value": "41"}]})
+    def add_obstacle(self) -> None:
+        last = self.spec["containers"][-1]
+        self.spec |= REJECTIONS.get(self.obstacle, {})
+        last |= OBSTACLES.get(self.obstacle, {})
+        if self.obstacle in REJECTIONS:
+            # The kubelet would evict other seeds' pods to make room for it.
+            self.spec.pop("priorityClassName", None)
+        if self.obstacle in ("volume", "path"):
+            source = ({"secret": {"secretName": "@late"}} if self.obstacle == "volume"
+                      else {"hostPath": {"path": "/OUT/log", "type": "Directory"}})
+            self.spec["volumes"].append({"name": "late", **source})
+            last["volumeMounts"].append({"name": "late", "mountPath": "/v/late"})
+        if self.obstacle == "command":
+            last |= {"command": ["absent"], "restartPolicy": "Never", "restartPolicyRules": []}
 
     def volume_choices(self) -> Json:
         def mode() -> Json:
-            return self.some({"defaultMode": self.random.choice([0o400, 0o440, 0o755])})
+            return self.some({"defaultMode": self.pick(0o400, 0o440, 0o755)})
 
         items = [{"key": "a", "path": "deep/a", "mode": 0o604}]
-        labels = [{"path": "labels", **field("metadata.labels")}]
+        own = [{"path": "labels", **field("metadata.labels")},
+               {"path": "note", "mode": 0o444, **field("metadata.annotations['note']")},
+               {"path": "cpu", "resourceFieldRef": {
+                   "containerName": "main0", "resource": "requests.cpu", "divisor": "1m"}}]
         return {
-            "disk": {"emptyDir": {}}, "memory": {"emptyDir": {"medium": "Memory"}},
-            "map": {"configMap": {"name": "settings", **mode(), **self.some({"items": items})}},
+            "disk": {"emptyDir": self.some({"sizeLimit": "1Gi"})},
+            "memory": {"emptyDir": {"medium": "Memory", "sizeLimit": "8Mi"}},
+            "map": {"configMap": {"name": "@settings", **mode(), **self.some({"items": items})}},
             "secret": {"secret": {"secretName": "words", **mode()}},
-            "optional": {"configMap": {"name": "absent", "optional": True}},
-            "downward": {"downwardAPI": {"items": labels, **mode()}},
+            "optional": self.pick({"configMap": {"name": "absent", "optional": True}},
+                                  {"secret": {"secretName": "absent", "optional": True}}),
+            "downward": {"downwardAPI": {"items": own, **mode()}},
+            "host": {"hostPath": {"path": "/OUT/made",
+                                  "type": self.pick("DirectoryOrCreate", "FileOrCreate")}},
             "projected": {"projected": {**mode(), "sources": [
-                {"secret": {"name": "words"}}, {"downwardAPI": {"items": labels}},
-                {"configMap": {"name": "settings", "items": items}}]}}}
+                {"secret": {"name": "words"}}, {"downwardAPI": {"items": own}},
+                {"configMap": {"name": "@settings", "items": items}},
+                {"serviceAccountToken": {"path": "token", "audience": "shop"}}]}}}
 
     def variables(self) -> list[Json]:
         def resource(name: str, divisor: str) -> Json:
             return {"valueFrom": {"resourceFieldRef": {"resource": name, "divisor": divisor}}}
 
+        path = self.pick("metadata.name", "metadata.namespace", "metadata.uid", "spec.nodeName",
+                         "spec.serviceAccountName", "status.hostIP", "status.hostIPs",
+                         "status.podIP", "status.podIPs", "metadata.annotations['note']")
         choices = self.some({
-            "PLAIN": {"value": "two words"}, "NESTED": {"value": "$(NAME)-$$(NAME)-$(UNSET)"},
-            "KEY": {"valueFrom": {"configMapKeyRef": {"name": "settings", "key": "a"}}},
+            "PLAIN": {"value": "two words"}, "EMPTY": {}, "a.b-c": {"value": "odd name"},
+            "NESTED": {"value": "$(NAME)-$$(NAME)-$(UNSET)-$(M_a)-$(SHOP_1_SERVICE_PORT)-$("},
+            "KEY": {"valueFrom": {"configMapKeyRef": {"name": "@settings", "key": "a"}}},
             "WORD": {"valueFrom": {"secretKeyRef": {"name": "words", "key": "w"}}},
             "MAYBE": {"valueFrom": {"secretKeyRef": {"name": "no", "key": "w", "optional": True}}},
-            "POD": {"valueFrom": field("metadata.name")},
+            "FIELD": {"valueFrom": field(path)}, "SHOP_1_PORT": {"value": "own"},
             "LABEL": {"valueFrom": field("metadata.labels['app']")},
-            "CPU": resource("requests.cpu", "1m"), "MEMORY": resource("requests.memory", "1Mi")})
+            "CPU": resource("requests.cpu", self.pick("1m", "1")),
+            "MEMORY": resource("requests.memory", self.pick("1Mi", "1", "1G"))})
         return [{"name": name, **source} for name, source in choices.items()]
 
     def mounts(self) -> list[Json]:
         found = [{"name": "out", "mountPath": "/out"}]
+        parts: dict[str, Json] = {
+            "disk": {"subPathExpr": "$(NAME)/part"}, "memory": {"subPath": "a/b"},
+            "secret": {"subPath": "w"}}
         for name in self.volumes:
-            parts = {"disk": {"subPathExpr": "$(NAME)/part"}, "secret": {"subPath": "w"}}
             more = self.some({"readOnly": True, **parts.get(name, {})})
+            if "readOnly" in more and self.chance(0.3):
+                more["recursiveReadOnly"] = self.pick("IfPossible", "Disabled")
             if self.chance(0.7):
                 found.append({"name": name, "mountPath": "/v/" + name, **more})
         return found
 
-    def container(self, name: str, role: str, is_init: bool = False,
-                  is_sidecar: bool = False) -> Json:
-        message = self.random.choice(["/dev/termination-log", "/dev/null"])
-        own = {"NAME": name, "ROLE": role, "MESSAGE": message, "IS_INIT": "yes" if is_init else ""}
-        sizes = [{"requests": {"cpu": "10m", "memory": "16Mi"}},
-                 {"limits": {"cpu": "500m", "memory": "64Mi"}, "requests": {"cpu": "5m"}}]
+    def security(self) -> Json:
+        if self.chance(0.05):
+            return {"privileged": True}
         security = self.some({
-            "runAsUser": 4101, "readOnlyRootFilesystem": True, "allowPrivilegeEscalation": False,
-            "capabilities": self.random.choice([{"drop": ["ALL"]}, {"add": ["NET_ADMIN"]}])})
+            "runAsUser": 4101, "runAsGroup": 4102, "readOnlyRootFilesystem": True,
+            "allowPrivilegeEscalation": False, "procMount": "Default",
+            "seccompProfile": {"type": self.pick("Unconfined", "RuntimeDefault")},
+            "capabilities": self.pick({"drop": ["ALL"]}, {"add": ["NET_ADMIN"]},
+                                      {"drop": ["ALL"], "add": ["CHOWN"]})}, 0.25)
         if "runAsUser" in security and self.chance(0.5):
-            security["runAsGroup"] = 4102
+            security["runAsNonRoot"] = True
+        return security
+
+    def container(self, name: str, role: str) -> Json:
+        message = self.pick("/dev/termination-log", "/tmp/last-words")
+        own = {"NAME": name, "ROLE": role, "MESSAGE": message, "STOP_CODE": self.pick("0", "143")}
+        sizes = [{}, {"requests": {"cpu": "10m", "memory": "16Mi", "ephemeral-storage": "1Mi"}},
+                 {"limits": {"cpu": "500m", "memory": "64Mi"},
+                  "requests": {"cpu": "5m", "memory": "32Mi"}}]
         container: Json = {
-            "name": name, "image": IMAGE, "imagePullPolicy": "IfNotPresent",
-            # The agent would expand $(...) and $$ in the command.
-            "command": ["sh", "-c", SCRIPT.replace("$", "$$"), "sh"],
+            "name": name, "image": self.pick(PLAIN, PLAIN, CONFIGURED),
+            "imagePullPolicy": self.pick("IfNotPresent", "Never"),
             "env": [{"name": key, "value": value} for key, value in own.items()] + self.variables(),
-            "volumeMounts": self.mounts(), "securityContext": security,
+            "volumeMounts": self.mounts(), "securityContext": self.security(),
+            "terminationMessagePath": message,
+            "resources": ({"limits": {"cpu": "100m", "memory": "64Mi"}} if self.is_guaranteed
+                          else self.pick(*sizes)),
             **self.some({
-                "args": ["$(NAME)", "$$(NAME)", ""], "workingDir": "/tmp", "tty": True,
-                "resources": self.random.choice(sizes),
+                "command": ["observe", "$(NAME)"], "workingDir": self.pick("/tmp", "/v"),
                 "terminationMessagePolicy": "FallbackToLogsOnError",
-                "envFrom": [{"configMapRef": {"name": "settings"}, "prefix": "M_"},
-                            {"secretRef": {"name": "words"}}]})}
-        if is_sidecar:
+                "envFrom": [{"configMapRef": {"name": "@settings"}, "prefix": "M_"},
+                            {"secretRef": {"name": "words"}},
+                            {"configMapRef": {"name": "absent", "optional": True}}]}),
+            **self.some({"tty": True, "stdin": True, "stdinOnce": True}, 0.15)}
+        if self.chance(0.3):
+            container["args"] = ["observe", "$(NAME)", "$$(NAME)", "$(UNSET)", ""]
+        if name.startswith("side"):
             container["restartPolicy"] = "Always"
-        if not is_init and role in ("serves", "stubborn"):
-            self.add_checks(container, is_sidecar)
+        elif role == "serves" and self.chance(0.15):
+            container["restartPolicy"] = self.pick("Always", "OnFailure", "Never")
+            container["restartPolicyRules"] = self.pick([], [{"action": "Restart", "exitCodes": (
+                self.pick({"operator": "In", "values": [42]},
+                          {"operator": "NotIn", "values": [0, 3, 137, 143]}))}])
+        if role == "serves":
+            self.add_checks(container)
+            if self.policy != "Never" and self.chance(0.3):
+                container["resizePolicy"] = [
+                    {"resourceName": "memory", "restartPolicy": "RestartContainer"}]
         return container
 
-    def add_checks(self, container: Json, is_sidecar: bool) -> None:
-        name = container["name"]
-        is_up = {**shell(f"test -e /out/{name}.up"), "periodSeconds": 1, "timeoutSeconds": 10,
-                 "failureThreshold": 60}
-        container.update(self.some({"readinessProbe": is_up, "livenessProbe": is_up}))
-        # Without one, the next container's start would race with the sidecar's script.
-        if is_sidecar or self.chance(0.3):
-            container["startupProbe"] = is_up
-        wait = f"until test -e /out/{name}.up; do sleep 0.1; done"
+    def add_checks(self, container: Json) -> None:
+        def get(path: str) -> Json:
+            return {"httpGet": {"path": path, "port": self.pick(port, "web"),
+                                "httpHeaders": [{"name": "X-Word", "value": "fig"}]}}
+
+        def probe(action: Json, failures: int = 1, period: int = 3) -> Json:
+            return {**action, "periodSeconds": period, "timeoutSeconds": LONG_SECONDS,
+                    "failureThreshold": failures, **self.some({"initialDelaySeconds": 1})}
+
+        name, port = container["name"], next(self.ports)
+        container["env"].append({"name": "PORT", "value": str(port)})
+        container["ports"] = [{"name": "web", "containerPort": port}]
+        if self.chance(0.3):
+            ready = f"/out/{name}.ready"
+            container["readinessProbe"] = self.pick(
+                probe(get(ready)), probe(get(ready)) | {"successThreshold": 2},
+                probe(shell("test -e /out/$(NAME).ready"), period=10))
+        if self.chance(0.25):
+            container["livenessProbe"] = probe(get(f"/out/{name}.live")) | self.some(
+                {"terminationGracePeriodSeconds": LONG_SECONDS})
+        # What follows a sidecar's start, and a liveness probe, would race with the program.
+        if name.startswith("side") or "livenessProbe" in container or self.chance(0.15):
+            container["startupProbe"] = probe(
+                self.pick(get(f"/out/{name}.up"), {"tcpSocket": {"port": port}}), LONG_SECONDS, 1)
+        fresh, note = f"/out/{name}.fresh", f"echo {name} %s >>/out/log"
+        started = f"until rm {fresh}; do sleep 0.2; done 2>&-; {note % 'postStart'}"
+        once = f"; test -e /out/{name}.hooked || {{ umask 0; : >/out/{name}.hooked; exit 1; }}"
         container["lifecycle"] = self.some({
-            "postStart": shell(f"{wait}; echo {name} postStart >>/out/log"),
-            "preStop": self.random.choice([
-                shell(f"echo {name} preStop >>/out/log; sleep 1"),
-                shell(f"echo {name} preStop >>/out/log; exit 1"), {"sleep": {"seconds": 1}}])})
+            "postStart": self.pick(shell(started), shell(started), {"sleep": {"seconds": 1}},
+                                   shell(started + once)),
+            "preStop": self.pick(shell(note % "preStop"), shell(note % "preStop" + "; exit 1"),
+                                 get("/cgi-bin/hook?asked"), {"sleep": {"seconds": 1}})})
 
-
-def objects(scenario: Scenario, namespace: str, node: str, out: str) -> list[Json]:
-    """The pod on one node, and what it refers to."""
-    def one(kind: str, name: str, metadata: Json | None = None, **members: Any) -> Json:
-        return {"apiVersion": "v1", "kind": kind, **members,
-                "metadata": {"name": name, "namespace": namespace, **(metadata or {})}}
-
-    volumes = [{"name": "out", "hostPath": {"path": out}}, *scenario.spec["volumes"]]
-    return [
-        one("ConfigMap", "settings", data={"a": "1", "b.c": "2"}, binaryData={"raw": "AAE="}),
-        one("Secret", "words", stringData={"w": "plum"}),
-        one("Pod", "p", {"labels": {"app": "a"}, "finalizers": [FINALIZER]},
-            spec={**scenario.spec, "nodeName": node, "volumes": volumes})]
+    def pod(self, prefix: str, node: str, out: str) -> Json:
+        spec = json.loads(json.dumps(self.spec).replace("@", prefix + "-").replace("/OUT", out))
+        return {"spec": {**spec, "nodeName": node}, "metadata": {
+            "name": f"{prefix}-{node}", "labels": {"app": "a", "b": 'c'},
+            "annotations": {"note": 'a "b"\nc'}, "finalizers": [FINALIZER]}}
