@@ -25,15 +25,16 @@ import Testing
     }
 
     @Test(arguments: [
-        ("ErrImageNeverPull", "ErrImageNeverPull"), ("InvalidImageName", "InspectFailed"),
-        ("CreateContainerConfigError", "Failed"),
+        ("ErrImageNeverPull", ["ErrImageNeverPull", "Failed"]),
+        ("InvalidImageName", ["InspectFailed", "Failed"]),
+        ("CreateContainerConfigError", ["Failed"]),
     ])
-    func aFailedStartHasTheKubeletsReason(cause: String, reason: String) {
+    func aFailedStartHasTheKubeletsReasons(cause: String, reasons: [String]) {
         var driver = Driver(pod)
         _ = driver.begin()
         let actions = driver.lifecycle.containerFailed(
             "c", RuntimeError(cause, "x"), now: driver.now, wall: WallTime(seconds: 5))
-        #expect(actions.events == [reason])
+        #expect(actions.events == reasons)
     }
 
     @Test func aPodForAnotherSystemHasItsOwnReason() {

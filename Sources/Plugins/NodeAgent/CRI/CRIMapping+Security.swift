@@ -45,8 +45,8 @@ extension CRIMapping {
         if let group = container.group { result.runAsGroup.value = Int64(group) }
         if let user = container.user {
             result.runAsUser.value = Int64(user)
-        } else if container.group != nil, let image = container.resolvedImage {
-            // CRI accepts a group only together with a user.
+        } else if let image = container.resolvedImage {
+            // Only then does the user get the groups that the image's /etc/group gives it.
             result.runAsUsername = image.userName
             if image.userName.isEmpty { result.runAsUser.value = image.userID ?? 0 }
         }

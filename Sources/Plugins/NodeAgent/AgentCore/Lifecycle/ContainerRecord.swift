@@ -57,11 +57,11 @@ public struct ContainerRecord: Sendable, Hashable {
     public var backoffStep = 0
     public var startedAt: MonotonicTime?
     var stop: Stop?
-    /// Stopped for a failed probe or hook.
+    /// Stopped for a failed probe.
     var isUnhealthy: Bool = false
     /// Stopped for a new image or size; it restarts whatever the policy.
     var isOutdated: Bool = false
-    /// Its postStart hook has not returned.
+    /// Its postStart hook has not succeeded.
     var isAwaitingHook: Bool = false
     /// The image of the current or last attempt.
     var image: String

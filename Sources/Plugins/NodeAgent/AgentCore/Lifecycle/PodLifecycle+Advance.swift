@@ -37,6 +37,11 @@ extension PodLifecycle {
             return rejection.due <= now ? fail(rejection.error, now: now) : []
         }
         var actions: [PodAction] = []
+        if isSandboxLossNews, !pod.isBeingDeleted {
+            let text: String = "Pod sandbox changed, it will be killed and re-created."
+            actions.append(.event(PodEvent("SandboxChanged", text)))
+        }
+        isSandboxLossNews = false
         if let deadline, deadline <= now, failure == nil, !isEnding {
             failure = (
                 "DeadlineExceeded", "Pod was active on the node longer than the specified deadline"

@@ -116,8 +116,7 @@ extension PodLifecycle {
     /// The sandbox died by itself, and every container with it.
     public mutating func sandboxLost(now: MonotonicTime, wall: WallTime) -> [PodAction] {
         guard sandbox == .done, sandboxStop == .idle else { return [] }
-        sandbox = .idle
-        var actions: [PodAction] = []
+        (sandbox, isSandboxLossNews) = (.idle, true)
         for index in records.indices {
             if let id = records[index].runningID, case .running(_, let begun) = records[index].state
             {
@@ -131,11 +130,7 @@ extension PodLifecycle {
             }
         }
         prepareForNewSandbox()
-        if !pod.isBeingDeleted {
-            let text = "Pod sandbox changed, it will be killed and re-created."
-            actions.append(.event(PodEvent("SandboxChanged", text)))
-        }
-        return actions + advance(now: now)
+        return advance(now: now)
     }
 
     public mutating func containerStarted(
@@ -156,22 +151,21 @@ extension PodLifecycle {
         return actions + advance(now: now)
     }
 
-    /// A container whose hook fails is stopped; the restart policy says what follows.
+    /// A container whose hook fails is stopped, and never counts as started. Its exit code and the
+    /// restart policy say what follows.
     public mutating func postStartFinished(
         _ name: String, id: String, failure: String?, now: MonotonicTime
     ) -> [PodAction] {
         guard let index = index(name), records[index].runningID == id else { return [] }
-        records[index].isAwaitingHook = false
+        records[index].isAwaitingHook = failure != nil
         guard let failure else { return advance(now: now) }
-        records[index].isUnhealthy = true
         let event = PodEvent(
             "FailedPostStartHook", "PostStartHook failed: \(failure)", container: name,
             isWarning: true)
-        let stopping: [PodAction] = stop(index, graceSeconds: min(pod.graceSeconds, 2), now: now)
-        return [.event(event)] + stopping + advance(now: now)
+        return [.event(event)] + stop(index, now: now) + advance(now: now)
     }
 
-    /// By the container's waiting reason, where the event's is not `Failed`.
+    /// By the container's waiting reason: an event that comes before `Failed`.
     private static let startEventReasons: [String: String] = [
         "ErrImageNeverPull": "ErrImageNeverPull", "InvalidImageName": "InspectFailed",
     ]
@@ -186,8 +180,9 @@ extension PodLifecycle {
         }
         let isPull: Bool = error.reason == "ErrImagePull"
         let text = isPull ? error.message : "Error: \(error.message)"
-        let reason: String = Self.startEventReasons[error.reason] ?? "Failed"
-        let event = PodAction.event(PodEvent(reason, text, container: name, isWarning: true))
+        let events: [PodAction] = [Self.startEventReasons[error.reason], "Failed"].compactMap {
+            $0.map { .event(PodEvent($0, text, container: name, isWarning: true)) }
+        }
         if error.reason == "StartError" {
             // The container was made and its command could not be run: that is an end of it.
             records[index].hasRun = true
@@ -207,7 +202,7 @@ extension PodLifecycle {
             records[index].state = .waiting(reason: error.reason, message: error.message)
             records[index].retryAt = retry(now)
         }
-        return [event] + advance(now: now)
+        return events + advance(now: now)
     }
 
     public mutating func containerExited(

@@ -89,7 +89,7 @@ extension PodLifecycle {
             json["containerID"] = .string("\(runtimeName)://\(record.containerID)")
         }
         let isStarted = record.runningID != nil && record.isStarted && !record.isAwaitingHook
-        json["started"] = .bool(isStarted)
+        if !record.description.isEphemeral { json["started"] = .bool(isStarted) }
         json["resources"] = actuated.containers[record.name]
         json["allocatedResources"] = allocated.containers[record.name]?["requests"]
         let mounts: [JSON] = CoreV1.Container(record.description.json).volumeMounts.map(mountStatus)
@@ -227,7 +227,8 @@ extension PodLifecycle {
             guard $0.description.isInit else { return false }
             return $0.description.isSidecar ? !$0.isStarted : $0.termination?.code != 0
         }
-        if missing.isEmpty || hasInitialized || phase == "Succeeded" {
+        let hasMainEnded: Bool = records.contains { $0.description.isMain && $0.termination != nil }
+        if missing.isEmpty || hasInitialized || hasMainEnded || phase == "Succeeded" {
             let reason = phase == "Succeeded" ? "PodCompleted" : ""
             return Condition(type: "Initialized", isTrue: true, reason: reason)
         }

@@ -29,6 +29,8 @@ public struct PodLifecycle: Sendable {
     /// A new ephemeral container uses a volume that no other container does.
     var needsMoreVolumes: Bool = false
     var sandbox = Step.idle
+    /// The sandbox has died, and no event has said so yet.
+    var isSandboxLossNews: Bool = false
     /// Whether the sandbox, once up, is being or has been taken down.
     var sandboxStop = Step.idle
     var startedAt: MonotonicTime
@@ -91,6 +93,7 @@ public struct PodLifecycle: Sendable {
             podIP = observed.ip
             podIPv6 = observed.ipv6
             if observed.isReady { sandbox = .done }
+            isSandboxLossNews = !observed.isReady && !wasOver
         }
         adopt(containers, stored: CoreV1.PodStatus(status), begun: begun, now: now, wall: wall)
     }

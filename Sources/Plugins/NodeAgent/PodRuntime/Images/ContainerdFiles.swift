@@ -94,6 +94,10 @@ package struct ContainerdFiles: Sendable {
         ]
         [debug]
         level = "warn"
+        # At its start, containerd kills the containers of a shim that does not answer in time.
+        [timeouts]
+        "io.containerd.timeout.shim.load" = "60s"
+        "io.containerd.timeout.task.state" = "30s"
         [grpc]
         address = "\(socket)"
         [plugins."io.containerd.grpc.v1.cri"]

@@ -21,9 +21,10 @@ public struct CgroupLimits: Sendable, Hashable {
     public init(_ container: CoreV1.Container, in pod: CoreV1.PodSpec) {
         let own: ResourceAmounts = amounts(container.resources.limits)
         let shared: ResourceAmounts = amounts(pod.resources.limits)
+        let cpuLimit: Int64 = own["cpu"] ?? shared["cpu"] ?? 0
         self.init(
-            cpuRequest: amounts(container.resources.requests)["cpu"] ?? own["cpu"] ?? 0,
-            cpuLimit: own["cpu"] ?? shared["cpu"] ?? 0,
+            cpuRequest: amounts(container.resources.requests)["cpu"] ?? cpuLimit,
+            cpuLimit: cpuLimit,
             memoryLimit: own["memory"] ?? shared["memory"] ?? 0)
     }
 

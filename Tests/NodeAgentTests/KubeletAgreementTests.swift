@@ -1,0 +1,85 @@
+import AgentCore
+import Basics
+import CRI
+import CRIClient
+import Documents
+import Objects
+import PodRuntime
+import Resources
+import Testing
+
+/// What `tools/node-compare` has seen a kubelet do.
+@Suite struct KubeletAgreementTests {
+    private func config(_ pod: Object, image: RuntimeImage? = nil) -> CRIContainerConfig {
+        var sandbox = SandboxConfiguration(
+            uid: "u", namespace: "n", name: "p", usesHostNetwork: false)
+        sandbox.pod = pod.json
+        var container = ContainerConfiguration(
+            name: "c", attempt: 0, image: "i", command: [], arguments: [])
+        container.resolvedImage = image
+        let mapping = CRIMapping(
+            owner: "o", nodeDirectory: "/n", cgroups: PodCgroups(name: "n", isPrivate: false),
+            memoryBytes: 0)
+        return mapping.container(container, in: sandbox)
+    }
+
+    @Test func `The runtime is told the image's user, so that it adds that user's groups`() {
+        var image = RuntimeImage(id: "i")
+        image.userName = "cook"
+        let pod: Object = PodBuilder.pod("p")
+        #expect(config(pod, image: image).linux.securityContext.runAsUsername == "cook")
+        (image.userName, image.userID) = ("", 7)
+        #expect(config(pod, image: image).linux.securityContext.runAsUser.value == 7)
+    }
+
+    @Test func `A container without a request has the weight of its pod's limit`() {
+        let pod = PodBuilder.pod("p", more: ["resources": ["limits": ["cpu": "900m"]]])
+        #expect(config(pod).linux.resources.cpuShares == 921)
+    }
+
+    @Test func `A failed postStart hook leaves the container its grace period`() {
+        let hooked: JSON = ["name": "c", "image": "i", "lifecycle": ["postStart": ["exec": [:]]]]
+        let more: JSON = ["terminationGracePeriodSeconds": 45]
+        var driver = Driver(PodBuilder.pod("p", containers: [hooked], more: more))
+        _ = driver.begin() + driver.started("c")
+        let actions = driver.lifecycle.postStartFinished(
+            "c", id: "c0", failure: "broken", now: driver.now)
+        #expect(actions.contains(.stopContainer(id: "c0", graceSeconds: 45)))
+    }
+
+    @Test(arguments: [Int32(0), 143])
+    func `After a failed postStart hook, the exit code decides on a restart`(code: Int32) {
+        let hooked: JSON = ["name": "c", "image": "i", "lifecycle": ["postStart": ["exec": [:]]]]
+        let more: JSON = ["restartPolicy": "OnFailure"]
+        var driver = Driver(PodBuilder.pod("p", containers: [hooked], more: more))
+        _ = driver.begin() + driver.started("c")
+        _ = driver.lifecycle.postStartFinished("c", id: "c0", failure: "broken", now: driver.now)
+        #expect(driver.exited("c", code: code).starts == (code == 0 ? [] : ["c1"]))
+    }
+
+    @Test func `A failed pod stays initialized when its sidecar has stopped`() {
+        let sidecar: JSON = ["name": "s", "image": "i", "restartPolicy": "Always"]
+        let more: JSON = ["restartPolicy": "Never", "initContainers": [sidecar]]
+        var driver = Driver(PodBuilder.pod("p", more: more))
+        _ = driver.begin() + driver.started("s") + driver.started("c")
+        _ = driver.exited("c", code: 3) + driver.exited("s", code: 0)
+        #expect(driver.lifecycle.phase == "Failed" && driver.condition("Initialized") == "True")
+    }
+
+    @Test(arguments: [true, false])
+    func `A sandbox that died while the agent was away gets one event`(isReady: Bool) {
+        let sandbox = PodSandbox(
+            id: "u1", namespace: "default", name: "p", ip: "10.64.1.2", isReady: isReady)
+        var driver = Driver(PodBuilder.pod("p"), sandbox: sandbox)
+        #expect(driver.pass(0).events == (isReady ? [] : ["SandboxChanged"]))
+        #expect(driver.pass(1).events.isEmpty)
+    }
+
+    @Test func `An ephemeral container is not shown as started`() {
+        let more: JSON = ["ephemeralContainers": [["name": "e", "image": "i"]]]
+        var driver = Driver(PodBuilder.pod("p", more: more))
+        _ = driver.begin() + driver.started("c") + driver.started("e")
+        let status: JSON? = driver.status()["ephemeralContainerStatuses"]?[0]
+        #expect(status?.path("state", "running") != nil && status?["started"] == nil)
+    }
+}
