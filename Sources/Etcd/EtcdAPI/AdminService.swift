@@ -1,4 +1,6 @@
 import Basics
+import Documents
+import EtcdMessages
 import HTTP
 import LocalStore
 import ReplicaCore
