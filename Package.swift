@@ -530,7 +530,7 @@ let tools: [Target] = [
         ]),
     program(
         "crash-images", "fuzz/crash-images",
-        ["Basics", "CRecorder", "Keyspace", "Raft", "ReplicaCore", "WriteAheadLog"]),
+        ["Basics", "CRecorder", "Disks", "Keyspace", "Raft", "ReplicaCore", "WriteAheadLog"]),
     program(
         "raft-fuzz", "fuzz/raft-fuzz", ["Basics", "CJemalloc", "Simulator", arguments],
         isStandalone: true),

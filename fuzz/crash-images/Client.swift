@@ -8,6 +8,8 @@ import ReplicaCore
 final class Client: Writer {
     private let commands: [Command]
     private var random: SeededRandom
+    /// The peer ports that the replica was given: each is the number of writes before the change.
+    private var ports: [Int] = []
 
     init(_ commands: [Command], seed: UInt64) {
         self.commands = commands
@@ -22,6 +24,7 @@ final class Client: Writer {
             members: [ReplicaMember(id: 1, name: "replica-1", peerHost: "", peerPort: 0)], seed: 1)
         settings.isNewCluster = acknowledged == 0
         settings.campaignsAtOnce = true
+        settings.followsStoredAddresses = true
         return settings
     }
 
@@ -41,6 +44,26 @@ final class Client: Writer {
         if random.chance(1, in: 12), let keyspace = replica.keyspace {
             try propose([.compact(keyspace.revision - 3)], to: replica) { _ in }
         }
+    }
+
+    /// Changes the replica's address, which its settings never learn.
+    func disturb(_ replica: RecordedReplica, acknowledged: Int) throws(ReplicaFailure) {
+        let isChanged = Locked(false)
+        let question = PendingQuestion(
+            question: .changeMembers(.update(1, host: "moved", port: acknowledged)),
+            deadline: replica.deadline
+        ) { result in
+            if case .success = result { isChanged.withLock { $0 = true } }
+        }
+        try replica.run("its address changes", [.question(question)]) { isChanged.withLock { $0 } }
+        ports.append(acknowledged)
+    }
+
+    /// A change was acknowledged before the write that follows it.
+    func check(_ replica: RecordedReplica, acknowledged: Int) -> String? {
+        let promised: Int = ports.last { $0 < acknowledged } ?? 0
+        let port: Int = replica.status.members.first?.peerPort ?? 0
+        return port < promised ? "its port was changed to \(promised), and is \(port)" : nil
     }
 
     func abandonWrong(_ replica: RecordedReplica) -> Bool { false }

@@ -90,18 +90,44 @@ final class Leader: Writer {
         try sendState(of: last, to: replica)
     }
 
+    /// Offers the learner a backlog that its disk has no room for, so that it steps aside.
+    func disturb(_ replica: RecordedReplica, acknowledged: Int) throws(ReplicaFailure) {
+        let known = Int(replica.acknowledgedIndex)
+        guard known < commands.count else { return }
+        let body = Message.Body.append(
+            prevIndex: UInt64(known), prevTerm: Self.term, entries: [entry(known)],
+            commit: UInt64(known + 2))
+        replica.isDiskFull = true
+        let heartbeat = message(.heartbeat(commit: UInt64(known), read: 0))
+        try replica.run("it steps aside", [heartbeat, message(body)]) { replica.status.isAside }
+        guard replica.isOutOfService else {
+            throw ReplicaFailure(nil, "it has stepped aside, and serves its copy")
+        }
+        replica.isDiskFull = false
+        try replica.run("it takes part again") { !replica.status.isAside }
+    }
+
+    func check(_ replica: RecordedReplica, acknowledged: Int) -> String? { nil }
+
     func abandonWrong(_ replica: RecordedReplica) throws(ReplicaFailure) -> Bool {
         wrongStates.append(Int(replica.acknowledgedIndex))
         try replica.abandonWrong()
         return true
     }
 
+    /// Every second write has an origin, as those of a follower's clients do.
+    private func entry(_ number: Int) -> Entry {
+        let origin = CommandOrigin(member: Self.learner.id, number: UInt64(number), term: Self.term)
+        let plain: Bytes = commands[number].encode()
+        return Entry(
+            term: Self.term, index: UInt64(number + 1),
+            payload: number % 2 == 0 ? plain : origin.added(to: plain))
+    }
+
     private func append(
         after known: Int, through last: Int, to replica: RecordedReplica
     ) throws(ReplicaFailure) {
-        let entries = (known..<last).map { number in
-            Entry(term: Self.term, index: UInt64(number + 1), payload: commands[number].encode())
-        }
+        let entries: [Entry] = (known..<last).map(entry)
         let body = Message.Body.append(
             prevIndex: UInt64(known), prevTerm: Self.term, entries: entries, commit: UInt64(last))
         try replica.run("write \(last) is applied", [message(body)]) {

@@ -1,5 +1,6 @@
 import Basics
 import CRecorder
+import Disks
 import Keyspace
 import Raft
 import ReplicaCore
@@ -42,6 +43,13 @@ final class RecordedReplica {
     var hasKeptLog: Bool { environment.hasKeptLog }
     var joinToken: UInt64 { environment.joinToken }
     var keyspace: Keyspace? { environment.keyspace }
+    var status: ReplicaStatus { environment.status }
+    var isOutOfService: Bool { environment.isOutOfService }
+    /// What the replica is told of its disk. Its writes succeed all the same.
+    var isDiskFull: Bool {
+        get { environment.isDiskFull }
+        set { environment.isDiskFull = newValue }
+    }
     /// For what has all the time that it needs.
     var deadline: MonotonicTime { now.advanced(milliseconds: 60_000) }
 
@@ -107,6 +115,9 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
     private(set) var joinToken: UInt64 = 0
     private(set) var acknowledgedIndex: UInt64 = 0
     private(set) var hasKeptLog = false
+    private(set) var status: ReplicaStatus = ReplicaStatus()
+    private(set) var isOutOfService: Bool = false
+    var isDiskFull: Bool = false
 
     init(_ log: WriteAheadLog, _ directory: ReplicaDirectory) {
         writeAheadLog = log
@@ -157,7 +168,10 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
     }
     func send(_ requests: [PeerRequest], to peer: UInt64) -> Bool { false }
     func send(_ answers: [PeerAnswer], to peer: UInt64) {}
-    func isUp(_ peer: UInt64) -> Bool { false }
+    func isUp(_ peer: UInt64) -> Bool { true }
+    func diskSpace() -> DiskSpace? {
+        DiskSpace(freeBytes: isDiskFull ? 0 : 4 << 30, totalBytes: 8 << 30)
+    }
     func setMembers(_ members: [ReplicaMember], invitations: [Invitation]) {}
     func setOwnID(_ id: UInt64, joinToken: UInt64) { self.joinToken = joinToken }
     func serve(_ reads: [PendingRead], _ keyspace: Keyspace) {}
@@ -196,7 +210,8 @@ private final class RecordedEnvironment: ReplicaEnvironment, @unchecked Sendable
     func closeCleanly(_ keyspace: Keyspace) throws(ReplicaFailure) {
         try directory.closeCleanly(keyspace)
     }
-    func publish(_ status: ReplicaStatus) {}
+    func publish(_ status: ReplicaStatus) { self.status = status }
+    func publish(isOutOfService: Bool) { self.isOutOfService = isOutOfService }
     func publish(_ keyspace: Keyspace?) { self.keyspace = keyspace }
     func stop() { writeAheadLog.close() }
     func refuseInputs(_ error: StoreError) {}

@@ -36,9 +36,9 @@ struct Workload {
         return .put(PutRequest(key: Bytes(key.utf8), value: value))
     }
 
-    /// Writes in batches of one to eight; now and then the replica defragments its file, stops
-    /// cleanly, is killed, loses power, finds its keyspace damaged or, in a cluster, wrong, and
-    /// starts again.
+    /// Writes in batches of one to eight; now and then the replica is disturbed, defragments its
+    /// file, stops cleanly, is killed, loses power, finds its keyspace damaged or, in a cluster,
+    /// wrong, and starts again.
     ///
     /// - Parameter boot: a file with the boot id.
     mutating func run(
@@ -54,6 +54,7 @@ struct Workload {
             }
             done = last
             batches += 1
+            if batches % 4 == 2 { try writer.disturb(replica, acknowledged: done) }
             // Not by chance: a short record is to have it too.
             let isWrong = try batches % 8 == 3 ? writer.abandonWrong(replica) : false
             switch random.below(24) {

@@ -16,6 +16,12 @@ protocol Writer {
     /// - Parameter numbers: how many are acknowledged before, and how many then.
     func write(_ numbers: Range<Int>, to replica: RecordedReplica) throws(ReplicaFailure)
 
+    /// Between two batches: has the replica do what only this kind of writer can.
+    func disturb(_ replica: RecordedReplica, acknowledged: Int) throws(ReplicaFailure)
+
+    /// What an image has lost apart from writes; nil if nothing.
+    func check(_ replica: RecordedReplica, acknowledged: Int) -> String?
+
     /// Ends a replica whose state turns out to be wrong; false if nobody has the right one.
     func abandonWrong(_ replica: RecordedReplica) throws(ReplicaFailure) -> Bool
 }

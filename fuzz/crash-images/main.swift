@@ -33,6 +33,11 @@ struct CrashImages {
             case ("--seed", let number?): seed = UInt64(number)
             case ("--writes", let number?): writes = number
             case ("--directory", _): directory = value
+            #if MUTANTS
+                case ("--mutant", let number?):
+                    unsafe Mutant.active = Mutant(rawValue: UInt8(clamping: number))
+                    say("\(Mutant.marker), mutant \(number)")
+            #endif
             default:
                 say("usage: crash-images [--images N] [--seed S] [--writes N] [--directory DIR]")
                 exit(2)
@@ -123,7 +128,9 @@ struct CrashImages {
             guard let keyspace = replica.keyspace else {
                 throw ReplicaFailure(nil, "there is no keyspace")
             }
-            if let reason = workload.check(keyspace, acknowledged: recording.acknowledged) {
+            if let reason = workload.check(keyspace, acknowledged: recording.acknowledged)
+                ?? writer.check(replica, acknowledged: recording.acknowledged)
+            {
                 lost += 1
                 report(writer, recording, reason)
             }
