@@ -97,7 +97,7 @@ struct LeaseRules {
             revoked[id] = min(revoked[id] ?? .max, called)
             if case .unknown = answer { return }
             noteGone(id, operation)
-        case (.write, .refused):
+        case (.write, .refused(let error)) where error != .outOfService:
             guard let id = operation.lease else { return }
             steps.append((at: returned, step: .ended(id)))
             noteGone(id, operation)

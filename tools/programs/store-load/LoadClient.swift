@@ -66,6 +66,8 @@ struct LoadClient: Sendable {
             result = try await answer()
         } catch {
             if let refusal = Self.refusal(error) { result = refusal }
+            // Clients send such a write to another replica, so it must not take effect here.
+            if case .write = call, error == .outOfService { result = .refused(error) }
         }
         var returned = LoadOperation.Moment.never
         if case .unknown = result {} else { returned = journal.moment() }
@@ -155,6 +157,8 @@ struct LoadClient: Sendable {
             () async throws(StoreError) -> LoadOperation.Answer in
             Self.digest(try await store.transaction(request))
         }
-        if case .refused = answer { leases.removeAll { $0.id == lease } }
+        if case .refused(let error) = answer, error.code == .notFound {
+            leases.removeAll { $0.id == lease }
+        }
     }
 }
