@@ -27,6 +27,7 @@ public struct Martlet: AsyncParsableCommand {
     /// Runs the command of this process and ends it.
     public static func start() async {
         martlet_survive_file_limit()
+        ChosenMutant.activate()
         if let standIn = StandIn(startedAs: CommandLine.arguments.first ?? "") {
             do { try await standIn.run(Array(CommandLine.arguments.dropFirst())) } catch {
                 exit(withError: error)
