@@ -90,5 +90,5 @@ def main(arguments: list[str]) -> int:
     for label, times in (("bare CRI", bare), ("martlet", martlet)):
         print(f"{label:9} median {statistics.median(times) * 1000:4.0f} ms,"
               f" maximum {max(times) * 1000:4.0f} ms, {len(times)} pods")
-    print(f"ratio {statistics.median(martlet) / statistics.median(bare):.2f} (target: at most 1.5)")
+    print(f"ratio {statistics.median(martlet) / statistics.median(bare):.2f} (target: at most 1.3)")
     return 0
