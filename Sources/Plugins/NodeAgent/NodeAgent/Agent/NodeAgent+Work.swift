@@ -249,8 +249,13 @@ extension NodeAgent {
             self.linkLog(of: object, container.name, attempt: attempt, id: id)
         }
         if runsOnce {
-            try await guarded(object, mayBeSlow: true) {
-                try self.runtime.host.pod(object.uid).markBegun(container.name)
+            let (directory, name) = (runtime.host.pod(object.uid), container.name)
+            do {
+                try await runtime.host.fileWork.run(
+                    "the record of the start of \(name)", of: object.uid, .setUp
+                ) { _ in try directory.markBegun(name) }
+            } catch {
+                throw RuntimeError("CreateContainerError", error)
             }
         }
         return try await runtime.startContainer(id)
