@@ -40,6 +40,16 @@ final class UnreadableFilesTests {
         #expect(Files.isDirectory(root))
     }
 
+    @Test func `The start of a run-once container is recorded, or an error`() throws {
+        let pod = PodDirectory(path: root + "/pods/u")
+        #expect(try pod.begun().isEmpty)
+        for name in ["init", "main", "main"] { try pod.markBegun(name) }
+        #expect(try pod.begun() == ["init", "main"])
+        try spoil("pods/u/begun")
+        #expect(throws: FileError.self) { try pod.markBegun("other") }
+        #expect(throws: FileError.self) { try pod.begun() }
+    }
+
     @Test func `A ledger leaves out no record`() throws {
         #expect(try Ledger<Note>(directory: root + "/none").all.isEmpty)
         try Files.write(Bytes(#"{"format": 1, "entries": {"k": 1}}"#.utf8), to: root + "/a")
