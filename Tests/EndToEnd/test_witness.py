@@ -37,6 +37,24 @@ class JoinedWitness(unittest.TestCase):
             whole()
         self.assertEqual(s2.kubectl("get", "configmaps", "-oname").out.count("without-"), 3)
 
+        # Martlet's commands on a server that hears no peer turn to the other one.
+        data = ("--data-dir", "/var/lib/martlet")
+        s1.run("nft", "add table ip cut; add chain ip cut in { type filter hook input priority 0; };"
+               " add rule ip cut in tcp dport 2380 drop")
+        wait_for("s1 out of service", lambda: "out of service" in s1.kubectl(
+            "get", "--raw=/api/v1/secrets?resourceVersion=0", check=False).err)
+        s1.run("martlet", "store", "put", "key", "value", *data)
+        self.assertNotIn("no quorum", s1.run("martlet", "backup", "save", "current").out)
+
+        # Without any quorum, only what asks for a copy gets one.
+        s2.stop()
+        self.assertIn("out of service", s1.run(
+            "martlet", "store", "get", "key", *data, check=False).err)
+        self.assertIn("/default/without-w", s1.run(
+            "martlet", "store", "get", "--serializable", "--prefix", "--keys-only", "/", *data).out)
+        self.assertIn("no quorum", s1.run("martlet", "backup", "save", "old").out)
+        self.assertNotIn("left out", s1.run("martlet", "support-bundle", "bundle.tgz").out)
+
 
 class StoreMembers(unittest.TestCase):
     """Member 1 has priority, and member 3 is a witness."""

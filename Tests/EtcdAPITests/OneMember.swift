@@ -28,6 +28,10 @@ struct OneMember: StoreAdmin {
         return .success(Bytes(repeating: 7, count: min(count, Int(rest))))
     }
 
+    func openCopy(_ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void) {
+        openSnapshot(.martlet, done)
+    }
+
     func closeSnapshot(_ token: UInt64) {}
 
     func readCopy(

@@ -17,6 +17,8 @@ import Store
 /// without fields.
 public enum AdminService {
     public static let openSnapshotPath = "/martlet.Admin/OpenSnapshot"
+    /// As OpenSnapshot, of the copy of a member that may be out of service.
+    public static let openCopyPath: String = "/martlet.Admin/OpenCopy"
     public static let readSnapshotPath = "/martlet.Admin/ReadSnapshot"
     public static let closeSnapshotPath = "/martlet.Admin/CloseSnapshot"
     /// Bytes that one ReadSnapshot answers at most.
@@ -73,21 +75,22 @@ public enum AdminService {
         reply(result) { Bytes(String($0, radix: 16).utf8) }
     }
 
+    private static func encoded(_ opened: OpenedSnapshot) -> Bytes {
+        var writer = ByteWriter(reserving: 24)
+        writer.writeLittleEndian(opened.token)
+        writer.writeLittleEndian(opened.bytes)
+        writer.writeLittleEndian(UInt64(bitPattern: opened.revision))
+        return writer.bytes
+    }
+
     private static func registerSnapshots(
         on router: inout GRPCRouter, admin: any StoreAdmin, _ access: AccessControl
     ) {
         router.unary(empty: openSnapshotPath, rootOf: access) { _, reply in
-            admin.openSnapshot(.martlet) { result in
-                switch result {
-                case .success(let opened):
-                    var writer = ByteWriter(reserving: 24)
-                    writer.writeLittleEndian(opened.token)
-                    writer.writeLittleEndian(opened.bytes)
-                    writer.writeLittleEndian(UInt64(bitPattern: opened.revision))
-                    reply(writer.bytes)
-                case .failure(let error): reply(GRPCStatus(error))
-                }
-            }
+            admin.openSnapshot(.martlet) { result in reply(result) { encoded($0) } }
+        }
+        router.unary(empty: openCopyPath, rootOf: access) { _, reply in
+            admin.openCopy { result in reply(result) { encoded($0) } }
         }
         router.unary(readSnapshotPath, rootOf: access) { request, _, reply in
             do throws(DecodingFailure) {

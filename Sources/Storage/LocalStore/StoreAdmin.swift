@@ -10,6 +10,9 @@ public protocol StoreAdmin: Sendable {
         _ form: SnapshotForm,
         _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void)
 
+    /// The same in Martlet's form, of the replica's copy, however old that is.
+    func openCopy(_ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void)
+
     /// Up to `count` bytes from `offset` on; none at the end. `notFound` when the snapshot is not
     /// kept any more.
     func readSnapshot(
@@ -36,6 +39,7 @@ public protocol StoreAdmin: Sendable {
     func readCopy(
         _ request: RangeRequest,
         _ done: @escaping @Sendable (Result<RangeResponse, StoreError>) -> Void)
+
     /// Reads everything that the replica has on disk, and checks it; answers what was read.
     func scrub(_ done: @escaping @Sendable (Result<String, StoreError>) -> Void)
 

@@ -104,7 +104,7 @@ struct BackupCommand: ParsableCommand {
 
         /// One that has applied every write that was acknowledged so far.
         private func currentReplica(_ connection: StoreConnection) async -> GRPCChannel.Endpoint? {
-            for endpoint in connection.endpoints {
+            for endpoint in connection.allEndpoints {
                 let channel: GRPCChannel = connection.channel(to: endpoint)
                 defer { channel.close() }
                 let store = RemoteStore(
@@ -126,6 +126,7 @@ struct BackupCommand: ParsableCommand {
             if let current = await currentReplica(connection) {
                 download.endpoints = [current]
             } else {
+                download.takesCopy = true
                 print("note: the store has no quorum, so the backup may lack the last writes")
             }
             do { try await download.run() } catch is SnapshotDownload.Interrupted {

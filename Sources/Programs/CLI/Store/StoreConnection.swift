@@ -2,6 +2,7 @@ import ArgumentParser
 import Basics
 import HTTP
 import Host
+import Joining
 import NIOCore
 import NIOPosix
 import PKI
@@ -39,6 +40,8 @@ struct StoreConnection {
     let channel: GRPCChannel
     let store: RemoteStore
     let endpoints: [GRPCChannel.Endpoint]
+    /// `endpoints`, and behind them those of the other servers that a joined host knows.
+    let allEndpoints: [GRPCChannel.Endpoint]
     let tls: TLSClientOptions?
     let group: MultiThreadedEventLoopGroup
     /// The data directory, if the store was found through it.
@@ -53,17 +56,29 @@ struct StoreConnection {
         directory = options.directory
         endpoints = try external.addresses()
         guard !endpoints.isEmpty else { throw CommandError("--endpoints is empty") }
+        allEndpoints = endpoints + (try Self.otherServers(options.directory))
         if let owner { tls = owner } else { tls = try external.tls(.client) }
         group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         token = try await StoreLogin.token(
-            options.user, GRPCChannel(endpoints: endpoints, tls: tls, group: group))
-        channel = GRPCChannel(endpoints: endpoints, tls: tls, group: group, token: token)
+            options.user, GRPCChannel(endpoints: allEndpoints, tls: tls, group: group))
+        channel = GRPCChannel(endpoints: allEndpoints, tls: tls, group: group, token: token)
         store = RemoteStore(channel: channel)
     }
 
     /// A channel to one endpoint alone.
     func channel(to endpoint: GRPCChannel.Endpoint) -> GRPCChannel {
         GRPCChannel(endpoints: [endpoint], tls: tls, group: group, token: token)
+    }
+
+    /// At this host's `--store-port`; one that has another port merely refuses the connection.
+    private static func otherServers(
+        _ directory: DataDirectory?
+    ) throws(CommandError) -> [GRPCChannel.Endpoint] {
+        guard let directory, let own = try HostSettings.read(directory)?.identity,
+            try directory.readLayout().externalStore == nil
+        else { return [] }
+        return try KnownServers(directory).all.filter { !$0.name.isEmpty && $0.name != own.name }
+            .map { GRPCChannel.Endpoint(host: $0.host, port: Int(own.storePort)) }
     }
 
     private static func external(

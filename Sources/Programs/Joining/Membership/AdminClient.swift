@@ -12,7 +12,7 @@ import Supervisor
 package struct AdminClient: Sendable {
     package let connection: HTTPClientConnection
 
-    /// Connects to the first server that accepts.
+    /// Connects to the first server that is in service, or else to the first that accepts.
     package init(_ directory: DataDirectory, user: String) async throws {
         let authority: CertificateAuthority = try AccessKeys(directory: directory).authority()
         let pair: CertificatePair = try authority.issue(
@@ -21,16 +21,32 @@ package struct AdminClient: Sendable {
         let tls = TLSClientOptions(
             authorityPEM: try directory.apiTrust(),
             certificate: TLSCertificate(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM))
-        for server in try KnownServers(directory).all {
-            if let open = try? await HTTPClientConnection.connect(
-                host: server.host, port: Int(server.port), tls: tls,
-                group: MultiThreadedEventLoopGroup.singleton)
-            {
-                connection = open
-                return
+        let servers: [ServerAddress] = try KnownServers(directory).all
+        var fallback: HTTPClientConnection?
+        for server in servers {
+            guard
+                let open = try? await HTTPClientConnection.connect(
+                    host: server.host, port: Int(server.port), tls: tls,
+                    group: MultiThreadedEventLoopGroup.singleton)
+            else { continue }
+            if servers.count > 1, await !Self.isInService(open) {
+                if fallback == nil { fallback = open } else { open.close() }
+                continue
             }
+            fallback?.close()
+            connection = open
+            return
         }
-        throw CommandError("no API server answers")
+        guard let first = fallback else { throw CommandError("no API server answers") }
+        connection = first
+    }
+
+    private static func isInService(_ connection: HTTPClientConnection) async -> Bool {
+        let timer = connection.eventLoop.scheduleTask(in: .seconds(5)) { connection.close() }
+        defer { timer.cancel() }
+        let response: HTTPClientResponse? = try? await connection.request(
+            HTTPClientRequest(target: "/healthz/etcd"), body: [], bodyBytesMax: 1 << 20)
+        return response?.status == 200
     }
 
     /// Nil for 404; any other refusal is an error with the server's message.

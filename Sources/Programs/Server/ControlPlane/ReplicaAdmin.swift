@@ -23,15 +23,20 @@ struct ReplicaAdmin: StoreAdmin {
         _ form: SnapshotForm,
         _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void
     ) {
+        replica.readLinearizably { open($0, form, done) }
+    }
+
+    func openCopy(_ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void) {
+        replica.readCopy { open($0, .martlet, done) }
+    }
+
+    private func open(
+        _ read: Result<Keyspace, StoreError>, _ form: SnapshotForm,
+        _ done: @escaping @Sendable (Result<OpenedSnapshot, StoreError>) -> Void
+    ) {
         let (spool, clusterID) = (spool, replica.clusterID)
-        replica.readLinearizably { result in
-            switch result {
-            case .failure(let error): done(.failure(error))
-            case .success(let keyspace):
-                startThread("snapshot-open") {
-                    done(spool.open(keyspace, form, clusterID: clusterID))
-                }
-            }
+        startThread("snapshot-open") {
+            done(read.flatMap { spool.open($0, form, clusterID: clusterID) })
         }
     }
 

@@ -53,7 +53,7 @@ struct StoreExport: AsyncParsableCommand {
         _ connection: StoreConnection, _ descriptor: Int32
     ) async throws(CommandError) -> DatabaseDownload.Done {
         var reasons: [String] = []
-        for endpoint in connection.endpoints {
+        for endpoint in connection.allEndpoints {
             guard ftruncate(descriptor, 0) == 0, lseek(descriptor, 0, SEEK_SET) == 0 else {
                 throw Files.failure("cannot write", file + ".part")
             }

@@ -67,12 +67,14 @@ struct SnapshotDownload {
     private var progress = ProgressBar()
     /// The replicas to ask, in this order.
     var endpoints: [GRPCChannel.Endpoint]
+    /// Whether the copy of a replica that is out of service will do.
+    var takesCopy: Bool = false
 
     init(_ connection: StoreConnection, descriptor: Int32, path: String) {
         self.connection = connection
         self.descriptor = descriptor
         self.path = path
-        endpoints = connection.endpoints
+        endpoints = connection.allEndpoints
     }
 
     /// The replica that had begun went away, and no other has a snapshot: what came is kept.
@@ -119,7 +121,7 @@ struct SnapshotDownload {
     private mutating func goOn(_ reasons: inout [String]) async throws(CommandError) -> Bool {
         let received = received
         guard let note = SnapshotResumeNote(beside: path), received > 0, received <= note.bytes,
-            connection.endpoints.contains(note.endpoint)
+            connection.allEndpoints.contains(note.endpoint)
         else { return false }
         let channel = connection.channel(to: note.endpoint)
         defer { channel.close() }
@@ -138,7 +140,10 @@ struct SnapshotDownload {
     }
 
     private func open(_ channel: GRPCChannel) async -> Result<Opened, GRPCStatus> {
-        let answer = await call(channel, AdminService.openSnapshotPath, [], seconds: 600)
+        var answer = await call(channel, AdminService.openSnapshotPath, [], seconds: 600)
+        if takesCopy, case .failure(let status) = answer, status.code == .unavailable {
+            answer = await call(channel, AdminService.openCopyPath, [], seconds: 600)
+        }
         return answer.flatMap { bytes in
             var reader = ByteReader(bytes)
             guard let token: UInt64 = try? reader.readLittleEndian("token"),
