@@ -76,8 +76,10 @@ EXCUSES: list[Excuse] = [
     Excuse("size without a container", r"\w+ (allocatedResources|resources)", has_no_container,
            "The kubelet shows a size only while its runtime has a record of the container."),
     Excuse("generation of an ended pod", "observedGeneration",
-           lambda one: has_ended(one) and int(str(one.values[0])) > int(str(one.values[1])),
-           "The kubelet stops looking at a pod that has ended."),
+           has_ended, "Each agent stops writing the status of an ended pod at another moment."),
+    Excuse("address of an ended pod", "podIPs?",
+           lambda one: only_ours(one) and one.theirs.get("phase") in ("Succeeded", "Failed"),
+           "A restarted kubelet drops the address, because the sandbox no longer has it."),
     Excuse("reason of a pod that ended unstarted", r"condition (Containers)?Ready",
            lambda one: has_ended(one) and one.values == (
                ("False", "PodFailed"), ("False", "ContainersNotReady")),

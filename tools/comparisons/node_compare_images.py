@@ -10,7 +10,7 @@ mask=$(umask); umask 0; arguments=$(printf '[%s]' "$0" "$@")
 test -t 0 && terminal=yes; test -p /dev/stdin && input=pipe
 note() { echo "$NAME $*" >>/out/log; }
 look() {
-  {
+  (
     echo "==> process <=="; echo "arguments=$arguments"; echo "directory=$PWD"; echo "mask=$mask"
     echo "terminal=$terminal"; echo "input=$input"; test $$ != 1 || echo first=yes
     echo "==> variable <=="; env
@@ -26,8 +26,7 @@ look() {
       /proc/sys/net/ipv4/tcp_fin_timeout memory/memory.limit_in_bytes \
       memory/memory.memsw.limit_in_bytes cpu/cpu.cfs_quota_us cpu/cpu.shares memory.max cpu.max \
       cpu.weight
-    cd "$OLDPWD"
-  } >"/out/$NAME.new" 2>/dev/null
+  ) >"/out/$NAME.new" 2>/dev/null
   mv "/out/$NAME.new" "/out/$NAME.facts"
 }
 await() { until "$@"; do sleep 0.3; done; }

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from node_compare_explained import EXCUSES, differences
 from node_compare_pods import Scenario
 from node_compare_site import BASE, OURS, THEIRS, Site
-from node_compare_steps import Attempt
+from node_compare_steps import REMOVAL, Attempt
 from node_compare_summary import Summary
 
 # Load slows pods down, but something keeps changing. Longer than any retry period of an agent.
@@ -42,8 +42,7 @@ class Play:
 
     def advance(self) -> None:
         self.begun = self.changed = time.monotonic()
-        self.name, self.condition = next(self.steps, ("", None))
-        self.is_over = not self.name
+        self.name, self.condition = next(self.steps)
 
     def look(self, last_change: float) -> None:
         """`last_change` is that of any seed."""
@@ -56,6 +55,9 @@ class Play:
         if late and not is_stuck and now - self.begun < STEP_SECONDS_MAX:
             if versions != self.seen:
                 self.seen, self.changed = versions, now
+            return
+        if self.name == REMOVAL and not late:
+            self.is_over = True
             return
         if (latest := [twin.summary() for twin in twins]) != self.seen:
             self.seen, self.changed = latest, now
@@ -120,12 +122,12 @@ def play(site: Site, seeds: list[int], options: Options) -> int:
                 continue
             plays.remove(one)
             number = one.attempt.number
+            if len(seeds) > options.at_once:
+                print(f"seed {one.seed} {'differs' if one.has_differed else 'agrees'}", flush=True)
             if not one.has_differed:
                 excused.update(one.excused)
                 repeated += [one.seed] * (number > 1)
                 continue
-            if options.is_verbose:
-                print(site.logs(one.attempt.theirs.name))
             if number < options.attempts:
                 waiting.appendleft((one.seed, number + 1))
             else:

@@ -11,6 +11,17 @@ FINALIZER = "example.com/compare"
 GATE = "example.com/gate"
 # No grace period or probe of a pod that is meant to stop by itself runs out, whatever the load.
 LONG_SECONDS = 1800
+NOT_VARIED = {
+    "only the scheduler reads them": "schedulerName preemptionPolicy topologySpreadConstraints"
+                                     " schedulingGates schedulingGroup",
+    "the kubelet's host has no registry, drivers or port mapping":
+        "imagePullSecrets resourceClaims volumeDevices hostPort hostIP protocol",
+    "they need a newer containerd, a security module, shared mounts or Windows":
+        "hostUsers seLinuxOptions seLinuxChangePolicy appArmorProfile mountPropagation"
+        " windowsOptions",
+    "Martlet refuses them": "stopSignal clusterTrustBundle podCertificate",
+    "the file's format has changed since 1.34": "fileKeyRef",
+    "the containers serve only plain HTTP, at their own address": "grpc host scheme"}
 # Why a pod is rejected, or why its last container does not start.
 REJECTIONS: dict[str, Json] = {
     "selector": {"nodeSelector": {"absent": "label"}},

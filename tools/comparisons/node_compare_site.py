@@ -29,7 +29,7 @@ BASE = "/api/v1/namespaces/default"
 SETUP_SECONDS_MAX = 300
 KUBELET_SETTINGS = {
     # Martlet's defaults, as those of Kubernetes 1.36.
-    "featureGates": {"ContainerRestartRules": True, "EnvFiles": True, "HostnameOverride": True},
+    "featureGates": {"ContainerRestartRules": True, "HostnameOverride": True},
     # The kubelet's caches and rate limits turn load into events, or lose them.
     "configMapAndSecretChangeDetectionStrategy": "Get", "eventRecordQPS": 1000, "eventBurst": 1000,
     "kubeAPIQPS": 1000, "kubeAPIBurst": 1000, "syncFrequency": "20s", "runtimeRequestTimeout": "15m"}
@@ -199,7 +199,8 @@ class Site:
         answer = self.call(side, "ContainerStatus", wire.field(1, container))
         return bool(wire.fields(wire.fields(answer)[1][0]).get(3) == [1])
 
-    def logs(self, pod: str) -> str:
-        """What the kubelet logged about a pod."""
-        text = (self.machines[THEIRS].home / "peers.log").read_text(errors="replace")
-        return "\n".join(line for line in text.splitlines() if pod in line and line[0] in "EW")
+    def save_logs(self, folder: Path) -> None:
+        folder.mkdir(parents=True, exist_ok=True)
+        for path in [self.machines[THEIRS].home / "peers.log",
+                     *self.machines[OURS].data.glob("node/*.log")]:
+            shutil.copy(path, folder)

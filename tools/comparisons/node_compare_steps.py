@@ -8,13 +8,14 @@ from pathlib import Path
 import wire
 from cluster import wait_for
 from node_compare_images import PLAIN, RENAMED
-from node_compare_pods import GATE, OBSTACLES, Json, Scenario
+from node_compare_pods import GATE, OBSTACLES, REJECTIONS, Json, Scenario
 from node_compare_site import BASE, SETUP_SECONDS_MAX, SIDES, THEIRS, Site
 from node_compare_summary import Summary, statuses, summarize
 
 Condition = Callable[["Twin"], bool]
 # A step's name and the sign that a pod has followed it. Without one, the agents are to go away.
 Wait = tuple[str, Condition | None]
+REMOVAL = "removal"
 BLOCKED = ("CreateContainerConfigError", "ErrImageNeverPull", "InvalidImageName")
 
 
@@ -150,6 +151,15 @@ class Attempt:
 
     def steps(self) -> Iterator[Wait]:
         yield "start", always
+        # What a restarted kubelet shows of a pod that it has rejected is of no use to anyone.
+        if self.scenario.obstacle not in REJECTIONS:
+            yield from self.life()
+        self.delete()
+        for twin in self.twins:
+            twin.patch({"metadata": {"finalizers": None}})
+        yield REMOVAL, lambda twin: twin.name not in self.site.pods
+
+    def life(self) -> Iterator[Wait]:
         if self.scenario.obstacle in ("key", "volume"):
             self.site.send("POST", BASE + "/secrets", {
                 "metadata": {"name": self.prefix + "-late"}, "stringData": {"late": "here"}})
@@ -168,9 +178,6 @@ class Attempt:
             yield from self.step(step)
         self.delete()
         yield "delete", always
-        for twin in self.twins:
-            twin.patch({"metadata": {"finalizers": None}})
-        yield "removal", lambda twin: twin.name not in self.site.pods
 
     def choose(self, fits: Callable[[Json], bool]) -> str | None:
         """A container that runs on both sides."""

@@ -88,7 +88,9 @@ def of_facts(text: str, host: dict[str, str]) -> Iterator[tuple[str, object]]:
         lines = [line for line in body.splitlines() if line]
         pairs = [line.partition("=")[::2] for line in lines]
         if title in ("process", "variable", "file"):
-            yield from ((f"{title} {key}", value) for key, value in pairs)
+            # Another container's subPath may or may not have been made yet.
+            yield from ((f"{title} {key}", value) for key, value in pairs
+                        if not key.startswith(("/v/disk/", "/v/memory/")))
         elif title == "namespace":
             for path, inode in pairs:
                 yield f"has the host's {Path(path).name}", inode == host[Path(path).name]
