@@ -11,12 +11,18 @@ public enum ScratchDirectory {
     }
 
     /// Removes what processes that were killed have left behind; names end with their ids.
+    /// A process in another PID namespace looks dead too, so a directory must also be an hour old.
     public static func removeOrphans(prefix: String) {
         for name in names(in: "/dev/shm") where name.hasPrefix(prefix) {
             guard let process = pid_t(name.dropFirst(prefix.count)), kill(process, 0) != 0 else {
                 continue
             }
-            remove("/dev/shm/" + name)
+            let path: String = "/dev/shm/" + name
+            var status = stat()
+            guard unsafe stat(path, &status) == 0,
+                WallTime.now().microseconds / 1_000_000 - Int64(status.st_mtim.tv_sec) > 3_600
+            else { continue }
+            remove(path)
         }
     }
 
