@@ -63,7 +63,7 @@ EXCUSES: list[Excuse] = [
            lambda one: one.values[0] == ["ff02::1 ip6-allnodes", "ff02::2 ip6-allrouters"],
            "The kubelet gives these names addresses in fe00::/16, which are not multicast."),
     Excuse("closed volume roots",
-           r"\w+ file (/v/(map|secret|optional|downward|projected|late)|/var/run/.*/serviceaccount)",
+           r"\w+ file (/v/(map|secret|optional|downward|projected|late)|/var/.*/serviceaccount)",
            is_closed_volume,
            "The kubelet leaves the root of a volume of API data writable for all, and relies on the"
            " read-only mount. Martlet's process runtime may have no such mount."),

@@ -85,7 +85,8 @@ class Play:
 
 def prepare(site: Site) -> None:
     """What the pods of all seeds refer to."""
-    site.send("POST", BASE + "/secrets", {"metadata": {"name": "words"}, "stringData": {"w": "fig"}})
+    site.send("POST", BASE + "/secrets",
+              {"metadata": {"name": "words"}, "stringData": {"w": "fig"}})
     site.send("POST", BASE + "/serviceaccounts", {"metadata": {"name": "cook"}})
     site.send("POST", "/apis/node.k8s.io/v1/runtimeclasses", {
         "metadata": {"name": "plain"}, "handler": "runc",

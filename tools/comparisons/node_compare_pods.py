@@ -68,8 +68,8 @@ class Scenario:
         for main in mains:
             main["env"].append({"name": "AWAITS", "value": " ".join(hooked)})
         self.spec: Json = {"initContainers": first, "containers": mains, **self.pod_fields()}
-        self.obstacle = self.pick(*REJECTIONS, *OBSTACLES, "key", "volume", "volume", "command",
-                                  "path") if self.chance(0.15) else None
+        obstacles = [*REJECTIONS, *OBSTACLES, "key", "volume", "volume", "command", "path"]
+        self.obstacle: str = self.pick(*obstacles) if self.chance(0.15) else ""
         self.add_obstacle()
         steps = ["exit 0", "exit 3", "exit 42", "unready", "unlive", "unlive", "edit", "image",
                  "resize", "debug"]

@@ -32,7 +32,8 @@ KUBELET_SETTINGS = {
     "featureGates": {"ContainerRestartRules": True, "HostnameOverride": True},
     # The kubelet's caches and rate limits turn load into events, or lose them.
     "configMapAndSecretChangeDetectionStrategy": "Get", "eventRecordQPS": 1000, "eventBurst": 1000,
-    "kubeAPIQPS": 1000, "kubeAPIBurst": 1000, "syncFrequency": "20s", "runtimeRequestTimeout": "15m"}
+    "kubeAPIQPS": 1000, "kubeAPIBurst": 1000, "syncFrequency": "20s",
+    "runtimeRequestTimeout": "15m"}
 
 
 def obstacle() -> str | None:
@@ -64,6 +65,9 @@ class Site:
         self.server, ours, theirs = map(lan.add, ["server", *SIDES])
         self.machines = {OURS: ours, THEIRS: theirs}
         self.server.start("server", "--cluster-init", "--runtime=process").ready()
+        # As in the packaged service, containerd then outlives the agent. On an overloaded host, a
+        # containerd that restarts loses pods whose shims once took 100 ms to accept a connection.
+        ours.enter.append("MARTLET_RESTART_ON_SIGHUP=1")
         ours.join("agent", self.server, "--runtime=containerd").ready()
         self.context = self.credentials()
         self.changed = threading.Event()

@@ -39,8 +39,8 @@ class Twin:
         self.is_blocked = scenario.obstacle in (*OBSTACLES, "volume", "path")
         # Containers that must not be shown as running any more.
         self.ended: set[str] = set()
-        self.specs: dict[str, Json] = {
-            one["name"]: one for one in scenario.spec["initContainers"] + scenario.spec["containers"]}
+        containers = scenario.spec["initContainers"] + scenario.spec["containers"]
+        self.specs: dict[str, Json] = {one["name"]: one for one in containers}
         self.host = {kind: str(os.stat(f"/proc/{site.machines[side].pid}/ns/{kind}").st_ino)
                      for kind in ("net", "ipc", "pid")}
         self.out.mkdir(parents=True)
@@ -167,8 +167,9 @@ class Attempt:
                 twin.is_blocked = False
             yield "the missing Secret", always
         if "readinessGates" in self.scenario.spec:
+            gate = {"type": GATE, "status": "True"}
             for twin in self.twins:
-                twin.patch({"status": {"conditions": [{"type": GATE, "status": "True"}]}}, "/status")
+                twin.patch({"status": {"conditions": [gate]}}, "/status")
             yield "gate", always
         for step in self.scenario.before:
             yield from self.step(step)
@@ -249,7 +250,8 @@ class Attempt:
         own = {"NAME": "debug", "ROLE": "stubborn" if self.scenario.is_stubborn else "serves",
                "STOP_CODE": "0"}
         container = {
-            "name": "debug", "image": PLAIN, "env": [{"name": k, "value": v} for k, v in own.items()],
+            "name": "debug", "image": PLAIN,
+            "env": [{"name": key, "value": value} for key, value in own.items()],
             "volumeMounts": [{"name": "out", "mountPath": "/out"}],
             **({"targetContainerName": name} if self.scenario.seed % 2 else {})}
         twin.patch({"spec": {"ephemeralContainers": [container]}}, "/ephemeralcontainers")
@@ -278,8 +280,8 @@ class Attempt:
         for twin in self.twins:
             if not twin.has_ended():
                 # The new agent shows by its observedGeneration that it has looked at the pod.
-                twin.patch({"spec": {"tolerations": [
-                    *twin.pod["spec"].get("tolerations", []), {"key": "new", "operator": "Exists"}]}})
+                more = [*twin.pod["spec"]["tolerations"], {"key": "new", "operator": "Exists"}]
+                twin.patch({"spec": {"tolerations": more}})
             self.disturb(twin, away, name)
 
     def disturb(self, twin: Twin, away: str, name: str | None) -> None:
