@@ -87,7 +87,7 @@ def turn(pods: int, stuck: int) -> dict[str, float]:
 def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="tools/bench node-targets", description=__doc__)
     parser.add_argument("--against", metavar="FOLDER", help="the programs of another build")
-    parser.add_argument("--rounds", type=int, default=2, choices=range(1, 21), metavar="1..20")
+    parser.add_argument("--rounds", type=int, default=1, choices=range(1, 21), metavar="1..20")
     parser.add_argument("--pods", type=int, default=9, choices=range(1, 51), metavar="1..50")
     parser.add_argument("--stuck", type=int, default=100, choices=range(1, 141), metavar="1..140")
     parser.add_argument("--turn", action="store_true", help=argparse.SUPPRESS)
@@ -100,11 +100,13 @@ def main(arguments: list[str]) -> int:
     loads = [os.getloadavg()[0]]
     for number in range(options.rounds):
         for name in sorted(builds, reverse=number % 2 == 0):
+            began = time.monotonic()
             output = subprocess.check_output(
                 [str(pathlib.Path(__file__).parents[1] / "isolated"), sys.executable, sys.argv[0],
                  "node-targets", "--turn", *arguments],
                 env={**os.environ, "MARTLET_TEST_BINARIES": builds[name]})
             results[name].append(json.loads(output.splitlines()[-1]))
+            print(f"round {number + 1} of {name} took {time.monotonic() - began:.0f} s", flush=True)
     loads.append(os.getloadavg()[0])
     print(f"{'each round':40}" + "".join(f"{name:>{10 * options.rounds}}" for name in builds))
     for key, label in ROWS.items():
