@@ -398,9 +398,9 @@ let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Bolt": ["Basics", "Bolt"],
     "CEL": ["Basics", "CEL", "Documents", "RE2"],
     "CLI": [
-        "APIServer", "Admission", "Basics", "CLI", "Disks", "Documents", "Host", "Housekeeping",
-        "Maintenance", "Pipeline", "ReplicaCore", "Server", "Settings", "SignIn", "Store",
-        "Supervisor", "TestSupport",
+        "APIServer", "Admission", "Basics", "CLI", "Disks", "Documents", "HTTP", "Host",
+        "Housekeeping", "Maintenance", "Pipeline", "ReplicaCore", "Server", "Settings", "SignIn",
+        "Store", "Supervisor", "TestSupport",
     ],
     "ClusterDNS": ["Basics", "ClusterDNS", "Documents", "PluginSettings", "Views"],
     "ConfigFiles": ["Basics", "ConfigFiles", "Documents"],

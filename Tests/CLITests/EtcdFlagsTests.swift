@@ -1,6 +1,7 @@
 import Basics
 import CLI
 import Foundation
+import HTTP
 import Housekeeping
 import Server
 import Testing
