@@ -30,7 +30,7 @@ final class SimulatedEnvironment: ReplicaEnvironment, @unchecked Sendable {
     var batch: LogBatch?
     var isLogBroken = false
     /// Everything that was to be written is durable.
-    var isLogIdle: Bool { waiting.isEmpty && batch == nil }
+    var isLogIdle: Bool { waiting.isEmpty && batch == nil && !isLogBroken }
 
     private(set) var status = ReplicaStatus()
     private(set) var links: [Link] = []
