@@ -151,7 +151,12 @@ struct LoadClient: Sendable {
         count += 1
         let mark = Bytes("\(number).\(count)".utf8)
         let lease = leases.isEmpty ? nil : leases[random.below(leases.count)].id
-        let request = transaction(mark, lease: lease)
+        var request = transaction(mark, lease: lease)
+        // Once compacted, these leave the free pages without which no file is defragmented.
+        if count % 500 < 5 {
+            let padding = Bytes(repeating: 0, count: 32 << 10)
+            request.success.append(.put(PutRequest(key: Bytes("padding".utf8), value: padding)))
+        }
         let name = "writes \(String(decoding: mark, as: UTF8.self))"
         let answer = await ask(name, .write(request, mark: mark)) {
             () async throws(StoreError) -> LoadOperation.Answer in
