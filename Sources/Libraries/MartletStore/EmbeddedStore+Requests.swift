@@ -11,9 +11,16 @@ extension EmbeddedStore {
         try await range(.key(key), at: revision).entries.first
     }
 
+    /// Reads keys in ascending order, now or at an earlier revision.
+    public func range(
+        _ keys: Keys, limit: Int? = nil, at revision: Int64? = nil
+    ) async throws(EmbeddedStoreError) -> Page {
+        try await range(keys, limit: limit, at: revision, reversed: false)
+    }
+
     /// - Parameter reversed: from the last key to the first.
     public func range(
-        _ keys: Keys, limit: Int? = nil, at revision: Int64? = nil, reversed: Bool = false
+        _ keys: Keys, limit: Int? = nil, at revision: Int64? = nil, reversed: Bool
     ) async throws(EmbeddedStoreError) -> Page {
         guard limit ?? 1 > 0, revision ?? 1 > 0 else {
             throw EmbeddedStoreError(.invalidArgument, "limit and revision must be positive")

@@ -39,10 +39,16 @@ public final class EmbeddedStore: Sendable {
     /// Opens or creates the store in a directory, and returns once it serves requests.
     ///
     /// A replica waits for a majority, and at the first start for all peers, until it is cancelled.
-    ///
+    public static func open(
+        _ directory: String, replication: Replication? = nil,
+        log: @escaping @Sendable (String) -> Void = { _ in }
+    ) async throws(EmbeddedStoreError) -> EmbeddedStore {
+        try await open(directory, replication: replication, keptRevisions: nil, log: log)
+    }
+
     /// - Parameter keptRevisions: older history is discarded in the background; nil keeps it all.
     public static func open(
-        _ directory: String, replication: Replication? = nil, keptRevisions: Int? = nil,
+        _ directory: String, replication: Replication? = nil, keptRevisions: Int?,
         log: @escaping @Sendable (String) -> Void = { _ in }
     ) async throws(EmbeddedStoreError) -> EmbeddedStore {
         guard keptRevisions ?? 1 > 0 else {

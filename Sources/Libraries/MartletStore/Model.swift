@@ -17,7 +17,7 @@ extension Array: KeyConvertible where Element == UInt8 {
 public struct Entry: Sendable, Hashable {
     public let keyBytes: [UInt8]
     /// The key as text. Bytes that are not UTF-8 are replaced.
-    public var key: String { String(decoding: keyBytes, as: UTF8.self) }
+    public let key: String
     public let value: [UInt8]
     /// The revision of the last write. Pass it to `compareAndSwap`.
     public let revision: Int64
@@ -28,6 +28,7 @@ public struct Entry: Sendable, Hashable {
 
     init(_ stored: KeyValue) {
         keyBytes = stored.key
+        key = String(decoding: stored.key, as: UTF8.self)
         value = stored.value
         revision = stored.modRevision
         createRevision = stored.createRevision
