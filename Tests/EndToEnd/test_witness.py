@@ -39,7 +39,8 @@ class JoinedWitness(unittest.TestCase):
 
         # Martlet's commands on a server that hears no peer turn to the other one.
         data = ("--data-dir", "/var/lib/martlet")
-        s1.run("nft", "add table ip cut; add chain ip cut in { type filter hook input priority 0; };"
+        s1.run("nft", "add table ip cut;"
+               " add chain ip cut in { type filter hook input priority 0; };"
                " add rule ip cut in tcp dport 2380 drop")
         wait_for("s1 out of service", lambda: "out of service" in s1.kubectl(
             "get", "--raw=/api/v1/secrets?resourceVersion=0", check=False).err)

@@ -28,7 +28,8 @@ def header(members: Members, number: int) -> dict[str, int]:
 
 
 def metric(members: Members, number: int, name: str) -> float:
-    return float(Metrics(EtcdFlagsTests.get(members.metrics_port(number), "/metrics")[1]).value(name))
+    page = EtcdFlagsTests.get(members.metrics_port(number), "/metrics")[1]
+    return float(Metrics(page).value(name))
 
 
 def kill_leader(members: Members, in_flight: int) -> tuple[int, int, int, float]:
@@ -73,10 +74,11 @@ def main(arguments: list[str]) -> int:
         members.start_all()
         first = header(members, 1)["revision"]
         writes, failed, repeated, gaps = zip(
-            *(kill_leader(members, options.in_flight) for _ in range(options.kills)))
+            *(kill_leader(members, options.in_flight) for _ in range(options.kills)), strict=True)
         applied = header(members, 1)["revision"] - first
     is_met = not sum(failed) and applied == sum(writes)
-    print(f"{options.kills} kills, {options.in_flight} puts in flight: {sum(writes):,} acknowledged,"
+    print(f"{options.kills} kills, {options.in_flight} puts in flight:"
+          f" {sum(writes):,} acknowledged,"
           f" {applied:,} applied, {sum(failed)} failed, {sum(repeated):,} repeated by a member"
           + (" (goal met)" if is_met else " (GOAL MISSED)"))
     print(f"from a kill to the next read: median {statistics.median(gaps):.2f} s,"
