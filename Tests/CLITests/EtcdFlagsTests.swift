@@ -116,7 +116,7 @@ import Testing
         ("--auth-token jwt,sign-method=ES256", "jwt needs priv-key or pub-key"),
         ("--auth-token jwt,sign-method=ES256,priv-key=k,ttl=soon", "ttl=soon is not a time"),
         ("--auth-token jwt,secret=1", "secret is none of sign-method"),
-        ("--auth-token-ttl 0", "0 s is no time to live"),
+        ("--auth-token-ttl -1", "-1 s is no time to live"),
         ("--max-txn-ops 131073", "--max-txn-ops: 131073 is not within 1 and 131072"),
         ("--max-txn-ops 0", "--max-txn-ops: 0 is not within 1 and 131072"),
         (
@@ -134,6 +134,35 @@ import Testing
         #expect(flags.remarks == [])
         #expect(options.requestBytesMax == bytes)
         #expect(options.transactionOperationsMax == operations)
+    }
+
+    @Test(arguments: [(60, nil), (100, 1000), (500, 2500)] as [(Int, UInt64?)])
+    func aHeartbeatAloneBringsItsTimeout(heartbeat: Int, election: UInt64?) throws {
+        #expect(try parse("--heartbeat-interval=\(heartbeat)").1.electionMilliseconds == election)
+    }
+
+    @Test func fractionsOfASecondAndZeroAreTaken() throws {
+        let options = try parse(
+            "--watch-progress-notify-interval=500ms --corrupt-check-time=1.5s"
+                + " --auto-compaction-retention=500ms --auth-token-ttl=0"
+        ).1
+        #expect(options.progressMilliseconds == 500 && options.corruptCheckMilliseconds == 1500)
+        #expect(options.compaction?.mode == .periodic(seconds: 1))
+        #expect(options.tokens == .simple(lifeSeconds: 300))
+        let off = try parse(
+            "--watch-progress-notify-interval=0s --corrupt-check-time=0m"
+                + " --auto-compaction-retention=0h"
+        ).1
+        #expect(off.progressMilliseconds == nil && off.corruptCheckMilliseconds == 0)
+        #expect(off.compaction == nil)
+    }
+
+    @Test func emptyValuesAreUnsetAndListsAreTrimmed() throws {
+        var variables = Dictionary(uniqueKeysWithValues: EtcdFlag.all.map { ($0.variable, "") })
+        variables["ETCD_LISTEN_CLIENT_URLS"] = "http://127.0.0.1:1, http://127.0.0.1:2 "
+        let options = try parse("--data-dir=", variables).1
+        #expect(options.dataDirectory == "default.etcd")
+        #expect(options.listenClients.map(\.port) == [1, 2])
     }
 
     @Test func tokens() throws {

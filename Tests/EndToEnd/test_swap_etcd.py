@@ -2,13 +2,16 @@
 
 import json
 import pathlib
+import shutil
 import signal
 import socket
 import subprocess
 import unittest
+import urllib.error
+import urllib.request
 
 from cluster import KUBECTL, MARTLET, free_ports, run, wait_for
-from etcd import DEBIAN, Etcd
+from etcd import DEBIAN, WHEEL, Etcd
 from test_etcd_flags import Members
 from test_move_from_kubernetes import APISERVER, DEFINITION, OBJECTS
 
@@ -20,9 +23,11 @@ def stop_all(etcd):
         process.wait(timeout=60)
 
 
-def swap(etcd):
-    """Starts Martlet in the place of each member."""
+def swap(etcd, *only):
+    """Starts Martlet in the place of each member, or of some."""
     for index, old in enumerate(etcd.processes):
+        if only and index not in only:
+            continue
         flags = old.args[old.args.index("--name"):]
         with open(etcd.path(f"m{index}.log"), "ab") as log:
             etcd.processes[index] = subprocess.Popen(
@@ -84,7 +89,92 @@ class SwapEtcd(unittest.TestCase):
         stop_all(etcd)
         swap(etcd)
         self.assertEqual(etcd.processes[0].wait(timeout=60), 71)
-        self.assertIn("since it was converted", self.log(etcd, 0))
+        self.assertIn("since Martlet's replica was made", self.log(etcd, 0))
+
+    def test_members_with_their_own_salts_convert_and_may_restart_meanwhile(self):
+        etcd = Etcd(folder=DEBIAN)
+        self.addCleanup(etcd.close)
+        etcd.start()
+        members = json.loads(etcd.etcdctl("member", "list", "-w", "json").out)["members"]
+        first, second, third = (
+            int(member["name"][1:]) for member in sorted(members, key=lambda one: one["ID"]))
+        for line in ("user add root:pw", "user grant-role root root", "auth enable",
+                     "--user root:pw put key value"):
+            etcd.etcdctl(*line.split())
+
+        def read(index, *flags):
+            return etcd.etcdctl("--user", "root:pw", "get", "key", *flags,
+                                endpoints=etcd.endpoints[index]).out.split()
+
+        for index in range(3):
+            read(index)
+        stop_all(etcd)
+        for index in (first, second):
+            swap(etcd, index)
+        for index in (first, second):
+            wait_for("a meeting", pathlib.Path(etcd.path(f"m{index}/conversion-waiting")).exists)
+        etcd.kill(second)
+        swap(etcd, third)
+        wait_for("the first begins", lambda: "converted etcd's" in self.log(etcd, first))
+        etcd.kill(third, signal.SIGTERM)
+        swap(etcd, second, third)
+        for index in range(3):
+            wait_for("service", lambda: "is ready to serve" in self.log(etcd, index))
+            self.assertEqual(read(index), ["key", "value"])
+        self.assertEqual(list(pathlib.Path(etcd.scratch).glob("m?/conversion-waiting")), [])
+
+        # Alone after a restart, a member shows nothing of its copy.
+        stop_all(etcd)
+        swap(etcd, first)
+        wait_for("the port", lambda: self.log(etcd, first).count("serves etcd clients") == 2)
+        request = urllib.request.Request(
+            etcd.endpoints[first] + "/v3/kv/range", b'{"key": "a2V5", "serializable": true}')
+        with self.assertRaises(urllib.error.HTTPError) as refusal:
+            urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=20)
+        with refusal.exception:
+            self.assertEqual(refusal.exception.code, 503)
+
+    def test_a_restore_by_etcd_into_a_converted_directory_is_noticed(self):
+        etcd = Etcd(members=1)
+        self.addCleanup(etcd.close)
+        etcd.start()
+        etcd.etcdctl("put", "key", "saved")
+        etcd.etcdctl("snapshot", "save", etcd.path("saved.db"))
+        peer = contents(etcd)[3][0][2][0]
+        stop_all(etcd)
+        folder = pathlib.Path(etcd.path("m0"))
+
+        def restore():
+            shutil.rmtree(folder / "member", ignore_errors=True)
+            shutil.rmtree(etcd.path("new"), ignore_errors=True)
+            run([WHEEL / "etcdutl", "snapshot", "restore", etcd.path("saved.db"), "--name", "m0",
+                 "--data-dir", etcd.path("new"), "--initial-cluster", f"m0={peer}",
+                 "--initial-advertise-peer-urls", peer])
+            pathlib.Path(etcd.path("new/member")).rename(folder / "member")
+
+        def assert_serves(value):
+            swap(etcd)
+            etcd.wait()
+            self.assertEqual(etcd.etcdctl("get", "key").out.split(), ["key", value])
+            etcd.etcdctl("put", "key", "later")
+            stop_all(etcd)
+
+        def assert_refuses():
+            swap(etcd)
+            self.assertEqual(etcd.processes[0].wait(timeout=60), 71)
+
+        restore()
+        assert_serves("saved")
+        assert_serves("later")
+        restore()
+        assert_refuses()
+        shutil.rmtree(folder / "member")
+        assert_serves("later")
+        restore()
+        assert_refuses()
+        (folder / "cluster.json").unlink()
+        shutil.rmtree(folder / "replica-1")
+        assert_serves("saved")
 
     @unittest.skipUnless(APISERVER.exists(), "needs kube-apiserver in MARTLET_TEST_KUBE_FOLDER")
     def test_kube_apiserver_finds_every_object(self):

@@ -14,6 +14,8 @@ import Testing
 private struct StoppedEtcd {
     let folder = TemporaryDirectory()
     var value = "v"
+    /// The password hash and the role of the user root, if there is one.
+    var root: (hash: String, role: String)?
     private(set) var log = ByteWriter()
     private var checksum: UInt32 = 0
 
@@ -75,12 +77,22 @@ private struct StoppedEtcd {
         entry(at: index, kind: 0, Self.message { $0.writeElement(field, body) })
     }
 
-    func read(cutting cut: Int = 0) throws -> EtcdDirectory.Contents {
+    func read(cutting cut: Int = 0, users: Bytes = []) throws -> EtcdDirectory.Contents {
         let member = folder.path + "/member"
         for name in ["snap", "wal"] { try Files.makeDirectories("\(member)/\(name)") }
         let content = Bytes(log.bytes.dropLast(cut)) + Bytes(repeating: 0, count: 64)
         try Files.save(member + "/wal/0-0.wal", content, mode: 0o600)
         let writer = try BoltWriter(member + "/snap/db")
+        if let root {
+            try writer.begin(bucket: bytes("auth"))
+            try writer.add(bytes("authEnabled"), [1])
+            try writer.begin(bucket: bytes("authUsers"))
+            let user = Self.message { message in
+                message.write(2, root.hash)
+                message.write(3, root.role)
+            }
+            try writer.add(bytes("root"), user)
+        }
         try writer.begin(bucket: bytes("key"))
         let stored = Self.message { message in
             message.write(1, "k")
@@ -93,7 +105,7 @@ private struct StoppedEtcd {
         try writer.begin(bucket: bytes("meta"))
         try writer.add(bytes("consistent_index"), [0, 0, 0, 0, 0, 0, 0, 4])
         try writer.finish()
-        return try EtcdDirectory(folder.path).read(scratch: folder.path + "/scratch")
+        return try EtcdDirectory(folder.path).read(scratch: folder.path + "/scratch", users: users)
     }
 }
 
@@ -120,6 +132,39 @@ private struct StoppedEtcd {
         smaller.change(at: 5, kind: 1, member: 3)
         let two = try smaller.read()
         #expect(two.members.map(\.id) == [1, 2] && two.fingerprint != contents.fingerprint)
+    }
+
+    @Test func `Members with other salts differ only until they take the same users`() throws {
+        func member(_ hash: String, role: String = "root") -> StoppedEtcd {
+            var etcd = StoppedEtcd()
+            etcd.root = (hash, role)
+            return etcd
+        }
+        let (first, second) = (try member("one").read(), try member("two").read())
+        #expect(first.fingerprint != second.fingerprint)
+        #expect(first.fingerprint >> 24 == second.fingerprint >> 24)
+        let taker = member("two")
+        let taken = try taker.read(users: first.users)
+        #expect(taken.fingerprint == first.fingerprint)
+        #expect(try SnapshotFile.header(taken.snapshot).auth == first.users)
+        withExtendedLifetime(taker) {}
+        #expect(
+            try member("one", role: "guest").read().fingerprint >> 24 != first.fingerprint >> 24)
+        #expect(throws: EtcdDatabaseError.self) {
+            try member("two", role: "guest").read(users: first.users)
+        }
+        // Users that are known by their certificates alone.
+        #expect(try AuthState(decoding: member("").read().users).isEnabled)
+    }
+
+    @Test func `A write that only Martlet refuses is not taken for one that failed`() throws {
+        var long = StoppedEtcd()
+        let key = Bytes(repeating: 1, count: 5_000)
+        long.request(at: 5, field: 4, PutRequest(key: key, value: []).protobufBytes)
+        #expect(refusal(long).contains("the log has later writes"))
+        var failed = StoppedEtcd()
+        failed.request(at: 5, field: 4, PutRequest(key: [1], value: [], lease: 3).protobufBytes)
+        #expect(try failed.read().imported.revision == 2)
     }
 
     @Test func `A write, a lease or a user that only the log has is a refusal`() {

@@ -181,4 +181,15 @@ private struct Founders {
                 == .belongs(clusterID: 9))
         #expect(bootstrap.heard(PeerStanding(clusterID: 5, memberID: 3, phase: .new)) == .begins)
     }
+
+    @Test func `Other users are waited out, and other keys are a conflict`() throws {
+        var bootstrap = Bootstrap(clusterID: 1 << 24, name: "m1", members: members, bringsData: true)
+        var salted = PeerStanding(clusterID: 1 << 24 | 5, memberID: 2, phase: .new)
+        salted.offer = [1, 2]
+        #expect(try PeerStanding(decoding: salted.encoded()) == salted)
+        #expect(bootstrap.heard(salted) == nil)
+        #expect(!bootstrap.isAtOdds && bootstrap.missing.count == 2)
+        #expect(bootstrap.heard(PeerStanding(clusterID: 2 << 24, memberID: 3, phase: .new)) == nil)
+        #expect(bootstrap.isAtOdds)
+    }
 }

@@ -52,4 +52,18 @@ import Testing
         defer { fixture.end() }
         #expect(try handovers(fixture, after: 3) > 0)
     }
+
+    @Test func `The last server is not removed from beside a witness`() throws {
+        let fixture = try CoreFixture(voters: 2) { $0.campaignsAtOnce = true }
+        defer { fixture.end() }
+        try fixture.elect()
+        try fixture.acknowledge()
+        try fixture.step([fixture.announcement(Self.fit | 255 << 8)])
+        let answer = try fixture.ask(.changeMembers(.remove(1)))
+        guard case .failure(let error)? = answer.withLock({ $0 }) else {
+            Issue.record("it was not refused")
+            return
+        }
+        #expect("\(error)".contains("only witnesses"))
+    }
 }

@@ -23,14 +23,6 @@ public struct AutoCompaction: Sendable, Equatable {
         self.mode = mode
     }
 
-    /// Go's durations as far as whole seconds go: `1h30m`, `45s`.
-    public static func seconds(_ text: String) -> UInt64? {
-        guard let duration = Duration(parsing: text), duration.wholeSeconds > 0,
-            duration == .seconds(duration.wholeSeconds)
-        else { return nil }
-        return UInt64(duration.wholeSeconds)
-    }
-
     /// How often to ask: a tenth of the time kept, a tenth of an hour at most; by revisions, etcd's
     /// five minutes.
     public var pauseMilliseconds: UInt64 {

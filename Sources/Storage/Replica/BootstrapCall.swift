@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 public import ReplicaCore
 
 /// Asks the other members, before a replica with an empty directory starts, whether their cluster
@@ -11,16 +11,19 @@ public enum BootstrapCall {
     /// - Parameters:
     ///   - configuration: that of the replica; its cluster id is 0 if it never begins a cluster.
     ///   - bringsData: as `Bootstrap` has it. A member that has other data is a failure then.
+    ///   - offer: what this member's answers carry as `PeerStanding.offer`.
+    ///   - listener: is told what another member said, before anything follows from it.
     ///   - isStopped: looked at several times a second; then nil is answered.
     ///   - done: called once, on a thread of its own, when the port is free again.
     public static func start(
-        _ configuration: ReplicaConfiguration, bringsData: Bool = false,
+        _ configuration: ReplicaConfiguration, bringsData: Bool = false, offer: Bytes = [],
+        listener: (@Sendable (PeerStanding) -> Void)? = nil,
         isStopped: @escaping @Sendable () -> Bool,
         done: @escaping @Sendable (Result<Bootstrap.Outcome?, ReplicaFailure>) -> Void
     ) {
         _ = OSThread.start("bootstrap") {
             do throws(ReplicaFailure) {
-                done(.success(try settle(configuration, bringsData, isStopped)))
+                done(.success(try settle(configuration, bringsData, offer, listener, isStopped)))
             } catch {
                 done(.failure(error))
             }
@@ -28,7 +31,8 @@ public enum BootstrapCall {
     }
 
     private static func settle(
-        _ configuration: ReplicaConfiguration, _ bringsData: Bool, _ isStopped: () -> Bool
+        _ configuration: ReplicaConfiguration, _ bringsData: Bool, _ offer: Bytes,
+        _ listener: ((PeerStanding) -> Void)?, _ isStopped: () -> Bool
     ) throws(ReplicaFailure) -> Bootstrap.Outcome? {
         let directory = ReplicaDirectory(configuration.directory)
         // Until the port is free again.
@@ -45,7 +49,7 @@ public enum BootstrapCall {
             heard.sendAlways($0)
         }
         defer { transport.stop() }
-        transport.ask(bootstrap.missing)
+        transport.ask(bootstrap.missing, offering: offer)
         let start = MonotonicTime.now()
         var told = ""
         var batch: [PeerStanding] = []
@@ -58,6 +62,7 @@ public enum BootstrapCall {
             }
             heard.take(into: &batch, until: now.advanced(milliseconds: pollMilliseconds))
             for standing in batch {
+                listener?(standing)
                 if let outcome = bootstrap.heard(standing) { return outcome }
             }
             guard !bringsData || !bootstrap.isAtOdds else {

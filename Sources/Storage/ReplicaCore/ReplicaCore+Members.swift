@@ -105,6 +105,13 @@ extension ReplicaCore {
         guard !ids.allSatisfy(cluster.membership.learners.contains) else { return }
         let running = staying.count { $0 == memberID || environment.isUp($0) }
         guard running > staying.count / 2 else { throw .notEnoughStarted }
+        let hasServer: Bool = staying.contains {
+            ($0 == memberID ? settings.leaderPriority : priority(of: $0)) >= 0
+        }
+        guard hasServer else {
+            throw StoreError(
+                .failedPrecondition, "only witnesses would be left, and they serve no clients")
+        }
     }
 
     /// An id that no member ever had.

@@ -25,7 +25,7 @@ extension ReplicaCore {
     }
 
     /// A member of release 0.3 announces nothing, and has the default.
-    private func priority(of member: UInt64) -> Int8 { heard[member]?.priority ?? 0 }
+    func priority(of member: UInt64) -> Int8 { heard[member]?.priority ?? 0 }
 
     /// Of the voters that follow this leader and are in good order, the one that should lead.
     private func bestSuccessor(_ raft: Raft) -> MemberProgress? {

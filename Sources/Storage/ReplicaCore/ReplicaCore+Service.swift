@@ -8,6 +8,8 @@ struct ServiceWatch {
     var hasHeard: Bool = false
     var silentTicks: UInt64 = 0
     var isOut: Bool = false
+    /// Out of service only because it has not met its cluster since it started.
+    var isStarting: Bool = false
     /// While out of service: an entry that a quorum has shown to be the newest.
     var resumeIndex: UInt64?
 }
@@ -39,6 +41,14 @@ extension ReplicaCore {
         return leader == memberID || environment.isUp(leader) && !isStuck
     }
 
+    /// Before the copy is published: the others may have gone on for any length of time.
+    func startOutOfService() {
+        guard settings.startsOutOfService, isStateKnown, raft?.isOnlyVoter == false else { return }
+        (service.isOut, service.isStarting) = (true, true)
+        environment.publish(isOutOfService: true)
+        keyspace.suspendWatches()
+    }
+
     /// With each tick.
     func watchService() {
         service.silentTicks = isInTouch ? 0 : service.silentTicks + 1
@@ -53,8 +63,8 @@ extension ReplicaCore {
     func leaveService() {
         guard !Mutant.isOn(space.isAside ? .asideServesOn : .cutOffServesOn) else { return }
         service.resumeIndex = nil
-        if !service.isOut {
-            service.isOut = true
+        if !service.isOut || service.isStarting {
+            (service.isOut, service.isStarting) = (true, false)
             environment.publish(isOutOfService: true)
             keyspace.suspendWatches()
             if isStateKnown, !space.isAside {
@@ -83,6 +93,9 @@ extension ReplicaCore {
         service.isOut = false
         keyspace.resumeWatches()
         environment.publish(isOutOfService: false)
-        settings.notice("in service again at entry \(keyspace.appliedIndex)")
+        if !service.isStarting {
+            settings.notice("in service again at entry \(keyspace.appliedIndex)")
+        }
+        service.isStarting = false
     }
 }

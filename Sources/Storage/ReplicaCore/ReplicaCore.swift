@@ -136,6 +136,7 @@ public final class ReplicaCore {
         // Of each entry one at least.
         snapshots.changes = Int(
             opened.keyspace.appliedIndex - min(snapshots.markedIndex, opened.keyspace.appliedIndex))
+        startOutOfService()
         if isStateKnown { environment.publish(opened.keyspace) }
         publishStatus()
     }

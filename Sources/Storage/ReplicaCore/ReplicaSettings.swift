@@ -52,6 +52,8 @@ public struct ReplicaSettings: Sendable {
     /// A replica is out of service after so long without a quorum, or after five election timeouts
     /// if that is longer. Shorter than clients wait, so that they can still try another one.
     public var outOfServiceMilliseconds: UInt64 = 3_000
+    /// Whether a replica with peers shows nothing of its copy until a quorum has confirmed it.
+    public var startsOutOfService: Bool = false
     public var silenceMillisecondsMax: UInt64 {
         max(outOfServiceMilliseconds, 5 * electionMilliseconds)
     }

@@ -79,15 +79,10 @@ extension EtcdDatabase {
         return auth
     }
 
-    /// A secret for tokens at which every member arrives by itself. It cannot be guessed, because
-    /// each password's hash has a random salt.
-    static func commonSecret(_ auth: AuthState, _ path: String) throws(EtcdDatabaseError) -> Bytes {
+    /// A secret for tokens at which every member arrives by itself. A token's signature also covers
+    /// its user's password hash, whose salt is random, so none can be forged even if this is known.
+    static func commonSecret(_ auth: AuthState) -> Bytes {
         let hashes: Bytes = inOrder(auth.users).flatMap { $0.value.passwordHash ?? [] }
-        guard !hashes.isEmpty else {
-            throw EtcdDatabaseError(
-                path, "authentication is on, and no user has a password; add one that has with etcd"
-            )
-        }
         return Bytes(SHA256.hash(data: Bytes("martlet token secret".utf8) + hashes))
     }
 }

@@ -25,6 +25,19 @@ extension EtcdDatabase {
     public static func read(
         _ path: String, into keyspace: Keyspace, checksHash: Bool, isOneOfSeveral: Bool = false
     ) throws -> Imported {
+        try read(path, into: keyspace, checksHash: checksHash) { own in
+            guard var auth = own else { return nil }
+            if auth.isEnabled, isOneOfSeveral { auth.secret = commonSecret(auth) }
+            return auth
+        }
+    }
+
+    /// - Parameter users: given the file's users when the keyspace has everything else, it returns
+    ///   those to store.
+    static func read(
+        _ path: String, into keyspace: Keyspace, checksHash: Bool,
+        users: (AuthState?) throws -> AuthState?
+    ) throws -> Imported {
         let reader = try BoltReader(path)
         if checksHash { try checkHash(path) }
         let meta = try EtcdMeta(reader, path)
@@ -45,6 +58,14 @@ extension EtcdDatabase {
         let hasKeys = try reader.forEach(in: Bytes("key".utf8)) {
             key, value throws(EtcdDatabaseError) in
             let found = try change(path, Bytes(key), Bytes(value))
+            guard found.keyValue.key.count <= Limits.keyBytesMax else {
+                throw EtcdDatabaseError(
+                    path,
+                    "revision \(found.keyValue.modRevision).\(found.sub), key"
+                        + " \(Bytes(found.keyValue.key.prefix(64)).readable)...: a key of"
+                        + " \(found.keyValue.key.count) bytes; 1 to \(Limits.keyBytesMax) can be"
+                        + " taken over. Delete it with etcd, write another key, and compact")
+            }
             imported.changes += 1
             imported.revision = found.keyValue.modRevision
             try named(path, "bucket key") { () throws(KeyspaceError) in try history.add(found) }
@@ -67,8 +88,7 @@ extension EtcdDatabase {
                 "\(history.withoutLease) puts were on leases that are not in the file: they are"
                     + " taken over without a lease")
         }
-        if var auth = try readAuth(reader, path) {
-            if auth.isEnabled, isOneOfSeveral { auth.secret = try commonSecret(auth, path) }
+        if let auth = try users(try readAuth(reader, path)) {
             try named(path, "users") { () throws(KeyspaceError) in try history.set(auth) }
             imported.notes.append(
                 "\(auth.users.count) users and \(auth.roles.count) roles are taken over;"

@@ -1,4 +1,4 @@
-import Basics
+public import Basics
 import Bolt
 import Crypto
 import Documents
@@ -29,8 +29,11 @@ public struct EtcdDirectory: Sendable {
         public var snapshot: String
         public var imported: EtcdDatabase.Imported
         public var appliedIndex: UInt64
-        /// Equal on two members if they have the same cluster, members and data. Never 0.
+        /// Equal on two members if they have the same cluster, members and data. Never 0. The low
+        /// 24 bits stand for the password hashes, which etcd 3.4 salts on each member by itself.
         public var fingerprint: UInt64
+        /// The users and roles, for `read` on another member. Empty if there are none.
+        public var users: Bytes
     }
 
     /// Repairs a torn log, applies the log, and has etcd 3.4 note how far that is.
@@ -60,9 +63,35 @@ public struct EtcdDirectory: Sendable {
         return index
     }
 
+    /// A line that changes whenever etcd runs here or a restore replaces the files, even with equal
+    /// ones: the last entry of the database, and the newest time at which a file was written.
+    public func stamp() throws -> String {
+        let logs: [String] = try Files.entriesIfPresent(path + "/wal").filter {
+            $0.hasSuffix(".wal")
+        }
+        var newest: (Int, Int) = (0, 0)
+        for file in [databasePath] + logs.map({ "\(path)/wal/\($0)" }) {
+            var status = stat()
+            guard unsafe stat(file, &status) == 0 else {
+                throw EtcdDatabaseError(file, unsafe String(cString: strerror(errno)))
+            }
+            let time: (Int, Int) = (status.st_mtim.tv_sec, status.st_mtim.tv_nsec)
+            if time > newest { newest = time }
+        }
+        return "\(try appliedIndex()) \(newest.0) \(newest.1)\n"
+    }
+
+    /// Whether the files are those of an earlier `stamp`, or a copy that kept whole seconds.
+    public func isUnchanged(since earlier: String) throws -> Bool {
+        let now: String = try stamp()
+        return now == earlier || now.hasSuffix(" 0\n") && earlier.hasPrefix(now.dropLast(2))
+    }
+
     /// Makes a snapshot file in `scratch`, an empty folder. Throws, and names the step to take, if
     /// it might lack an acknowledged write.
-    public func read(scratch: String) throws -> Contents {
+    ///
+    /// - Parameter offered: `Contents.users` of another member, to take in place of this one's.
+    public func read(scratch: String, users offered: Bytes = []) throws -> Contents {
         let lock: Int32 = unsafe open(databasePath, O_RDONLY | O_CLOEXEC)
         guard lock >= 0 else {
             throw EtcdDatabaseError(databasePath, unsafe String(cString: strerror(errno)))
@@ -82,8 +111,26 @@ public struct EtcdDirectory: Sendable {
         defer { Files.remove(folder) }
         let keyspace = try Keyspace.open(directory: folder)
         defer { keyspace.stop() }
+        var common = SHA256()
+        var users: Bytes = []
         let imported: EtcdDatabase.Imported = try EtcdDatabase.read(
-            databasePath, into: keyspace, checksHash: false, isOneOfSeveral: members.count > 1)
+            databasePath, into: keyspace, checksHash: false
+        ) { own in
+            let stream: SnapshotStream = try keyspace.snapshot(clusterID: 0)
+            while let part = try stream.next() { common.update(data: part) }
+            guard var auth = own else { return nil }
+            common.update(data: Self.withoutSalts(auth))
+            if auth.isEnabled, members.count > 1 { auth.secret = EtcdDatabase.commonSecret(auth) }
+            if !offered.isEmpty {
+                let other = try AuthState(decoding: offered)
+                guard Self.withoutSalts(other) == Self.withoutSalts(auth) else {
+                    throw EtcdDatabaseError(databasePath, "another member has other users")
+                }
+                auth = other
+            }
+            users = auth.encode()
+            return auth
+        }
         let snapshot: String = scratch + "/imported.snapshot"
         _ = try SnapshotFile.save(keyspace.snapshot(clusterID: 0), to: snapshot)
         guard try isWhole(keyspace, log, applied: applied) else {
@@ -94,7 +141,8 @@ public struct EtcdDirectory: Sendable {
         return Contents(
             clusterID: log.clusterID, memberID: log.memberID, members: members, snapshot: snapshot,
             imported: imported, appliedIndex: applied,
-            fingerprint: try fingerprint(snapshot, log.clusterID, members))
+            fingerprint: Self.fingerprint(common, log.clusterID, members, users: users),
+            users: users)
     }
 
     /// Tries the rest of the log on the keyspace, which is of no other use afterwards.
@@ -107,11 +155,20 @@ public struct EtcdDirectory: Sendable {
         for entry in log.entries where entry.index > applied && !entry.isOfMembers {
             guard let command = try? Self.command(of: entry.data) else { return false }
             let next = AppliedEntry(
-                index: keyspace.appliedIndex + 1, term: 1, command: command, isAwaited: false)
-            _ = try keyspace.apply([next])
-            guard keyspace.revision == revision else { return false }
+                index: keyspace.appliedIndex + 1, term: 1, command: command, isAwaited: true)
+            let results: [CommandResult] = try keyspace.apply([next])
+            guard keyspace.revision == revision, results.allSatisfy(Self.isAsInEtcd) else {
+                return false
+            }
         }
         return Set(try keyspace.leases().get().map(\.id)) == leases
+    }
+
+    /// False for a transaction that failed at a limit of Martlet's, which etcd may have applied.
+    private static func isAsInEtcd(_ result: CommandResult) -> Bool {
+        guard case .transaction(.failure(let error)) = result else { return true }
+        let shared: [StoreError] = [.leaseNotFound, .keyNotFound, .futureRevision]
+        return shared.contains(error) || error.code == .compacted
     }
 
     /// What an `InternalRaftRequest` does to keys and leases; nil if it does something else that
@@ -141,17 +198,24 @@ public struct EtcdDirectory: Sendable {
         }
     }
 
-    private func fingerprint(_ snapshot: String, _ cluster: UInt64, _ members: [Member]) throws
-        -> UInt64
-    {
-        let descriptor: Int32 = unsafe open(snapshot, O_RDONLY | O_CLOEXEC)
-        defer { close(descriptor) }
-        guard let data = EtcdDatabase.hash(descriptor, bytes: .max) else {
-            throw EtcdDatabaseError(snapshot, "it cannot be read")
+    /// What all members agree on. Members of etcd 3.4 also count the changes differently.
+    private static func withoutSalts(_ auth: AuthState) -> Bytes {
+        var plain: AuthState = auth
+        (plain.revision, plain.version, plain.secret) = (1, 0, [])
+        for (name, user) in auth.users where user.passwordHash != nil {
+            plain.users[name]?.passwordHash = [1]
         }
+        return plain.encode()
+    }
+
+    private static func fingerprint(
+        _ data: SHA256, _ cluster: UInt64, _ members: [Member], users: Bytes
+    ) -> UInt64 {
         let names: String = members.map { "\($0.id) \($0.name) \($0.peerURL)" }.joined(
             separator: ",")
-        let digest = SHA256.hash(data: data + Bytes("\(cluster) \(names)".utf8))
-        return max(1, EtcdDatabase.bigEndian(digest.prefix(8)))
+        var common: SHA256 = data
+        common.update(data: Bytes("\(cluster) \(names)".utf8))
+        let high: UInt64 = max(1, EtcdDatabase.bigEndian(common.finalize().prefix(5)))
+        return high << 24 | EtcdDatabase.bigEndian(SHA256.hash(data: users).prefix(3))
     }
 }

@@ -1,7 +1,7 @@
 import Basics
 
 extension EtcdFlag {
-    /// Every flag of etcd 3.5 and 3.6, in the order of etcd's help.
+    /// Every flag of etcd 3.4 to 3.6, in the order of etcd's help.
     public static let all: [EtcdFlag] = member + clustering + security + others
 
     public static func named(_ name: String) -> EtcdFlag? {
@@ -20,7 +20,10 @@ extension EtcdFlag {
         .refused("wal-dir", "log and keyspace are in --data-dir; link DATA-DIR elsewhere"),
         .ignored("snapshot-count", bySize),
         .handled("heartbeat-interval", "milliseconds; by default 50"),
-        .handled("election-timeout", "milliseconds, at least five heartbeats; by default 300"),
+        .handled(
+            "election-timeout",
+            "milliseconds, at least five heartbeats; by default 300, or 1000 with a slower heartbeat"
+        ),
         .ignored("initial-election-tick-advance", "elections begin at once", isSwitch: true),
         .handled("listen-peer-urls", "one URL; http only on loopback"),
         .handled("listen-client-urls", "https, unix or unixs; http only on loopback"),
@@ -134,6 +137,9 @@ extension EtcdFlag {
         .handled("listen-metrics-urls", "serves only /metrics and health; http on loopback"),
         .ignored("logger", "one line for each event on standard error"),
         .ignored("log-outputs", "the log goes to standard error"),
+        .ignored("log-output", "the log goes to standard error"),
+        .ignored("log-package-levels", "use --log-level"),
+        .ignored("debug", "use --log-level", isSwitch: true),
         .ignored("log-level", "as a variable; the flag itself takes effect"),
         .ignored("log-format", "as a variable; the flag itself takes effect"),
         .ignored("enable-log-rotation", "the log goes to standard error", isSwitch: true),
@@ -162,7 +168,7 @@ extension EtcdFlag {
         .ignored(
             "peer-skip-client-san-verification", "only the CA and member name are checked",
             isSwitch: true),
-        .handled("watch-progress-notify-interval", "in whole seconds; by default 10m"),
+        .handled("watch-progress-notify-interval", "at least 100ms; by default 10m"),
         .ignored("warning-apply-duration", "see etcd_server_slow_apply_total"),
         .ignored("warning-unary-request-duration", "see grpc_server_handling_seconds"),
         .ignored("max-learners", "learners are unlimited"),
@@ -171,6 +177,8 @@ extension EtcdFlag {
         .ignored("stop-grpc-service-on-defrag", "defragmenting stops nothing", isSwitch: true),
         .ignored("feature-gates", "there are no gates"),
         .ignored("downgrade-check-time", "downgrades are not supported"),
+        .ignored("next-cluster-version-compatible", "downgrades are not supported", isSwitch: true),
+        .ignored("wait-cluster-ready-timeout", "the ports open at once"),
         .ignored("txn-mode-write-with-shared-buffer", noBolt, isSwitch: true),
         .ignored("bootstrap-defrag-threshold-megabytes", "free pages are used again"),
         .refused("force-new-cluster", "use `martlet store recover`", isSwitch: true),

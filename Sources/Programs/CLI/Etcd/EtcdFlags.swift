@@ -1,3 +1,5 @@
+import Basics
+
 /// What etcd's flags and variables say: a value of each that was given, and remarks for the log.
 public struct EtcdFlags: Sendable {
     /// By the flag's name.
@@ -56,6 +58,8 @@ public struct EtcdFlags: Sendable {
 
     private mutating func readVariables(_ environment: [String: String]) {
         for variable in environment.keys.sorted() where variable.hasPrefix("ETCD_") {
+            // As in etcd, an empty variable is not set. `EtcdOptions` has a rule for the directory.
+            guard environment[variable] != "" || variable == "ETCD_DATA_DIR" else { continue }
             let plain = variable.replacing("ETCD_EXPERIMENTAL_", with: "ETCD_")
             guard let flag = EtcdFlag.all.first(where: { $0.variable == plain }) else {
                 if !Self.otherVariables.contains(variable) {
@@ -101,6 +105,20 @@ public struct EtcdFlags: Sendable {
 
     public func text(_ name: String, default fallback: String) -> String {
         values[name] ?? fallback
+    }
+
+    /// The parts between commas, without the blanks around them.
+    func list(_ name: String, default fallback: String) -> [Substring] {
+        text(name, default: fallback).split(separator: ",").map { part in
+            let rest: Substring = part.drop(while: \.isWhitespace)
+            return rest.dropLast(rest.reversed().prefix(while: \.isWhitespace).count)
+        }.filter { !$0.isEmpty }
+    }
+
+    /// One of Go's durations in whole units, rounded up; 0 if it is not positive.
+    static func count(of unit: Duration, in text: String) -> UInt64? {
+        guard let nanoseconds = Duration(parsing: text)?.wholeNanoseconds else { return nil }
+        return nanoseconds > 0 ? UInt64((nanoseconds - 1) / unit.wholeNanoseconds + 1) : 0
     }
 
     public func isOn(_ name: String) throws(Failure) -> Bool {

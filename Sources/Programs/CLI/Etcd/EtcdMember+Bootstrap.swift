@@ -28,6 +28,7 @@ extension EtcdMember {
             }
         }
         try directory.write(layout)
+        try noteEtcdFiles()
         return layout
     }
 
@@ -44,8 +45,10 @@ extension EtcdMember {
     }
 
     /// - Parameter staged: the replica that was made of etcd's data, if there is one.
+    /// - Parameter meeting: of such a replica's member with the others.
     func ask(
-        _ layout: ClusterLayout, bringingDataIn staged: String? = nil, _ server: ServerOptions,
+        _ layout: ClusterLayout, bringingDataIn staged: String? = nil,
+        meeting: ConversionMeeting? = nil, _ server: ServerOptions,
         _ log: Logger, until stop: StopLatch
     ) async throws -> Bootstrap.Outcome? {
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -61,7 +64,9 @@ extension EtcdMember {
         configuration.notice = { log.info("\(options.name): \($0)") }
         let result = await withCheckedContinuation { continuation in
             BootstrapCall.start(
-                configuration, bringsData: staged != nil, isStopped: { stop.isRaised }
+                configuration, bringsData: staged != nil, offer: meeting?.offer ?? [],
+                listener: { meeting?.heard($0) },
+                isStopped: { stop.isRaised || meeting?.usersToTake != nil }
             ) {
                 continuation.resume(returning: $0)
             }

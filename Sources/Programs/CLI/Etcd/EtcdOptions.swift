@@ -2,6 +2,7 @@ import Basics
 import EtcdAPI
 public import Housekeeping
 import Server
+import Settings
 
 /// One member as etcd's flags describe it.
 public struct EtcdOptions: Sendable {
@@ -35,7 +36,11 @@ public struct EtcdOptions: Sendable {
 
     /// The data directory that the flags name.
     static func dataDirectory(of flags: EtcdFlags) -> String {
-        flags.text("data-dir", default: flags.text("name", default: "default") + ".etcd")
+        // An empty one is none, as in etcd. Release 0.3 took it for the working directory.
+        if let given = flags.values["data-dir"], !given.isEmpty || DataDirectory(given).hasLayout {
+            return given
+        }
+        return flags.text("name", default: "default") + ".etcd"
     }
 
     /// - Parameter isFirstStart: if not, the flags say nothing of the other members.
@@ -93,7 +98,7 @@ public struct EtcdOptions: Sendable {
     private static func ownMember(
         _ flags: EtcdFlags, _ name: String
     ) throws(EtcdFlags.Failure) -> [Member] {
-        let listed: [EtcdURL] = flags.text("initial-cluster", default: "").split(separator: ",")
+        let listed: [EtcdURL] = flags.list("initial-cluster", default: "")
             .filter { $0.hasPrefix(name + "=") }
             .compactMap { EtcdURL($0.dropFirst(name.count + 1)) }
         let advertised: [EtcdURL] = try flags.urls("initial-advertise-peer-urls", default: "")
@@ -105,12 +110,12 @@ public struct EtcdOptions: Sendable {
     ) throws(EtcdFlags.Failure) -> ([Member], UInt64) {
         let advertised = try flags.urls(
             "initial-advertise-peer-urls", default: "http://localhost:2380")
-        let text = flags.text(
+        let parts = flags.list(
             "initial-cluster", default: "\(name)=\(advertised.first?.text ?? "")")
         let token = flags.text("initial-cluster-token", default: "etcd-cluster")
         let source = flags.source("initial-cluster")
         var members: [Member] = []
-        for part in text.split(separator: ",") {
+        for part in parts {
             let sides = part.split(separator: "=", maxSplits: 1)
             guard sides.count == 2, let url = EtcdURL(sides[1]) else {
                 throw EtcdFlags.Failure(description: "\(source): \(part) is not NAME=URL")
@@ -146,12 +151,16 @@ public struct EtcdOptions: Sendable {
         _ flags: EtcdFlags
     ) throws(EtcdFlags.Failure) -> (UInt64?, UInt64?) {
         let heartbeat = try flags.number("heartbeat-interval")
-        let election = try flags.number("election-timeout")
+        var election = try flags.number("election-timeout")
         for (name, value) in [("heartbeat-interval", heartbeat), ("election-timeout", election)] {
             if let value, value < 1 || value > 50_000 {
                 throw EtcdFlags.Failure(
                     description: "\(flags.source(name)): \(value) ms is not within 1 and 50000")
             }
+        }
+        // A heartbeat that is too slow for Martlet's timeout was chosen for etcd's.
+        if election == nil, let heartbeat, 5 * heartbeat > 300 {
+            election = max(1_000, 5 * heartbeat)
         }
         let (beat, silence) = (heartbeat ?? 50, election ?? 300)
         guard silence >= 5 * beat else {
@@ -184,16 +193,16 @@ public struct EtcdOptions: Sendable {
         return streams == 0 ? .max : streams
     }
 
-    /// Milliseconds of a time in whole seconds; `0s` only where that means never.
+    /// Milliseconds. 0 means never where it is taken, and elsewhere the default, as in etcd.
     private static func period(
         _ flags: EtcdFlags, _ name: String, takesZero: Bool
     ) throws(EtcdFlags.Failure) -> UInt64? {
         guard let text = flags.values[name] else { return nil }
-        if takesZero, text == "0" || text == "0s" { return 0 }
-        guard let seconds = AutoCompaction.seconds(text) else {
+        guard let milliseconds = EtcdFlags.count(of: .milliseconds(1), in: text) else {
             throw EtcdFlags.Failure(
                 description: "\(flags.source(name)): \(text) is not a time as 20s")
         }
-        return seconds * 1000
+        guard milliseconds > 0 else { return takesZero ? 0 : nil }
+        return max(100, milliseconds)
     }
 }

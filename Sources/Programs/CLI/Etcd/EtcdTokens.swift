@@ -1,5 +1,4 @@
 import EtcdAPI
-import Housekeeping
 import Server
 
 /// What `--auth-token` and `--auth-token-ttl` say.
@@ -15,7 +14,9 @@ public enum EtcdTokens: Sendable, Hashable {
     case jwt(JWT)
 
     init(_ flags: EtcdFlags) throws(EtcdFlags.Failure) {
-        let life = try flags.number("auth-token-ttl") ?? Int64(TokenTable.lifeSeconds)
+        // As in etcd, 0 is the default.
+        let given: Int64 = try flags.number("auth-token-ttl") ?? 0
+        let life: Int64 = given == 0 ? Int64(TokenTable.lifeSeconds) : given
         guard life > 0, life < 1 << 31 else {
             throw EtcdFlags.Failure(
                 description: "\(flags.source("auth-token-ttl")): \(life) s is no time to live")
@@ -49,7 +50,7 @@ extension EtcdTokens.JWT {
             case "priv-key": privateKeyFile = value
             case "pub-key": publicKeyFile = value
             case "ttl":
-                guard let seconds = AutoCompaction.seconds(value), seconds > 0 else {
+                guard let seconds = EtcdFlags.count(of: .seconds(1), in: value), seconds > 0 else {
                     throw failure("ttl=\(value) is not a time as 5m")
                 }
                 lifeSeconds = seconds

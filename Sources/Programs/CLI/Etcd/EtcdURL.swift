@@ -46,9 +46,8 @@ public struct EtcdURL: Sendable, Hashable {
 extension EtcdFlags {
     /// URLs between commas. Plaintext is for loopback.
     public func urls(_ name: String, default fallback: String) throws(Failure) -> [EtcdURL] {
-        let text = text(name, default: fallback)
         var urls: [EtcdURL] = []
-        for part in text.split(separator: ",") where !part.isEmpty {
+        for part in list(name, default: fallback) {
             guard let url = EtcdURL(part) else {
                 throw Failure(
                     description: "\(source(name)): \(part) is not http://HOST:PORT or https://…")

@@ -125,6 +125,7 @@ package struct ServerProcess {
             seed: UInt64(getpid()) ^ replica.memberID)
         configuration.isNewCluster = !layout.isBootstrapped
         configuration.followsStoredAddresses = !layout.holdsAllReplicas
+        configuration.startsOutOfService = true
         configuration.hasReadLeases = options.hasReadLeases
         configuration.leaderPriority = options.leaderPriority
         configuration.hashCheckMilliseconds = options.hashCheckMilliseconds
@@ -143,6 +144,9 @@ package struct ServerProcess {
         }
         if let election = options.electionMilliseconds {
             configuration.electionMilliseconds = election
+            // As in etcd, a request outlasts an election.
+            configuration.requestMilliseconds = max(
+                configuration.requestMilliseconds, 5_000 + 2 * election)
         }
         configuration.campaignsAtOnce = replica.number == 1 && !layout.isBootstrapped
         let (log, link) = (log, link)

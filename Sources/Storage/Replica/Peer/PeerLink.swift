@@ -221,6 +221,8 @@ final class PeerLink: Sendable {
 
         init(_ link: PeerLink) {
             self.link = link
+            // A standing may carry an offer.
+            if link.hello.purpose == .question { reader.bodyBytesMax = PeerFrame.bodyBytesMax }
         }
 
         func channelActive(context: ChannelHandlerContext) {

@@ -30,6 +30,7 @@ final class PeerTransport: Sendable {
         var joinToken: UInt64 = 0
         /// Whether this is one of those that the cluster begins with, and has promised nothing yet.
         var isNew: Bool
+        var offer: Bytes = []
         /// Sorted by member id.
         var links: [PeerLink] = []
         /// With the member that said hello; 0 before that.
@@ -181,7 +182,7 @@ final class PeerTransport: Sendable {
     // MARK: Before the replica begins
 
     /// Asks these members who they are, again and again until `stop`.
-    func ask(_ members: [ReplicaMember]) {
+    func ask(_ members: [ReplicaMember], offering offer: Bytes) {
         let links = members.map { member in
             makeLink(
                 to: member,
@@ -189,13 +190,17 @@ final class PeerTransport: Sendable {
                     clusterID: clusterID, from: own, to: member.id, toName: member.name, token: 0,
                     purpose: .question))
         }
-        state.withLock { $0.links = links }
+        state.withLock { ($0.links, $0.offer) = (links, offer) }
     }
 
     /// What this replica answers to such a question.
     var standing: PeerStanding {
-        let (id, isNew) = state.withLock { ($0.ownID, $0.isNew) }
-        if isNew { return PeerStanding(clusterID: clusterID, memberID: own.id, phase: .new) }
+        let (id, isNew, offer) = state.withLock { ($0.ownID, $0.isNew, $0.offer) }
+        if isNew {
+            var standing = PeerStanding(clusterID: clusterID, memberID: own.id, phase: .new)
+            standing.offer = offer
+            return standing
+        }
         return PeerStanding(
             clusterID: clusterID, memberID: id, phase: id == 0 ? .waiting : .member)
     }

@@ -34,6 +34,11 @@ public struct Bootstrap: Sendable {
         missing = members.filter { $0.name != name }
     }
 
+    /// Whether two digests of data differ at most in the 24 bits that stand for the users.
+    public static func haveSameKeys(_ one: UInt64, _ other: UInt64) -> Bool {
+        one >> 24 == other >> 24
+    }
+
     /// Another member said this of itself. Answers nil until something follows.
     public mutating func heard(_ standing: PeerStanding) -> Outcome? {
         switch standing.phase {
@@ -45,6 +50,9 @@ public struct Bootstrap: Sendable {
         case .new where clusterID != 0 && standing.clusterID == clusterID:
             missing.removeAll { $0.id == standing.memberID }
             return missing.isEmpty ? .begins : nil
+        case .new where bringsData && Self.haveSameKeys(standing.clusterID, clusterID):
+            // One of the two takes over the users that the first member offers, and asks again.
+            return nil
         case .new:
             isAtOdds = isAtOdds || clusterID != 0 && standing.clusterID != 0
             return nil

@@ -17,6 +17,8 @@ public struct PeerStanding: Sendable, Hashable {
     /// 0 while it waits.
     public var memberID: UInt64
     public var phase: Phase
+    /// Of a new member that brings data: the part of it that the others may take over.
+    public var offer: Bytes = []
 
     public init(clusterID: UInt64, memberID: UInt64, phase: Phase) {
         self.clusterID = clusterID
@@ -29,6 +31,7 @@ public struct PeerStanding: Sendable, Hashable {
         writer.writeLittleEndian(clusterID)
         writer.writeLittleEndian(memberID)
         writer.write(phase.rawValue)
+        writer.write(offer)
         return writer.bytes
     }
 
@@ -41,6 +44,7 @@ public struct PeerStanding: Sendable, Hashable {
             throw reader.failure("phase", "\(raw) is not known here")
         }
         self.phase = phase
+        if phase == .new { offer = try reader.read("offer", count: reader.remaining) }
         try reader.expectEnd("standing")
     }
 }

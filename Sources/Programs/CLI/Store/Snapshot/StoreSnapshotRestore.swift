@@ -17,7 +17,7 @@ struct StoreSnapshotRestore: ParsableCommand {
             The data directory must be absent or empty. The cluster gets a new id; start it with \
             `martlet up --data-dir`. --to-revision, --to-time and --archive replay the archived \
             log on top of the snapshot. With --name or --initial-cluster it makes one member's \
-            directory, as etcdutl does, also from a snapshot of etcd; run it for each member.
+            directory with etcd's ids, also from a snapshot of etcd; run it for each member.
             """)
 
     @Argument(help: "Snapshot file, or a directory from which to pick the newest suitable one.")
@@ -35,6 +35,8 @@ struct StoreSnapshotRestore: ParsableCommand {
     var bumpRevision: Int64 = 0
     @Flag(help: "Compact to the newest revision, so that older watches are rejected.")
     var markCompacted = false
+    @Flag(help: "Take a copy of etcd's member/snap/db, which has no hash.")
+    var skipHashCheck: Bool = false
 
     @OptionGroup(title: "One member") var member: RestoredMemberOptions
 
@@ -113,7 +115,7 @@ struct StoreSnapshotRestore: ParsableCommand {
         let (imported, header) = try place.lay(replicas: 1) { scratch in
             do {
                 return try StoreImport.prepare(
-                    file, in: scratch, checksHash: true, bump: bumpRevision,
+                    file, in: scratch, checksHash: !skipHashCheck, bump: bumpRevision,
                     marksCompacted: markCompacted, isOneOfSeveral: isOneOfSeveral)
             } catch {
                 throw CommandError("nothing is restored: \(error)")
@@ -146,7 +148,8 @@ struct StoreSnapshotRestore: ParsableCommand {
     private func report(revision: Int64) {
         guard member.arguments.isEmpty else {
             return print(
-                "restored revision \(revision); next: martlet server with the member's flags"
+                "restored revision \(revision); next: stop every member of the old cluster, then"
+                    + " martlet server with the member's flags"
             )
         }
         print(
