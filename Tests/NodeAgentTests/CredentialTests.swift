@@ -13,11 +13,14 @@ import Testing
 
     deinit { Files.remove(directory) }
 
-    private func login(_ password: String) throws -> RegistryLogin {
+    private func login(_ password: String, secret: String = "") throws -> RegistryLogin {
         let config: JSON = ["auths": ["r.test": ["username": "u", "password": .string(password)]]]
         let data: JSON = [".dockerconfigjson": .string(Base64.encode(config.bytes()))]
         return try #require(
-            RegistryLogin.entries(of: Object(kind: .secret, json: ["data": data]))?.first)
+            RegistryLogin.entries(
+                of: Object(
+                    kind: .secret, json: ["data": data, "metadata": ["uid": .string(secret)]]))?
+                .first)
     }
 
     private var image: RuntimeImage {
@@ -44,6 +47,33 @@ import Testing
         try next.beginPull(of: name)
         next.endPull(of: name, isAbandoned: false)
         #expect(try Files.entries(directory).isEmpty)
+    }
+
+    @Test func `A Secret keeps its images when its password changes`() throws {
+        let images = PrivateImages(directory: directory)
+        try images.allow(login("a", secret: "s1"), toUse: image.id)
+        let holders = Set(try #require(try images.holders(of: image)))
+        #expect(try !holders.isDisjoint(with: login("b", secret: "s1").proofs))
+        #expect(try !holders.isDisjoint(with: login("a", secret: "s2").proofs))
+        #expect(try holders.isDisjoint(with: login("b", secret: "s2").proofs))
+    }
+
+    @Test func `An open image stays open when a pull with a login gives it another name`() throws {
+        let images = PrivateImages(directory: directory)
+        var (before, closed) = (image, RuntimeImage(id: "sha256:9"))
+        (before.tags, before.digests, closed.tags) = (
+            ["docker.io/library/web:1"], [], ["r.test/x:1"]
+        )
+        try images.allow(login("a"), toUse: closed.id)
+        #expect(try images.beginPull(of: "r.test/web:2", present: [before, closed]) == [image.id])
+        #expect(try images.holders(of: image) == nil)
+    }
+
+    @Test func `An import opens an image whose pull was cut short`() throws {
+        let images = PrivateImages(directory: directory)
+        try images.beginPull(of: "r.test/web:2")
+        try images.open(image)
+        #expect(try images.holders(of: image) == nil)
     }
 
     @Test func `A token is renewed when its ServiceAccount is another one`() async throws {

@@ -23,6 +23,15 @@ package enum LocalImages {
         }
     }
 
+    /// The records of who may use which image, for the `nodes` that `forEachStore` names.
+    package static func privateImages(of nodes: String, in directory: DataDirectory)
+        -> [PrivateImages]
+    {
+        nodes.split(separator: ",").map {
+            PrivateImages(nodeDirectory: directory.nodePath(String($0)))
+        }
+    }
+
     private static func stores(in directory: DataDirectory) throws -> [(String, ImageStore)] {
         let layout: ClusterLayout = try directory.readLayout()
         let settings: RuntimeSettings = try RuntimeSettings.read(directory)

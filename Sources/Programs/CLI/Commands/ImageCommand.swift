@@ -99,6 +99,11 @@ struct ImageCommand: AsyncParsableCommand {
             try await LocalImages.forEachStore(in: directory) { nodes, store in
                 do {
                     for image in try await store.importArchive(path, name: reference) {
+                        if let found: RuntimeImage = try await store.find(image) {
+                            for records in LocalImages.privateImages(of: nodes, in: directory) {
+                                try records.open(found)
+                            }
+                        }
                         say("\(nodes): imported \(image)")
                     }
                 } catch let error as RuntimeError {
@@ -155,8 +160,16 @@ struct ImageCommand: AsyncParsableCommand {
         func run() async throws {
             try await reportingErrors {
                 var isFound: Bool = false
-                try await LocalImages.forEachStore(in: location.directory()) { nodes, store in
-                    guard !name.isEmpty, try await store.remove(name) else { return }
+                let directory: DataDirectory = try location.directory()
+                try await LocalImages.forEachStore(in: directory) { nodes, store in
+                    guard !name.isEmpty, let image: RuntimeImage = try await store.find(name),
+                        try await store.remove(name)
+                    else { return }
+                    if try await store.find(image.id) == nil {
+                        for records in LocalImages.privateImages(of: nodes, in: directory) {
+                            records.forget(image.id)
+                        }
+                    }
                     isFound = true
                     say("\(nodes): removed \(name)")
                 }

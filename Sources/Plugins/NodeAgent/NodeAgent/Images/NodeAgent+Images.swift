@@ -48,9 +48,11 @@ extension NodeAgent {
         let mayUsePresent: Bool = present != nil && container.imagePullPolicy != "Always"
         let matching: [RegistryLogin] =
             mayUsePresent && holders == nil
-            ? [] : RegistryLogin.matching(reference, in: await logins(pod))
+            ? []
+            : RegistryLogin.matching(
+                reference, in: try await abandonable { await self.logins(pod) })
         if let present, mayUsePresent,
-            holders?.contains(where: matching.map(\.fingerprint).contains) != false
+            holders?.contains(where: matching.flatMap(\.proofs).contains) != false
         {
             note("Pulled", "Container image \"\(name)\" already present on machine")
             await noteUse(of: present, wasPulled: false)
@@ -65,24 +67,27 @@ extension NodeAgent {
         }
         note("Pulling", "Pulling image \"\(name)\"")
         let began = MonotonicTime.now()
-        let image: RuntimeImage = try await pull(
-            name, matching, images, open: holders == nil ? present?.id : nil)
+        let image: RuntimeImage = try await pull(name, matching, images)
         let elapsed: UInt64 = MonotonicTime.now().milliseconds(since: began)
         note("Pulled", "Successfully pulled image \"\(name)\" in \(elapsed)ms")
         await noteUse(of: image, wasPulled: true)
         return image
     }
 
-    /// Tries the logins in turn, and records the one that the registry has accepted. The image with
-    /// the id `open` is on the node already, and stays open to every pod.
-    private func pull(
-        _ name: String, _ logins: [RegistryLogin], _ images: ImageStore, open: String?
-    )
+    /// Tries the logins in turn, and records the one that the registry has accepted. An image that
+    /// is on the node already, under any name, and open to every pod stays so.
+    private func pull(_ name: String, _ logins: [RegistryLogin], _ images: ImageStore)
         async throws -> RuntimeImage
     {
         let records: PrivateImages = privateImages
-        let isMarked: Bool = !logins.isEmpty && open == nil
-        if isMarked { try await runtime.host.blocking { try records.beginPull(of: name) } }
+        let isMarked: Bool = !logins.isEmpty
+        var open: [String] = []
+        if isMarked {
+            let present: [RuntimeImage] = try await images.list()
+            open = try await runtime.host.blocking {
+                try records.beginPull(of: name, present: present)
+            }
+        }
         var isAbandoned: Bool = true
         defer { if isMarked { records.endPull(of: name, isAbandoned: isAbandoned) } }
         var failure: String?
@@ -97,11 +102,9 @@ extension NodeAgent {
                 failure = failure ?? "\(error)"
                 continue
             }
-            try await runtime.host.blocking {
-                guard image.id != open, try login != nil || records.holders(of: image) != nil else {
-                    return
-                }
-                try records.allow(login, toUse: image.id)
+            try await runtime.host.blocking { [open] in
+                guard let login else { return try records.open(image) }
+                if !open.contains(image.id) { try records.allow(login, toUse: image.id) }
             }
             isAbandoned = false
             return image

@@ -14,6 +14,8 @@ public struct RegistryLogin: Sendable, Hashable {
     public private(set) var user: String
     public private(set) var password: String
     let identityToken: String
+    /// The uid of its Secret.
+    private let secret: String
 
     /// Nil if the Secret holds no Docker configuration.
     public static func entries(of secret: Object) -> [RegistryLogin]? {
@@ -22,7 +24,7 @@ public struct RegistryLogin: Sendable, Hashable {
             let bytes = try? Base64.decode(encoded).get(), let json = try? JSON.parse(bytes),
             let servers = (json["auths"] ?? json).objectValue
         else { return nil }
-        return servers.map { RegistryLogin(server: $0.key, $0.value) }
+        return servers.map { RegistryLogin(server: $0.key, $0.value, secret: secret.uid) }
     }
 
     /// The entries to try for an image, the most specific first.
@@ -37,7 +39,12 @@ public struct RegistryLogin: Sendable, Hashable {
         Bytes(SHA256.hash(data: Bytes("\(host)\0\(user)\0\(password)\0\(identityToken)".utf8))).hex
     }
 
-    private init(server: String, _ entry: JSON) {
+    /// Each of these gives a right to the images that the login has pulled: its credentials, and
+    /// its Secret, whose password may have been rotated since.
+    package var proofs: [String] { [fingerprint] + (secret.isEmpty ? [] : ["secret " + secret]) }
+
+    private init(server: String, _ entry: JSON, secret: String) {
+        self.secret = secret
         var parts: [Substring] = server.split(separator: "/")
         if parts.first == "https:" || parts.first == "http:" { parts.removeFirst() }
         let name = String(parts.isEmpty ? "" : parts.removeFirst())
