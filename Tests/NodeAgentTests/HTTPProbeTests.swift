@@ -1,5 +1,6 @@
 import AgentCore
 import Basics
+import Documents
 import NIOCore
 import NIOPosix
 import NodeAgent
@@ -19,6 +20,10 @@ import Testing
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
             let (text, channel) = (String(buffer: unwrapInboundIn(data)), context.channel)
+            if text.utf8.first == 0x16 {
+                let refusal = ByteBuffer(string: "HTTP/1.1 400 Bad Request\r\n\r\n")
+                return channel.writeAndFlush(refusal, promise: nil)
+            }
             guard text.hasPrefix("GET") else { return }
             let answer: String = texts.withLock { $0.isEmpty ? "" : $0.removeFirst() }
             channel.writeAndFlush(ByteBuffer(string: answer), promise: nil)
@@ -27,7 +32,7 @@ import Testing
     }
 
     private func run(
-        _ script: Script, isHook: Bool = false, rule: DialRule = .unrestricted,
+        _ script: Script, isHook: Bool = false, isTLS: Bool = false, rule: DialRule = .unrestricted,
         within deadline: Duration = .seconds(60)
     ) async throws -> ProbeOutcome {
         let group = MultiThreadedEventLoopGroup.singleton
@@ -35,9 +40,14 @@ import Testing
             .childChannelInitializer { $0.pipeline.addHandler(script) }
             .bind(host: "127.0.0.1", port: 0).get()
         defer { server.close(promise: nil) }
+        let header: JSON = ["name": "Authorization", "value": "fig"]
+        let check = Probe.Check(["httpGet": ["port": 80, "httpHeaders": [header]]])
+        var headers: [Probe.Header] = []
+        if case .http(_, _, _, _, let given) = check { headers = given }
+        try #require(headers.count == 1)
         let probe = HTTPProbe(
-            host: "127.0.0.1", port: server.localAddress?.port ?? 0, path: "a b", isTLS: false,
-            headers: [])
+            host: "127.0.0.1", port: server.localAddress?.port ?? 0, path: "a b", isTLS: isTLS,
+            headers: headers)
         return await probe.run(
             on: ProbeClient(group: group), rule: rule, within: deadline, isHook: isHook)
     }
@@ -52,6 +62,17 @@ import Testing
         #expect(try await run(script, isHook: isHook).succeeded == (isHook || status < 400))
         let request: String = script.requests.value.first?.text ?? ""
         #expect(request.hasPrefix("GET /a%20b HTTP/1.1") && request.contains("Connection: close"))
+    }
+
+    @Test(arguments: [true, false])
+    func `Only a hook falls back to plain HTTP, without its credentials`(isHook: Bool) async throws
+    {
+        let script = Script([head(200)])
+        let outcome: ProbeOutcome = try await run(script, isHook: isHook, isTLS: true)
+        #expect(outcome.succeeded == isHook && (outcome.warning != nil) == isHook)
+        guard isHook else { return }
+        await script.requests.wait { !$0.isEmpty }
+        #expect(script.requests.value.map { $0.text.contains("fig") } == [false])
     }
 
     @Test func `The body is waited for, up to 10 KiB`() async throws {
@@ -74,6 +95,15 @@ import Testing
         #expect(outcome.succeeded && outcome.warning != nil)
         let other = try await run(Script(["HTTP/1.1 300 X\nContent-Length: 4\n\na\n\nb"]))
         #expect(other.warning == "Probe terminated redirects, Response body: a\n\nb")
+    }
+
+    @Test(arguments: 0..<5) func `A careless head passes`(index: Int) async throws {
+        let more: [String] = [
+            "X-A : b", "Content-Length: 0", "Transfer-Encoding: chunked", "A: b\r\n c",
+            "A: " + String(repeating: "x", count: 100_000),
+        ]
+        let text: String = head(200, more[index] + "\r\n") + (index == 2 ? "0\r\n\r\n" : "")
+        #expect(try await run(Script(["HTTP/1.1 103 X\nA : b\n\n" + text])).succeeded)
     }
 
     @Test func `The rule keeps a probe from the loopback`() async throws {

@@ -9,12 +9,14 @@ package struct HTTPProbe: Sendable {
     /// As much of a body is read as a kubelet does, so that a handler can finish its work.
     private static let bodyBytesMax: Int = 10 << 10
     private static let redirectsMax: Int = 10
+    /// What `TLSFailure` says of an answer that is no TLS record.
+    private static let notTLS: String = "what came is not TLS"
 
     private let host: String
     private var port: Int
     private var target: String
     private var isTLS: Bool
-    private let headers: [Probe.Header]
+    private var headers: [Probe.Header]
 
     package init(host: String, port: Int, path: String, isTLS: Bool, headers: [Probe.Header]) {
         (self.host, self.port, target) = (host, port, Self.target(path))
@@ -60,6 +62,9 @@ package struct HTTPProbe: Sendable {
             let warning: String = "Probe terminated redirects, Response body: " + text
             return ProbeOutcome(succeeded: true, output: "", warning: warning)
         } catch {
+            if isHook, isTLS, "\(error)".contains(Self.notTLS) {
+                return await runPlain(on: client, rule: rule, within: deadline)
+            }
             let hasHead: Bool = isAnswered.withLock { $0 }
             if isHook, hasHead { return ProbeOutcome(succeeded: true, output: "") }
             var text: String = url + "\(error)"
@@ -69,6 +74,21 @@ package struct HTTPProbe: Sendable {
             }
             return ProbeOutcome(succeeded: false, output: text)
         }
+    }
+
+    /// Kubelets once sent every hook as plain HTTP, so they still repeat one that way if the server
+    /// speaks no TLS. Credentials stay behind.
+    private func runPlain(on client: ProbeClient, rule: DialRule, within deadline: Duration) async
+        -> ProbeOutcome
+    {
+        var plain: HTTPProbe = self
+        plain.isTLS = false
+        plain.headers.removeAll { $0.name.lowercased() == "authorization" }
+        var outcome = await plain.run(on: client, rule: rule, within: deadline, isHook: true)
+        outcome.warning =
+            "\(host):\(port) does not speak HTTPS, so the hook was sent as plain HTTP; "
+            + "set its scheme to HTTP"
+        return outcome
     }
 
     /// Follows redirects on the same host, and returns the head of the last response.

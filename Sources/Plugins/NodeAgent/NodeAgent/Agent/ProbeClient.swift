@@ -55,37 +55,61 @@ package struct ProbeClient: Sendable {
                 while let rest = try? await client.read() { try? await server.write(rest) }
                 server.close()
             }
-            var lineEnds = LineEnds()
+            var head = PlainHead()
             while let part = try? await server.read() {
-                do { try await client.write(lineEnds.repaired(part)) } catch { break }
+                let repaired: ByteBuffer = head.repaired(part)
+                guard repaired.readableBytes > 0 else { continue }
+                do { try await client.write(repaired) } catch { break }
             }
             client.close()
         }
     }
 }
 
-/// Puts a CR before each bare LF in the head of a response.
-private struct LineEnds {
+/// Rewrites the head of a response to what a probe needs of it, so that the strict parser takes it:
+/// the status line, `Location`, and one header that says where the body ends.
+private struct PlainHead {
     private static let cr: UInt8 = 0x0d
     private static let lf: UInt8 = 0x0a
+    /// The rest of a longer line is dropped.
+    private static let lineBytesMax: Int = 16 << 10
+    private static let keptNames: [String] = ["location", "content-length", "transfer-encoding"]
 
-    private var previous: UInt8 = 0
-    private var isLineEmpty: Bool = false
+    private var line: [UInt8] = []
+    private var statusLine: String?
+    private var fields: [String: String] = [:]
     private var isInBody: Bool = false
 
     mutating func repaired(_ part: ByteBuffer) -> ByteBuffer {
         var (rest, result): (ByteBuffer, ByteBuffer) = (part, ByteBuffer())
         while !isInBody, let byte: UInt8 = rest.readInteger() {
             if byte == Self.lf {
-                if previous != Self.cr { result.writeInteger(Self.cr) }
-                (isInBody, isLineEmpty) = (isLineEmpty, true)
-            } else if byte != Self.cr {
-                isLineEmpty = false
+                result.writeString(take(String(decoding: line, as: UTF8.self)))
+                line = []
+            } else if byte != Self.cr, line.count < Self.lineBytesMax {
+                line.append(byte)
             }
-            result.writeInteger(byte)
-            previous = byte
         }
         result.writeBuffer(&rest)
         return result
+    }
+
+    /// Returns what is to be passed on after this line.
+    private mutating func take(_ text: String) -> String {
+        guard let status: String = statusLine else {
+            statusLine = text
+            return text + "\r\n"
+        }
+        guard text.isEmpty else {
+            let name: String = text.prefix { $0 != ":" }.lowercased()
+            if Self.keptNames.contains(name), fields[name] == nil { fields[name] = text }
+            return ""
+        }
+        if fields["transfer-encoding"] != nil { fields["content-length"] = nil }
+        let head: String = Self.keptNames.compactMap { fields[$0] }.map { $0 + "\r\n" }.joined()
+        // Another head follows an informational one.
+        isInBody = status.split(separator: " ").dropFirst().first?.first != "1"
+        (statusLine, fields) = (nil, [:])
+        return head + "\r\n"
     }
 }
