@@ -40,11 +40,11 @@ struct Driver {
 
     init(
         _ pod: Object, sandbox: PodSandbox? = nil, containers: [RuntimeContainer] = [],
-        begun: Set<String> = []
+        begun: Set<String> = [], stops: [String: StopCause] = [:]
     ) {
         lifecycle = PodLifecycle(
             PodDescription(pod), sandbox: sandbox, containers: containers, status: pod.status,
-            begun: begun, now: now, wall: wall)
+            begun: begun, stops: stops, now: now, wall: wall)
     }
 
     /// Takes the pod to where its containers are started; answers the first start.

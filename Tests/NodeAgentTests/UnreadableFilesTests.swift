@@ -45,6 +45,8 @@ final class UnreadableFilesTests {
         #expect(try pod.begun().isEmpty)
         for name in ["init", "main", "main"] { try pod.markBegun(name) }
         #expect(try pod.begun() == ["init", "main"])
+        for id in ["a0", "a1"] { try pod.markStopping("a", id: id, .unhealthy) }
+        #expect(try pod.stops() == ["a1": .unhealthy])
         try spoil("pods/u/begun")
         #expect(throws: FileError.self) { try pod.markBegun("other") }
         #expect(throws: FileError.self) { try pod.begun() }

@@ -58,7 +58,13 @@ extension CRIRuntime {
             failure = error.description
         }
         // The status decides, because the runtime may have died after it started the container.
-        await retryUntilDone("reading container \(id)") { try await refresh(id) }
+        await retryUntilDone("reading container \(id)") {
+            try await refresh(id)
+            guard state.value.containers[id]?.state == .created else { return }
+            // A start that timed out may still be at work, and must not end unobserved.
+            try await client.removeContainer(id)
+            state.update { $0.containers[id] = nil }
+        }
         guard let container = state.value.containers[id] else {
             throw RuntimeError("RunContainerError", failure)
         }

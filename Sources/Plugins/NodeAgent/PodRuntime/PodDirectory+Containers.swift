@@ -66,6 +66,26 @@ extension PodDirectory {
         Set(try Files.entriesIfPresent(path + "/begun"))
     }
 
+    /// Records why the container with this id is about to be stopped, in place of the record of
+    /// an earlier attempt.
+    package func markStopping(_ container: String, id: String, _ cause: StopCause) throws(FileError)
+    {
+        try Files.makeDirectories(path + "/stops")
+        try Files.write(Bytes("\(cause.rawValue) \(id)".utf8), to: path + "/stops/" + container)
+    }
+
+    /// What `markStopping` has recorded, by container id.
+    package func stops() throws(FileError) -> [String: StopCause] {
+        var causes: [String: StopCause] = [:]
+        for name in try Files.entriesIfPresent(path + "/stops") {
+            let text: String = try Files.readTextIfPresent(path + "/stops/" + name) ?? ""
+            let words: [String] = text.split(separator: " ").map(String.init)
+            // A write that was cut off has not been followed by a stop.
+            if words.count == 2 { causes[words[1]] = StopCause(rawValue: words[0]) }
+        }
+        return causes
+    }
+
     /// Records that the whole node stops, so that the container's exit code is not its result.
     package func markStopped(_ container: RuntimeContainer) throws(FileError) {
         try Files.write([], to: folder(container.name, container.attempt) + "/stopped")

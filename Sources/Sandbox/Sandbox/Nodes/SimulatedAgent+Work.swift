@@ -44,8 +44,10 @@ extension SimulatedAgent {
                 await self.attempt(start, pause: 4)
             }
         case .runHook(let container, let id, let hook, _):
+            saveStopCause(of: id, in: pod)
             answer(uid, .hookFinished(container: container.name, id: id, hook: hook, failure: nil))
         case .stopContainer(let container, let id, let graceSeconds):
+            saveStopCause(of: id, in: pod)
             let needed: UInt64 = node.profile.behavior(pod.object, container).stopMilliseconds
             let grace: UInt64 = graceSeconds.secondsAsMilliseconds
             // A task that is told to stop has not done its work.
@@ -61,6 +63,11 @@ extension SimulatedAgent {
         case .resize(let size): answer(uid, .resized(size, failure: nil))
         case .cleanUp: later(0) { self.report(uid, .cleanedUp) }
         }
+    }
+
+    private func saveStopCause(of id: String, in pod: PodSnapshot) {
+        guard let cause: StopCause = pod.stopCause(of: id) else { return }
+        node.disk.stops[pod.uid, default: [:]][id] = cause
     }
 
     private func answer(_ uid: String, _ report: PodReport) {

@@ -33,6 +33,7 @@ final class SimulatedAgent {
         var saved = NodeCore.SavedState()
         saved.pods = node.disk.pods.values.sorted { $0.uid < $1.uid }
         (saved.begun, saved.holdings) = (node.disk.begun, node.disk.holdings)
+        saved.stops = node.disk.stops
         core = NodeCore(settings, node: view, saved: saved, now: timeline.now)
         node.runtime.onEvent = { [unowned self] event in later(1) { self.handle(event) } }
         later(timeline.jitter(20)) { await self.heartbeat(isFirst: true) }
@@ -143,6 +144,7 @@ final class SimulatedAgent {
             whenRuntimeAnswers {
                 self.node.runtime.removeSandbox(uid)
                 self.node.disk.begun[uid] = nil
+                self.node.disk.stops[uid] = nil
                 self.report(uid, .sandboxRemoved)
                 self.publishAddresses()
             }

@@ -15,6 +15,8 @@ package final class SimulatedNode {
         var clearances: [String: Clearance] = [:]
         /// The run-once containers that were started, by their pod's uid.
         var begun: [String: Set<String>] = [:]
+        /// Why containers were stopped for a restart, by their pod's uid and their ids.
+        var stops: [String: [String: StopCause]] = [:]
         package var holdings: HoldingRecords = HoldingRecords()
     }
 

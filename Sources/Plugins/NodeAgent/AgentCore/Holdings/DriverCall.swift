@@ -56,6 +56,12 @@ package enum DriverCall: Sendable {
 
     package static let driverDeadline: Duration = .seconds(120)
 
+    /// The shell ends `mount.nfs` itself, and begins no unmount before that.
+    var mayOutlastDeadline: Bool {
+        if case .mountNFS = self { return false }
+        return true
+    }
+
     /// Nil for a call that changes nothing in a driver. A later step implies the earlier one.
     var motion: (direction: Holdings.Direction, step: Int)? {
         switch self {

@@ -181,7 +181,9 @@ struct Holdings: Sendable {
         case .failure(var failure):
             // The answer to a time-out comes a moment before the deadline by this clock.
             let spent: Duration = .milliseconds(now.milliseconds(since: since) + 1_000)
-            if let (direction, step) = call.motion, let limit = call.deadline, spent >= limit {
+            if let (direction, step) = call.motion, let limit = call.deadline, spent >= limit,
+                call.mayOutlastDeadline
+            {
                 if ClusterMutant.isOn(.timeoutCountsAsRefusal) {
                     (failure.kind, failure.isUnmounted) = (.refused, true)
                 } else {

@@ -22,6 +22,11 @@ public struct Termination: Sendable, Hashable {
     }
 }
 
+/// Why the agent stops a container in order to start it again. The exit code does not tell.
+public enum StopCause: String, Sendable, Hashable {
+    case unhealthy, outdated
+}
+
 /// One container of a pod as the lifecycle knows it.
 public struct ContainerRecord: Sendable, Hashable {
     public enum State: Sendable, Hashable {
@@ -48,6 +53,10 @@ public struct ContainerRecord: Sendable, Hashable {
     public var lastTermination: Termination?
     /// Starts after the first; also the number of the current or next attempt's log.
     public var restartCount = 0
+    /// The part of `restartCount` that the status leaves out.
+    var uncountedRestarts: Int = 0
+    /// The status counts from zero again at the next start.
+    var countsAnew: Bool = false
     /// Whether a container was ever started, so that the next start is a restart.
     public var hasRun = false
     public var containerID = ""
@@ -81,6 +90,13 @@ public struct ContainerRecord: Sendable, Hashable {
     public var name: String { description.name }
 
     public var isStopping: Bool { stop != nil }
+
+    /// A shell saves it before it stops the container, for `SavedState.stops`.
+    package var stopCause: StopCause? { isOutdated ? .outdated : isUnhealthy ? .unhealthy : nil }
+
+    mutating func resume(_ cause: StopCause?) {
+        (isUnhealthy, isOutdated) = (cause == .unhealthy, cause == .outdated)
+    }
 
     public var runningID: String? {
         if case .running(let id, _) = state { return id }

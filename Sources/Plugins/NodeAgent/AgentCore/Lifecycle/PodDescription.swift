@@ -34,6 +34,8 @@ public struct PodDescription: Sendable, Hashable {
     public var hasAPIVolumes: Bool
     /// The volumes that a container mounts, or reads variables from.
     package var usedVolumes: Set<String> = []
+    /// Those of them that only ephemeral containers use.
+    var debugVolumes: Set<String> = []
 
     public init(_ pod: Object) {
         let spec = pod.spec
@@ -70,12 +72,8 @@ public struct PodDescription: Sendable, Hashable {
             container.isEphemeral = true
             return container
         }
-        for container in all.map({ CoreV1.Container($0.json) }) {
-            usedVolumes.formUnion(container.volumeMounts.map(\.name))
-            usedVolumes.formUnion(container.volumeDevices.map(\.name))
-            usedVolumes.formUnion(
-                container.env.compactMap { $0.valueFrom.fileKeyRef.ifPresent?.volumeName })
-        }
+        usedVolumes = Set(all.flatMap(\.volumes))
+        debugVolumes = usedVolumes.subtracting((initContainers + containers).flatMap(\.volumes))
     }
 
     /// The container's own restart policy, or else the pod's.
@@ -120,6 +118,13 @@ public struct ContainerDescription: Sendable, Hashable {
         startupProbe = json["startupProbe"].flatMap(Probe.init)
         livenessProbe = json["livenessProbe"].flatMap(Probe.init)
         readinessProbe = json["readinessProbe"].flatMap(Probe.init)
+    }
+
+    /// The volumes that it mounts, or reads variables from.
+    var volumes: [String] {
+        let spec = CoreV1.Container(json)
+        return spec.volumeMounts.map(\.name) + spec.volumeDevices.map(\.name)
+            + spec.env.compactMap { $0.valueFrom.fileKeyRef.ifPresent?.volumeName }
     }
 
     /// The hook's handler, if the container has one.

@@ -57,18 +57,20 @@ extension PodLifecycle {
     // MARK: Running
 
     private mutating func run(_ now: MonotonicTime) -> [PodAction] {
-        if needsMoreVolumes, volumes != .underWay, !isRefreshingVolumes {
-            (needsMoreVolumes, volumes) = (false, .idle)
-        }
-        let isPreparing: Bool = begin(&volumes, now)
         guard volumes == .done else {
-            // What runs already, such as an adopted container, still has its readiness checked.
-            return (isPreparing ? [.prepareVolumes] : [])
-                + records.indices.flatMap { probes($0, now) }
+            // What runs already, such as an adopted container, still has its API data updated and
+            // its readiness checked.
+            var actions: [PodAction] = refreshVolumes(now)
+            if !isRefreshingVolumes, begin(&volumes, now) { actions.append(.prepareVolumes) }
+            return actions + records.indices.flatMap { probes($0, now) }
+        }
+        // A start that was meant for the lost sandbox must not reach the next one.
+        guard sandbox == .done || !records.contains(where: { $0.state == .starting }) else {
+            return []
         }
         guard begin(&sandbox, now) == false else { return [.runSandbox] }
         guard sandbox == .done else { return [] }
-        var actions = refreshVolumes(now)
+        var actions = refreshVolumes(now) + prepareDebugVolumes(now)
         if isRestartingAll { actions += restartAll(now) }
         guard !isRestartingAll else { return actions }
         actions += resize(now)
@@ -122,9 +124,21 @@ extension PodLifecycle {
         !isEnding || (!isRemoved && records.contains { $0.runningID != nil })
     }
 
+    /// A pod has one piece of work under way for its volumes.
+    var isPreparingVolumes: Bool {
+        volumes == .underWay || debugVolumes == .underWay || isRefreshingVolumes
+    }
+
+    private mutating func prepareDebugVolumes(_ now: MonotonicTime) -> [PodAction] {
+        guard pod.debugVolumes != readyDebugVolumes, !isPreparingVolumes else { return [] }
+        if pod.debugVolumes != askedDebugVolumes { debugVolumes = .idle }
+        askedDebugVolumes = pod.debugVolumes
+        return begin(&debugVolumes, now) ? [.prepareVolumes] : []
+    }
+
     mutating func refreshVolumes(_ now: MonotonicTime) -> [PodAction] {
-        guard let due = volumesDue, due <= now, volumes == .done, !isRefreshingVolumes,
-            keepsVolumesCurrent
+        guard let due = volumesDue, due <= now, !isPreparingVolumes, keepsVolumesCurrent,
+            volumes == .done || records.contains(where: { $0.runningID != nil })
         else { return [] }
         isRefreshingVolumes = true
         volumesDue = nil
@@ -145,7 +159,12 @@ extension PodLifecycle {
         let record = records[index]
         var actions: [PodAction] = []
         if !record.isActive, isResizing || restartsForResize(record) { return [] }
-        if record.description.isEphemeral, needsMoreVolumes { return [] }
+        if record.description.isEphemeral,
+            !pod.debugVolumes.subtracting(readyDebugVolumes).isDisjoint(
+                with: record.description.volumes)
+        {
+            return []
+        }
         if let termination = record.termination {
             guard restarts(record, after: termination) else { return [] }
             records[index].lastTermination = termination
@@ -171,6 +190,9 @@ extension PodLifecycle {
             replaced[index] = record
         }
         if record.hasRun, record.restartCount < Int32.max { records[index].restartCount += 1 }
+        if exchange(&records[index].countsAnew, with: false) {
+            records[index].uncountedRestarts = records[index].restartCount
+        }
         records[index].image = record.description.image
         records[index].isOutdated = false
         records[index].pullBackOffAt = nil
@@ -184,8 +206,16 @@ extension PodLifecycle {
 
     private mutating func replaceIfOutdated(_ index: Int, _ now: MonotonicTime) -> [PodAction] {
         let record: ContainerRecord = records[index]
-        guard record.runningID != nil, !record.isStopping, record.image != record.description.image
-        else { return [] }
+        guard record.runningID != nil, !record.isStopping else { return [] }
+        if record.stopCause != nil {
+            // An earlier agent began this stop, and its deadline has gone with it.
+            let probe: Probe? =
+                record.isStarted
+                ? record.description.livenessProbe : record.description.startupProbe
+            let grace: Int64? = record.isUnhealthy ? probe?.graceSeconds : nil
+            return stop(index, graceSeconds: grace, announced: false, now: now)
+        }
+        guard record.image != record.description.image else { return [] }
         return replace(index, because: "has a new image", now)
     }
 

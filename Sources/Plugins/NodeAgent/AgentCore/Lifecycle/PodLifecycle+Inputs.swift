@@ -26,7 +26,6 @@ extension PodLifecycle {
         if changed.metadata != pod.metadata, volumes == .done, pod.hasAPIVolumes {
             volumesDue = now
         }
-        if changed.usedVolumes != pod.usedVolumes, volumes != .idle { needsMoreVolumes = true }
         // A final phase that someone else wrote stands, and the containers stop.
         if changed.hasFinalPhase, !Self.isFinal(phase) { wasOver = true }
         pod = changed
@@ -76,16 +75,24 @@ extension PodLifecycle {
     public mutating func volumesPrepared(
         failure: String?, reason: String = "FailedMount", now: MonotonicTime
     ) -> [PodAction] {
-        if volumes == .done {
-            isRefreshingVolumes = false
-        } else if let failure {
-            volumes = .failed(message: failure, retryAt: retry(now))
-        } else {
-            volumes = .done
+        let wasRefresh: Bool = exchange(&isRefreshingVolumes, with: false)
+        if !wasRefresh {
+            let step: Step = failure.map { .failed(message: $0, retryAt: retry(now)) } ?? .done
+            if debugVolumes == .underWay {
+                debugVolumes = step
+                if step == .done { readyDebugVolumes = askedDebugVolumes }
+            } else if volumes != .done {
+                volumes = step
+            }
         }
-        if volumes == .done, pod.hasAPIVolumes {
+        if pod.hasAPIVolumes, volumes == .done || records.contains(where: { $0.runningID != nil }) {
+            // A setup that failed may not have reached the API data.
+            let isStale: Bool =
+                failure != nil && (!wasRefresh || reason == RuntimeError.interrupted)
             // A change of the pod may have made it due already.
-            volumesDue = volumesDue ?? now.advanced(milliseconds: Self.volumeRefreshMilliseconds)
+            volumesDue =
+                volumesDue
+                ?? now.advanced(milliseconds: isStale ? 0 : Self.volumeRefreshMilliseconds)
         }
         guard let failure, reason != RuntimeError.interrupted else { return advance(now: now) }
         return [.event(PodEvent(reason, failure, isWarning: true))] + advance(now: now)
@@ -117,20 +124,18 @@ extension PodLifecycle {
     public mutating func sandboxLost(now: MonotonicTime, wall: WallTime) -> [PodAction] {
         guard sandbox == .done, sandboxStop == .idle else { return [] }
         (sandbox, isSandboxLossNews) = (.idle, true)
-        for index in records.indices {
-            if let id = records[index].runningID, case .running(_, let begun) = records[index].state
-            {
-                let lost = Termination(
-                    code: 137, reason: "Error", message: "The pod's sandbox died.",
-                    startedAt: Self.seconds(begun), finishedAt: wall.rfc3339, containerID: id)
-                end(index, lost, now)
-            } else if records[index].state == .starting, !pod.runsOnce(records[index].description) {
-                // A start that must not be repeated is left to its answer.
-                records[index].state = .waiting(reason: "ContainerCreating", message: "")
-            }
-        }
+        // A start that is under way is left to its answer.
+        for index in records.indices { endWithSandbox(index, at: wall.rfc3339, now) }
         prepareForNewSandbox()
         return advance(now: now)
+    }
+
+    private mutating func endWithSandbox(_ index: Int, at time: String, _ now: MonotonicTime) {
+        guard case .running(let id, let begun) = records[index].state else { return }
+        let lost = Termination(
+            code: 137, reason: "Error", message: "The pod's sandbox died.",
+            startedAt: Self.seconds(begun), finishedAt: time, containerID: id)
+        end(index, lost, now)
     }
 
     public mutating func containerStarted(
@@ -143,6 +148,10 @@ extension PodLifecycle {
             .event(PodEvent("Created", "Container created", container: name)),
             .event(PodEvent("Started", "Container started", container: name)),
         ]
+        guard sandbox == .done else {
+            endWithSandbox(index, at: Self.seconds(startedAt), now)
+            return actions + advance(now: now)
+        }
         records[index].isAwaitingHook = records[index].description.handler(of: .postStart) != nil
         if records[index].isAwaitingHook {
             let seconds: Int64 = Self.postStartSecondsMax
@@ -183,7 +192,13 @@ extension PodLifecycle {
         let events: [PodAction] = [Self.startEventReasons[error.reason], "Failed"].compactMap {
             $0.map { .event(PodEvent($0, text, container: name, isWarning: true)) }
         }
-        if error.reason == "StartError" {
+        let unknown = Termination(
+            code: 137, reason: Self.unknownReason, message: error.message, finishedAt: wall.rfc3339)
+        if error.reason == "RunContainerError", !restarts(records[index], after: unknown) {
+            // The runtime was asked to start it, so its command may have run.
+            records[index].hasRun = true
+            end(index, unknown, now)
+        } else if error.reason == "StartError" {
             // The container was made and its command could not be run: that is an end of it.
             records[index].hasRun = true
             let termination = Termination(

@@ -7,7 +7,7 @@ import Views
 /// Whether a container may run again. The stored status and the restart policy decide first. The
 /// runtime comes second, because its records can be pruned or lost.
 extension PodLifecycle {
-    private static let unknownReason: String = "ContainerStatusUnknown"
+    static let unknownReason: String = "ContainerStatusUnknown"
 
     /// The action of the first restart rule that matches.
     static func ruleAction(_ record: ContainerRecord, after termination: Termination) -> String? {
@@ -43,13 +43,18 @@ extension PodLifecycle {
         }
         for index in records.indices where records[index].description.isInit {
             reinitialize(index)
+            // A kubelet removes the init containers here, and has started only the first one again
+            // before it forgets their counts.
+            records[index].countsAnew = index > 0
         }
     }
 
     private mutating func reinitialize(_ index: Int) {
         guard let termination: Termination = records[index].termination else { return }
         records[index].lastTermination = termination
-        records[index].state = .waiting(reason: "PodInitializing", message: "")
+        let reason: String =
+            records[index].description.isInit ? "PodInitializing" : "ContainerCreating"
+        records[index].state = .waiting(reason: reason, message: "")
     }
 
     // MARK: Adoption
@@ -57,7 +62,7 @@ extension PodLifecycle {
     /// Finds out where an earlier agent left each container.
     mutating func adopt(
         _ containers: [RuntimeContainer], stored status: CoreV1.PodStatus, begun: Set<String>,
-        now: MonotonicTime, wall: WallTime
+        stops: [String: StopCause], now: MonotonicTime, wall: WallTime
     ) {
         let shown: [CoreV1.ContainerStatus] =
             status.initContainerStatuses + status.containerStatuses
@@ -66,18 +71,34 @@ extension PodLifecycle {
             let name: String = records[index].name
             let stored: JSON = shown.first { $0.name == name }?.json ?? .null
             let attempts: [RuntimeContainer] = containers.filter { $0.name == name }
-            let count = Int(max(0, Int32(clamping: stored["restartCount"]?.intValue ?? 0)))
+            let shownCount = Int(max(0, Int32(clamping: stored["restartCount"]?.intValue ?? 0)))
+            if records[index].description.isInit, let attempt = Self.attempt(stored, in: attempts) {
+                records[index].uncountedRestarts = max(0, attempt - shownCount)
+            }
+            let count: Int = shownCount + records[index].uncountedRestarts
             records[index].restartCount = count
             records[index].hasRun = !Self.containerID(in: stored).isEmpty
             let end: Termination? = Self.end(shownBy: stored)
-            guard let last: RuntimeContainer = attempts.last,
+            let wasBegun: Bool = begun.contains(name) && !ClusterMutant.isOn(.startNotRecorded)
+            // A start that was cut off may have run the command, or may yet do so.
+            guard let last: RuntimeContainer = attempts.last, last.state != .created || !wasBegun,
                 last.state == .running || last.attempt >= count || end == nil
             else {
-                recall(index, stored, end: end, wasBegun: begun.contains(name))
+                records[index].resume(stops[Self.containerID(in: stored)])
+                recall(index, stored, end: end, wasBegun: wasBegun)
                 continue
             }
-            adopt(last, after: attempts.dropLast().last, at: index, stored, now: now, wall: wall)
+            adopt(
+                last, after: attempts.dropLast().last, at: index, stored, cause: stops[last.id],
+                now: now, wall: wall)
         }
+        isRestartingAll =
+            status.conditions.contains { $0.type == "AllContainersRestarting" }
+            || records.contains { record in
+                record.termination.flatMap { Self.ruleAction(record, after: $0) }
+                    == "RestartAllContainers"
+            }
+        if wasOver || failure != nil || pod.isBeingDeleted { isRestartingAll = false }
         if !ClusterMutant.isOn(.prunedInitRunsAgain) { completePassedInitContainers() }
         if sandbox != .done { prepareForNewSandbox() }
         for index in records.indices where records[index].containerID.isEmpty {
@@ -85,10 +106,18 @@ extension PodLifecycle {
         }
     }
 
+    /// The runtime's number for the attempt that a status shows. Nil if it has no record to tell by.
+    private static func attempt(_ stored: JSON, in attempts: [RuntimeContainer]) -> Int? {
+        func number(_ json: JSON?) -> Int? {
+            attempts.first { $0.id == containerID(in: json ?? .null) }?.attempt
+        }
+        return number(stored) ?? number(stored.path("lastState", "terminated")).map { $0 + 1 }
+    }
+
     /// The runtime has the container's latest attempt.
     private mutating func adopt(
         _ last: RuntimeContainer, after previous: RuntimeContainer?, at index: Int, _ stored: JSON,
-        now: MonotonicTime, wall: WallTime
+        cause: StopCause?, now: MonotonicTime, wall: WallTime
     ) {
         let earlier: Termination? = Termination(stored.path("lastState", "terminated"))
         let isShown: Bool = last.attempt == records[index].restartCount
@@ -99,6 +128,7 @@ extension PodLifecycle {
         records[index].containerID = last.id
         records[index].image = last.image
         records[index].imageID = last.imageID
+        records[index].resume(cause)
         switch last.state {
         case .created: break
         case .running where sandbox != .done:
@@ -111,6 +141,7 @@ extension PodLifecycle {
             records[index].run(
                 id: last.id, startedAt: Self.seconds(last.startedAt), now: now,
                 wasStarted: stored["started"]?.boolValue ?? false)
+            records[index].resume(cause)
             if stored["ready"]?.boolValue == true { records[index].probes[.readiness]?.assume() }
         case .exited, .lost:
             records[index].hasRun = true
@@ -119,9 +150,11 @@ extension PodLifecycle {
                 ? Termination(stored.path("state", "terminated")) : nil
             guard let termination = result ?? Self.termination(of: last, wall: wall) else { return }
             records[index].state = .terminated(termination)
-            // It completed in an earlier sandbox, and was waiting for its turn in this one.
-            if records[index].description.isRegularInit, termination.code == 0,
-                earlier?.containerID == last.id, stored.path("state", "waiting") != nil
+            // An earlier agent had decided to run it again, for a cause that its end does not show:
+            // a new sandbox, a failed probe, or a restart of all containers.
+            if earlier?.containerID == last.id, stored.path("state", "waiting") != nil,
+                !restarts(records[index], after: termination)
+                    || Self.ruleAction(records[index], after: termination) == "RestartAllContainers"
             {
                 reinitialize(index)
             }
@@ -135,8 +168,7 @@ extension PodLifecycle {
         let isInit: Bool = records[index].description.isInit
         if ClusterMutant.isOn(isInit ? .prunedInitRunsAgain : .lostRecordRunsAgain) { return }
         records[index].lastTermination = Termination(stored.path("lastState", "terminated"))
-        let mayHaveRun: Bool = wasBegun && !ClusterMutant.isOn(.startNotRecorded)
-        guard let end: Termination = shown ?? (mayHaveRun ? Self.unknownEnd(stored) : nil) else {
+        guard let end: Termination = shown ?? (wasBegun ? Self.unknownEnd(stored) : nil) else {
             return
         }
         records[index].hasRun = true

@@ -39,7 +39,8 @@ extension PodLifecycle {
         let phase = phase
         status["phase"] = .string(phase)
         status["observedGeneration"] = pod.generation > 0 ? .integer(pod.generation) : nil
-        status["startTime"] = .string(startTime)
+        // The next agent takes a pod with a start time for admitted.
+        if rejection == nil || isEnding { status["startTime"] = .string(startTime) }
         status["hostIP"] = .string(hostIPs[0])
         status["hostIPs"] = Self.addressList(hostIPs)
         var hasLostAddress: Bool = podIP.isEmpty
@@ -81,7 +82,7 @@ extension PodLifecycle {
         var json: JSON = [
             "name": .string(record.name), "state": state(record),
             "lastState": [:], "ready": .bool(record.isReady),
-            "restartCount": .integer(Int64(record.restartCount)),
+            "restartCount": .integer(Int64(record.restartCount - record.uncountedRestarts)),
             "image": .string(record.image), "imageID": .string(record.imageID),
         ]
         if let last = record.lastTermination { json["lastState"] = terminated(last) }

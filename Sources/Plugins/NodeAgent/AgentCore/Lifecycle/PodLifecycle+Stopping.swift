@@ -30,8 +30,8 @@ extension PodLifecycle {
             (volumes, volumesDue) = (.done, now)
         }
         actions += refreshVolumes(now)
-        guard records.allSatisfy({ !$0.isActive }), volumes != .underWay, sandbox != .underWay,
-            !isRefreshingVolumes, resizing != .underWay
+        guard records.allSatisfy({ !$0.isActive }), !isPreparingVolumes, sandbox != .underWay,
+            resizing != .underWay
         else { return actions }
         switch sandboxStop {
         case .idle:

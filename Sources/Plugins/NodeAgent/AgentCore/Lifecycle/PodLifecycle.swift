@@ -26,8 +26,11 @@ public struct PodLifecycle: Sendable {
     /// When volumes made of API data are next compared with it; nil without such volumes.
     var volumesDue: MonotonicTime?
     public var isRefreshingVolumes = false
-    /// A new ephemeral container uses a volume that no other container does.
-    var needsMoreVolumes: Bool = false
+    /// The volumes that only ephemeral containers use come second, and hold up no other container.
+    var debugVolumes: Step = .idle
+    /// Those that the last attempt at them was for, and those that are there.
+    var askedDebugVolumes: Set<String> = []
+    var readyDebugVolumes: Set<String> = []
     var sandbox = Step.idle
     /// The sandbox has died, and no event has said so yet.
     var isSandboxLossNews: Bool = false
@@ -70,10 +73,12 @@ public struct PodLifecycle: Sendable {
     private var earlierSeconds: Int64 = 0
 
     /// `observed` and `containers` are what the runtime still has of the pod, and `status` is what
-    /// the store shows. `begun` names the run-once containers that an earlier agent began to start.
+    /// the store shows. `begun` names the run-once containers that an earlier agent began to start,
+    /// and `stops` has the ids of those that it began to stop for a restart.
     public init(
         _ pod: PodDescription, sandbox observed: PodSandbox?, containers: [RuntimeContainer],
-        status: JSON, begun: Set<String> = [], now: MonotonicTime, wall: WallTime
+        status: JSON, begun: Set<String> = [], stops: [String: StopCause] = [:],
+        now: MonotonicTime, wall: WallTime
     ) {
         self.pod = pod
         startedAt = now
@@ -82,9 +87,9 @@ public struct PodLifecycle: Sendable {
         actuated = observed == nil ? pod.size : pod.size.reported(in: CoreV1.PodStatus(status))
         allocated = actuated
         wasOver = Self.isFinal(CoreV1.PodStatus(status).phase)
-        if status["reason"] == "Evicted" {
-            // An earlier agent began the eviction.
-            failure = ("Evicted", CoreV1.PodStatus(status).message)
+        if let reason: String = status["reason"]?.stringValue, Self.ownReasons.contains(reason) {
+            // An earlier agent began to end the pod.
+            failure = (reason, CoreV1.PodStatus(status).message)
         }
         if let began = WallTime(rfc3339: startTime) {
             earlierSeconds = wall.seconds.saturatingSubtract(began.seconds).boundedSeconds
@@ -95,7 +100,21 @@ public struct PodLifecycle: Sendable {
             if observed.isReady { sandbox = .done }
             isSandboxLossNews = !observed.isReady && !wasOver
         }
-        adopt(containers, stored: CoreV1.PodStatus(status), begun: begun, now: now, wall: wall)
+        adopt(
+            containers, stored: CoreV1.PodStatus(status), begun: begun, stops: stops, now: now,
+            wall: wall)
+    }
+
+    /// The reasons with which an agent fails a pod whose containers may still run.
+    private static let ownReasons: Set<String> = [
+        "Evicted", "Terminated", "DeadlineExceeded", "SandboxLost", "UnsupportedField",
+        RuntimeError.attachmentLimit,
+    ]
+
+    /// The names of the volumes that the work under way is for.
+    var wantedVolumes: Set<String> {
+        if volumes == .underWay { return pod.usedVolumes.subtracting(pod.debugVolumes) }
+        return pod.usedVolumes
     }
 
     public static func isFinal(_ phase: String) -> Bool {
@@ -139,6 +158,7 @@ public struct PodLifecycle: Sendable {
         }
         if !isEnding {
             if case .failed(_, let retryAt) = volumes { times.append(retryAt) }
+            if case .failed(_, let retryAt) = debugVolumes { times.append(retryAt) }
             if case .failed(_, let retryAt) = sandbox { times.append(retryAt) }
             for record in records where !record.isActive {
                 times += [record.retryAt, record.pullBackOffAt]

@@ -64,6 +64,7 @@ package enum PodWork: Sendable {
     case runSandbox
     /// With `runsOnce`, the start is recorded on the disk first, for `SavedState.begun`.
     case startContainer(ContainerDescription, attempt: Int, runsOnce: Bool)
+    /// This and `stopContainer` first save the snapshot's `stopCause`, for `SavedState.stops`.
     case runHook(ContainerDescription, id: String, hook: Hook, seconds: Int64)
     /// The container's exit answers it.
     case stopContainer(ContainerDescription, id: String, graceSeconds: Int64)
@@ -95,8 +96,13 @@ package struct PodSnapshot: Sendable {
         guard !usesAllVolumes, let volumes: [JSON] = pod.spec["volumes"]?.arrayValue else {
             return pod
         }
-        pod.spec["volumes"] = .array(
-            volumes.filter { lifecycle.pod.usedVolumes.contains($0.string("name")) })
+        let wanted: Set<String> = lifecycle.wantedVolumes
+        pod.spec["volumes"] = .array(volumes.filter { wanted.contains($0.string("name")) })
         return pod
+    }
+
+    /// Nil unless the container with this id is being stopped for a restart.
+    package func stopCause(of id: String) -> StopCause? {
+        lifecycle.records.first { $0.runningID == id }?.stopCause
     }
 }

@@ -31,6 +31,8 @@ extension NodeCore {
             effects.append(.interrupt(uid: uid))
             if entry.setup != nil { holdings.cancel(uid) }
             dueSetups.append(uid)
+        } else if entry.lifecycle.isRefreshingVolumes, !entry.lifecycle.keepsVolumesCurrent {
+            effects.append(.interrupt(uid: uid))
         }
         for action in actions { perform(action, for: entry) }
         statusChanged(uid)
@@ -96,6 +98,11 @@ extension NodeCore {
             apply(uid) { lifecycle, now, _ in lifecycle.sandboxStopped(now: now) }
             startOver(uid)
         case .sandboxRemoved: sandboxRemoved(uid)
+        case .sandboxLost:
+            if pods[uid]?.lifecycle.records.contains(where: { $0.state == .starting }) == true {
+                effects.append(.interrupt(uid: uid))
+            }
+            apply(uid) { $0.take(report, now: $1, wall: $2) }
         case .health(let health):
             guard pods[uid]?.health != health else { return }
             pods[uid]?.health = health

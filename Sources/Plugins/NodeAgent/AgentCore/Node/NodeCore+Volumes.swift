@@ -143,7 +143,8 @@ extension NodeCore {
             return resumeSetup(of: uid, after: .shell, failure: failure)
         }
         apply(uid) { lifecycle, now, _ in
-            lifecycle.volumesPrepared(failure: failure?.message, now: now)
+            lifecycle.volumesPrepared(
+                failure: failure?.message, reason: failure?.reason ?? "", now: now)
         }
     }
 

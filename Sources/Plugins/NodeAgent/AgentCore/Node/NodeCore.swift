@@ -38,6 +38,8 @@ package struct NodeCore: Sendable {
         package var pods: [Object] = []
         /// The run-once containers whose start has begun, by their pod's uid.
         package var begun: [String: Set<String>] = [:]
+        /// The containers whose stop for a restart has begun, by their pod's uid and their ids.
+        package var stops: [String: [String: StopCause]] = [:]
         package var holdings: HoldingRecords = HoldingRecords()
         /// The resources that device plugins have registered.
         package var deviceResources: Set<String> = []
@@ -96,6 +98,7 @@ package struct NodeCore: Sendable {
     var savedPods: [Object]
     var resumed: Set<String> = []
     var begun: [String: Set<String>]
+    var stops: [String: [String: StopCause]]
     /// The uids in the first list, until the leftovers are known.
     var firstList: Set<String> = []
     /// Whether every manifest of a static pod could be read at the last attempt.
@@ -118,6 +121,7 @@ package struct NodeCore: Sendable {
     package init(_ settings: Settings, node: NodeView, saved: SavedState, now: MonotonicTime) {
         (self.settings, self.node, self.now) = (settings, node, now)
         (savedPods, begun, deviceResources) = (saved.pods, saved.begun, saved.deviceResources)
+        stops = saved.stops
         holdings = Holdings(
             saved.holdings, bootID: settings.bootID,
             trustsSavedAttachments: settings.offlineStart == .all

@@ -64,7 +64,7 @@ extension NodeAgent {
         settings.offlineStart = configuration.settings.offlineStart
         var saved = NodeCore.SavedState()
         (saved.pods, saved.begun, saved.holdings) = (lastKnown.pods, begun, drivers.records)
-        saved.deviceResources = drivers.deviceResources
+        (saved.stops, saved.deviceResources) = (stops, drivers.deviceResources)
         return NodeCore(settings, node: view(of: nodeState.value), saved: saved, now: .now())
     }
 

@@ -7,6 +7,7 @@ import DriverClient
 import Glibc
 import Host
 import Kinds
+import Logging
 import Objects
 import PodRules
 import PodRuntime
@@ -31,10 +32,12 @@ extension NodeAgent {
         case .startContainer(let container, let attempt, let runsOnce):
             await startContainer(container, attempt, of: pod, runsOnce: runsOnce, isObsolete)
         case .runHook(let container, let id, let hook, let seconds):
+            await saveStopCause(of: container, id: id, in: pod)
             let failure: String? = await run(hook, container, id: id, of: pod, seconds: seconds)
             report(
                 uid, .hookFinished(container: container.name, id: id, hook: hook, failure: failure))
-        case .stopContainer(_, let id, let graceSeconds):
+        case .stopContainer(let container, let id, let graceSeconds):
+            await saveStopCause(of: container, id: id, in: pod)
             await runtime.stopContainer(id, graceMilliseconds: graceSeconds.secondsAsMilliseconds)
         case .probe(let container, let id, let kind, let probe):
             let check: Probe.Check = ProbeRunner.expanded(probe.check, container)
@@ -100,6 +103,17 @@ extension NodeAgent {
             return sources
         } catch {
             throw RuntimeError("CreateContainerConfigError", error.message)
+        }
+    }
+
+    /// Waits for a server or a plugin, but not beyond a change or the end of the pod.
+    func waiting<Value: Sendable>(
+        unless isObsolete: Watched<Bool>, _ body: @escaping @Sendable () async throws -> Value
+    ) async throws(RuntimeError) -> Value {
+        do {
+            return try await abandonable(when: isObsolete, body)
+        } catch {
+            throw error as? RuntimeError ?? RuntimeError("Error", error)
         }
     }
 
@@ -208,16 +222,22 @@ extension NodeAgent {
         _ isObsolete: Watched<Bool>
     ) async throws(RuntimeError) -> RuntimeContainer {
         let (object, lifecycle) = (pod.sized, pod.lifecycle)
-        try await requireConfinement(of: container.name, in: object)
+        try await waiting(unless: isObsolete) {
+            try await self.requireConfinement(of: container.name, in: object)
+        }
         let image: RuntimeImage? = try await ensureImage(
             container, of: object, isObsolete: isObsolete)
         if self.configuration.awaitsPolicies() {
             try await addresses.waitForRules(of: object, isObsolete: isObsolete)
         }
-        let sources: ConfigSources = try await sources(object, for: container)
+        let sources: ConfigSources = try await waiting(unless: isObsolete) {
+            try await self.sources(object, for: container)
+        }
         let hasMounts: Bool = drivers.volumes.hasMounts(object.uid)
         if hasMounts { try await drivers.awaitMounts(of: object.uid, isObsolete: isObsolete) }
-        let edits: DeviceEdits = try await drivers.edits(for: container, of: object)
+        let edits: DeviceEdits = try await waiting(unless: isObsolete) {
+            try await self.drivers.edits(for: container, of: object)
+        }
         let pins: String = Self.pins(of: container.name, in: object.uid)
         let configuration: ContainerConfiguration = try await guarded(
             object, as: Self.mountWork(of: container.name), unless: isObsolete
@@ -244,6 +264,8 @@ extension NodeAgent {
         where old.name == container.name && old.attempt < attempt - 1 {
             await runtime.removeContainer(old.id)
         }
+        // A program that is signalled as it starts has no handler yet, and waits out its grace period.
+        guard !isObsolete.value else { throw RuntimeError(RuntimeError.interrupted, "") }
         let id = try await runtime.createContainer(sandbox: object.uid, configuration)
         try await runtime.host.blocking("CreateContainerError") {
             self.linkLog(of: object, container.name, attempt: attempt, id: id)
@@ -261,6 +283,21 @@ extension NodeAgent {
         return try await runtime.startContainer(id)
     }
 
+    /// A disk that fails must not keep the container from being stopped.
+    private func saveStopCause(of container: ContainerDescription, id: String, in pod: PodSnapshot)
+        async
+    {
+        guard let cause: StopCause = pod.stopCause(of: id) else { return }
+        let (directory, name) = (runtime.host.pod(pod.uid), container.name)
+        do {
+            try await runtime.host.fileWork.run(
+                "the record of the stop of \(name)", of: pod.uid, .setUp, within: .seconds(5)
+            ) { _ in try directory.markStopping(name, id: id, cause) }
+        } catch {
+            configuration.log.warning("pod \(pod.uid): cannot record the stop of \(name): \(error)")
+        }
+    }
+
     /// Returns the hook's failure. The container's exit ends the hook too.
     private func run(
         _ hook: Hook, _ container: ContainerDescription, id: String, of pod: PodSnapshot,
@@ -276,6 +313,10 @@ extension NodeAgent {
             var target: ProbeRunner.Target = await self.target(container, id: id, of: pod, check)
             target.isHook = true
             let outcome: ProbeOutcome = await self.probes.run(check, on: target, seconds: seconds)
+            if outcome.succeeded, let text: String = outcome.warning {
+                let event = PodEvent("LifecycleHTTPFallback", text, isWarning: true)
+                self.events.record(event, pod: pod.object)
+            }
             return outcome.succeeded ? nil : outcome.output
         } by: {
             await self.runtime.waitForExit(id)

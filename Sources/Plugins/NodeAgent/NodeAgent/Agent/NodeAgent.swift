@@ -83,6 +83,8 @@ public final class NodeAgent: Sendable {
     let lastKnown: LastKnown
     /// The run-once containers that earlier agents began to start, by their pod's uid.
     let begun: [String: Set<String>]
+    /// The stops for a restart that earlier agents have begun, by pod uid and container id.
+    let stops: [String: [String: StopCause]]
     let isShutDown: Watched<Bool> = Watched(false)
     let privateImages: PrivateImages
     /// The loop's pods by uid, for monitoring and housekeeping.
@@ -102,12 +104,15 @@ public final class NodeAgent: Sendable {
         try? Files.makeDirectories(configuration.directory)
         lastKnown = LastKnown(directory: configuration.directory + Self.lastKnownFolder)
         var begun: [String: Set<String>] = [:]
+        var stops: [String: [String: StopCause]] = [:]
         for uid in try Files.directories(in: runtime.host.directory + "/pods") {
+            let causes: [String: StopCause] = try runtime.host.pod(uid).stops()
+            if !causes.isEmpty { stops[uid] = causes }
             let names: Set<String> = try runtime.host.pod(uid).begun()
             if !names.isEmpty { begun[uid] = names }
         }
-        self.begun = begun
-        privateImages = PrivateImages(directory: runtime.host.directory + "/private-images")
+        (self.begun, self.stops) = (begun, stops)
+        privateImages = PrivateImages(nodeDirectory: runtime.host.directory)
         var facts = HostFacts.read(directory: configuration.directory)
         facts.hostIP = runtime.host.address
         facts.hostIPv6 = runtime.host.ipv6?.address.description ?? ""

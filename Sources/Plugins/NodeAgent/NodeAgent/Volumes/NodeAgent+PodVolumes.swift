@@ -51,12 +51,15 @@ extension NodeAgent {
                 await publishLogs(of: object)
                 try await mountImages(of: object, isObsolete: isObsolete)
             }
-            var sources: ConfigSources = try await sources(object)
-            sources.tokens = try await currentTokens(of: object)
+            let sources: ConfigSources = try await waiting(unless: isObsolete) {
+                var sources: ConfigSources = try await self.sources(object)
+                sources.tokens = try await self.currentTokens(of: object)
+                return sources
+            }
             let (facts, directory) = (podFacts(object, pod.lifecycle), volumeDirectory(object.uid))
             // A claim may have to get the `fsGroup`, file by file, or wait while another pod does.
             let name: String? = claims == nil ? nil : "the setup of the pod's volumes"
-            try await guarded(object, as: name, unless: isObsolete) { [sources] isStopped in
+            try await guarded(object, as: name, unless: isObsolete) { isStopped in
                 var directory: VolumeDirectory = directory
                 directory.isStopped = isStopped
                 try directory.prepare(object, facts: facts, sources: sources, claims: claims)
