@@ -75,6 +75,21 @@ import Testing
         #expect(driver.pass(1).events.isEmpty)
     }
 
+    @Test func `A container whose command cannot be run has been created`() {
+        var driver = Driver(PodBuilder.pod("p", more: ["restartPolicy": "Never"]))
+        _ = driver.begin()
+        var error = RuntimeError("StartError", "not found")
+        error.container = RuntimeContainer(
+            id: "c0", sandbox: "u1", name: "c", attempt: 0, image: "i",
+            state: .exited(code: 128, finishedAt: ""), startedAt: "")
+        error.container?.imageID = "sha256:1"
+        let actions = driver.lifecycle.containerFailed(
+            "c", error, now: driver.now, wall: driver.wall)
+        let status: JSON? = driver.status()["containerStatuses"]?[0]
+        #expect(actions.events == ["Created", "Failed"])
+        #expect(status?["containerID"] == "martlet://c0" && status?["imageID"] == "sha256:1")
+    }
+
     @Test func `An ephemeral container is not shown as started`() {
         let more: JSON = ["ephemeralContainers": [["name": "e", "image": "i"]]]
         var driver = Driver(PodBuilder.pod("p", more: more))

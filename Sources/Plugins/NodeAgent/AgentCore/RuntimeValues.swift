@@ -5,6 +5,8 @@ public struct RuntimeError: Error, Sendable, CustomStringConvertible {
     /// A waiting reason of Kubernetes, for example `CreateContainerError`.
     public var reason: String
     public var message: String
+    /// The container that was created and then failed to start.
+    package var container: RuntimeContainer?
 
     public init(_ reason: String, _ message: String) {
         self.reason = reason

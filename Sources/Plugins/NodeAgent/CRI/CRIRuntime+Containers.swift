@@ -75,7 +75,9 @@ extension CRIRuntime {
             try? await host.blocking { try cgroup.killAsGroup() }
         }
         guard container.startedAt.isEmpty else { return container }
-        throw RuntimeError(container.hasEnded ? "StartError" : "RunContainerError", failure)
+        var error = RuntimeError(container.hasEnded ? "StartError" : "RunContainerError", failure)
+        if container.hasEnded { error.container = container }
+        throw error
     }
 
     public func stopContainer(_ id: String, graceMilliseconds: UInt64) async {

@@ -189,8 +189,12 @@ extension PodLifecycle {
         }
         let isPull: Bool = error.reason == "ErrImagePull"
         let text = isPull ? error.message : "Error: \(error.message)"
-        let events: [PodAction] = [Self.startEventReasons[error.reason], "Failed"].compactMap {
+        var events: [PodAction] = [Self.startEventReasons[error.reason], "Failed"].compactMap {
             $0.map { .event(PodEvent($0, text, container: name, isWarning: true)) }
+        }
+        if let created: RuntimeContainer = error.container {
+            (records[index].containerID, records[index].imageID) = (created.id, created.imageID)
+            events.insert(.event(PodEvent("Created", "Container created", container: name)), at: 0)
         }
         let unknown = Termination(
             code: 137, reason: Self.unknownReason, message: error.message, finishedAt: wall.rfc3339)
