@@ -90,6 +90,29 @@ import Testing
         #expect(status?["containerID"] == "martlet://c0" && status?["imageID"] == "sha256:1")
     }
 
+    @Test func `A pod on the host's network has its address before its sandbox`() {
+        #expect(
+            Driver(PodBuilder.pod("p", more: ["hostNetwork": true])).status()["podIP"]
+                == "192.0.2.2")
+        #expect(Driver(PodBuilder.pod("p")).status()["podIP"] == nil)
+    }
+
+    @Test func `Of a pod that ends unstarted, only the first init container is terminated`() {
+        let inits: JSON = [["name": "a", "image": "i"], ["name": "b", "image": "i"]]
+        var driver = Driver(PodBuilder.pod("p", more: ["initContainers": inits]))
+        _ = driver.lifecycle.objectRemoved(now: driver.now)
+        let all: [JSON] = ["initContainerStatuses", "containerStatuses"].flatMap {
+            driver.status()[$0]?.elements ?? []
+        }
+        #expect(all.map { $0.path("state", "terminated") != nil } == [true, false, false])
+    }
+
+    @Test func `A pod that ends with its sandbox gets no event about a new one`() {
+        var driver = Driver(PodBuilder.pod("p", more: ["restartPolicy": "Never"]))
+        _ = driver.begin() + driver.started("c")
+        #expect(driver.lifecycle.sandboxLost(now: driver.now, wall: driver.wall).events.isEmpty)
+    }
+
     @Test func `An ephemeral container is not shown as started`() {
         let more: JSON = ["ephemeralContainers": [["name": "e", "image": "i"]]]
         var driver = Driver(PodBuilder.pod("p", more: more))

@@ -116,6 +116,15 @@ import Testing
         #expect(driver.exited("d", code: 137).starts == ["c1", "d1"])
     }
 
+    @Test func `A container whose postStart hook has failed is stopped by the next agent`() {
+        var driver = Driver(
+            pod("Always"), sandbox: sandbox, containers: [record("c", .running)],
+            stops: ["c0": .hookFailed])
+        _ = driver.pass(0)
+        #expect(driver.lifecycle.volumesPrepared(failure: nil, now: driver.now).stops == ["c0"])
+        #expect(driver.condition("Ready") == "False")
+    }
+
     @Test func `A shutdown that has begun to end a pod outlives the agent`() {
         let before: Object = stored(pod("Always")) {
             $0.started("c") + $0.lifecycle.shutDown(withinSeconds: 30, now: $0.now)

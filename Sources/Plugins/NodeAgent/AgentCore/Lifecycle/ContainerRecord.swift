@@ -22,9 +22,9 @@ public struct Termination: Sendable, Hashable {
     }
 }
 
-/// Why the agent stops a container in order to start it again. The exit code does not tell.
+/// Why the agent stops a container whose pod goes on. Neither the runtime nor the status tells.
 public enum StopCause: String, Sendable, Hashable {
-    case unhealthy, outdated
+    case unhealthy, outdated, hookFailed
 }
 
 /// One container of a pod as the lifecycle knows it.
@@ -72,6 +72,7 @@ public struct ContainerRecord: Sendable, Hashable {
     var isOutdated: Bool = false
     /// Its postStart hook has not succeeded.
     var isAwaitingHook: Bool = false
+    var hasFailedHook: Bool = false
     /// The image of the current or last attempt.
     var image: String
     var imageID: String = ""
@@ -92,10 +93,14 @@ public struct ContainerRecord: Sendable, Hashable {
     public var isStopping: Bool { stop != nil }
 
     /// A shell saves it before it stops the container, for `SavedState.stops`.
-    package var stopCause: StopCause? { isOutdated ? .outdated : isUnhealthy ? .unhealthy : nil }
+    package var stopCause: StopCause? {
+        isOutdated ? .outdated : isUnhealthy ? .unhealthy : hasFailedHook ? .hookFailed : nil
+    }
 
     mutating func resume(_ cause: StopCause?) {
         (isUnhealthy, isOutdated) = (cause == .unhealthy, cause == .outdated)
+        hasFailedHook = cause == .hookFailed && runningID != nil
+        isAwaitingHook = hasFailedHook
     }
 
     public var runningID: String? {
@@ -135,7 +140,7 @@ public struct ContainerRecord: Sendable, Hashable {
         retryAt = nil
         startedAt = now
         stop = nil
-        isUnhealthy = false
+        (isUnhealthy, hasFailedHook) = (false, false)
         pullFailures = 0
         isStarted = wasStarted || description.startupProbe == nil
         probes = [:]

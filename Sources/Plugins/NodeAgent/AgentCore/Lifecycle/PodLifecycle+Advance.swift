@@ -37,7 +37,7 @@ extension PodLifecycle {
             return rejection.due <= now ? fail(rejection.error, now: now) : []
         }
         var actions: [PodAction] = []
-        if isSandboxLossNews, !pod.isBeingDeleted {
+        if isSandboxLossNews, !isEnding {
             let text: String = "Pod sandbox changed, it will be killed and re-created."
             actions.append(.event(PodEvent("SandboxChanged", text)))
         }

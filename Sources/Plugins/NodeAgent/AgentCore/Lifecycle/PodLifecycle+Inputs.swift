@@ -167,6 +167,7 @@ extension PodLifecycle {
     ) -> [PodAction] {
         guard let index = index(name), records[index].runningID == id else { return [] }
         records[index].isAwaitingHook = failure != nil
+        records[index].hasFailedHook = failure != nil
         guard let failure else { return advance(now: now) }
         let event = PodEvent(
             "FailedPostStartHook", "PostStartHook failed: \(failure)", container: name,

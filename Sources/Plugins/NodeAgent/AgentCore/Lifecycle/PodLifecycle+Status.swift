@@ -45,7 +45,10 @@ extension PodLifecycle {
         status["hostIPs"] = Self.addressList(hostIPs)
         var hasLostAddress: Bool = podIP.isEmpty
         if case .failed = sandbox { hasLostAddress = true }
-        if hasLostAddress, !Self.isFinal(phase) {
+        if pod.usesHostNetwork, hasLostAddress, rejection == nil {
+            status["podIP"] = status["hostIP"]
+            status["podIPs"] = status["hostIPs"]
+        } else if hasLostAddress, !Self.isFinal(phase) {
             // Another pod may get the stored address, and with it this pod's access.
             status["podIP"] = nil
             status["podIPs"] = nil
@@ -114,7 +117,7 @@ extension PodLifecycle {
         case .running(_, let startedAt): return ["running": ["startedAt": .string(startedAt)]]
         case .terminated(let termination): return terminated(termination)
         case .starting: return waiting(isInitializing ? "PodInitializing" : "ContainerCreating", "")
-        case .waiting where record.description.isMain && !isInitializing && Self.isFinal(phase):
+        case .waiting where Self.isFinal(phase) && hadItsTurn(record):
             let unknown = Termination(
                 code: 137, reason: "ContainerStatusUnknown",
                 message: "The pod ended before the container started", finishedAt: "")
@@ -130,6 +133,17 @@ extension PodLifecycle {
                 isInitializing ? record.description.isMain || isNew : isNew && awaitsSidecar
             return waiting(isBlocked ? "PodInitializing" : reason, message)
         }
+    }
+
+    /// When the pod has ended, such a container is shown as terminated even if it never started.
+    private func hadItsTurn(_ record: ContainerRecord) -> Bool {
+        func hasStarted(_ one: ContainerRecord) -> Bool { one.hasRun || one.lastTermination != nil }
+        let inits: [ContainerRecord] = records.filter(\.description.isInit)
+        if record.description.isInit {
+            return inits.prefix((inits.lastIndex(where: hasStarted) ?? 0) + 1)
+                .contains { $0.name == record.name }
+        }
+        return record.description.isMain && !isInitializing && inits.allSatisfy(hasStarted)
     }
 
     private var isInitializing: Bool {
