@@ -92,7 +92,7 @@ class SwapEtcd(unittest.TestCase):
         self.assertIn("since Martlet's replica was made", self.log(etcd, 0))
 
     def test_members_with_their_own_salts_convert_and_may_restart_meanwhile(self):
-        etcd = Etcd(folder=DEBIAN)
+        etcd = Etcd(folder=DEBIAN, flags=["--log-level", "info"])
         self.addCleanup(etcd.close)
         etcd.start()
         members = json.loads(etcd.etcdctl("member", "list", "-w", "json").out)["members"]

@@ -28,9 +28,12 @@ struct MemberService: Sendable {
             take(message, reply) { .promote($0.id) }
         }
         router.unary("/etcdserverpb.Cluster/MemberUpdate", rootOf: access) { message, _, reply in
-            take(message, reply) { (request) throws(StoreError) in
-                let address = try address(of: request)
-                return .update(request.id, host: address.host, port: address.port)
+            store.status { result in
+                take(message, reply) { (request) throws(StoreError) in
+                    let update: MemberRequest = try update(request)
+                    try checkScheme(of: request, try result.get())
+                    return update
+                }
             }
         }
         router.unary("/etcdserverpb.Maintenance/MoveLeader", rootOf: access) { message, _, reply in
@@ -43,6 +46,21 @@ struct MemberService: Sendable {
         return .add(
             ReplicaMember(id: 0, name: "", peerHost: address.host, peerPort: address.port),
             staysLearner: request.isLearner)
+    }
+
+    private func update(_ request: MemberChangeRequest) throws(StoreError) -> MemberRequest {
+        let address = try address(of: request)
+        return .update(request.id, host: address.host, port: address.port)
+    }
+
+    /// Only host and port are stored; the members' flags decide whether peers use TLS.
+    private func checkScheme(of request: MemberChangeRequest, _ status: StoreStatus)
+        throws(StoreError)
+    {
+        guard let old = status.members.first(where: { $0.id == request.id })?.peerURLs.first,
+            old.hasPrefix("https:") != request.peerURLs[0].hasPrefix("https:")
+        else { return }
+        throw StoreError(.invalid, "the scheme of the peer URL \(old) cannot be changed")
     }
 
     private func address(
