@@ -1,5 +1,7 @@
 """etcd is stopped, and Martlet starts on the same directories with the same flags."""
 
+import contextlib
+import http.client
 import json
 import pathlib
 import shutil
@@ -7,8 +9,6 @@ import signal
 import socket
 import subprocess
 import unittest
-import urllib.error
-import urllib.request
 
 from cluster import KUBECTL, MARTLET, free_ports, run, wait_for
 from etcd import DEBIAN, WHEEL, Etcd
@@ -46,6 +46,16 @@ def contents(etcd):
             sorted((member["ID"], member["name"], member["peerURLs"]) for member in members))
 
 
+def serializable_status(etcd):
+    """The HTTP status of a serializable read on the first member; None until it listens."""
+    with contextlib.closing(http.client.HTTPConnection(etcd.host, etcd.port, timeout=20)) as link:
+        try:
+            link.request("POST", "/v3/kv/range", '{"key": "bmV3", "serializable": true}')
+            return link.getresponse().status
+        except ConnectionError:
+            return None
+
+
 class SwapEtcd(unittest.TestCase):
     def log(self, etcd, index):
         return pathlib.Path(etcd.path(f"m{index}.log")).read_text()
@@ -79,6 +89,11 @@ class SwapEtcd(unittest.TestCase):
         etcd.etcdctl("put", "new", "4")
         stop_all(etcd)
         self.assertEqual(files(etcd), untouched)
+
+        # Alone after a restart, a member shows nothing of its copy.
+        swap(etcd, 0)
+        self.assertEqual(wait_for("the port", lambda: serializable_status(etcd)), 503)
+        stop_all(etcd)
 
         # The way back has the data as of the swap. After a write there, neither is the newer.
         etcd.start()
@@ -116,23 +131,13 @@ class SwapEtcd(unittest.TestCase):
         etcd.kill(second)
         swap(etcd, third)
         wait_for("the first begins", lambda: "converted etcd's" in self.log(etcd, first))
+        wait_for("a meeting", pathlib.Path(etcd.path(f"m{third}/conversion-waiting")).exists)
         etcd.kill(third, signal.SIGTERM)
         swap(etcd, second, third)
         for index in range(3):
             wait_for("service", lambda: "is ready to serve" in self.log(etcd, index))
             self.assertEqual(read(index), ["key", "value"])
         self.assertEqual(list(pathlib.Path(etcd.scratch).glob("m?/conversion-waiting")), [])
-
-        # Alone after a restart, a member shows nothing of its copy.
-        stop_all(etcd)
-        swap(etcd, first)
-        wait_for("the port", lambda: self.log(etcd, first).count("serves etcd clients") == 2)
-        request = urllib.request.Request(
-            etcd.endpoints[first] + "/v3/kv/range", b'{"key": "a2V5", "serializable": true}')
-        with self.assertRaises(urllib.error.HTTPError) as refusal:
-            urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=20)
-        with refusal.exception:
-            self.assertEqual(refusal.exception.code, 503)
 
     def test_a_restore_by_etcd_into_a_converted_directory_is_noticed(self):
         etcd = Etcd(members=1)
