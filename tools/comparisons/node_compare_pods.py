@@ -21,7 +21,7 @@ NOT_VARIED = {
         " windowsOptions",
     "Martlet refuses them": "stopSignal clusterTrustBundle podCertificate",
     "the file's format has changed since 1.34": "fileKeyRef",
-    "the containers serve only plain HTTP, at their own address": "grpc host scheme"}
+    "the containers serve only plain HTTP": "grpc scheme"}
 # Why a pod is rejected, or why its last container does not start.
 REJECTIONS: dict[str, Json] = {
     "selector": {"nodeSelector": {"absent": "label"}},
@@ -287,6 +287,9 @@ class Scenario:
                                    shell(started + once)),
             "preStop": self.pick(shell(note % "preStop"), shell(note % "preStop" + "; exit 1"),
                                  get("/cgi-bin/hook?asked"), {"sleep": {"seconds": 1}})})
+        # The kubelet asks the runtime for a hook's address, and gets none on the host's network.
+        if self.has_host_network and "httpGet" in container["lifecycle"].get("preStop", {}):
+            container["lifecycle"]["preStop"]["httpGet"]["host"] = "127.0.0.1"
 
     def pod(self, prefix: str, node: str, out: str) -> Json:
         spec = json.loads(json.dumps(self.spec).replace("@", prefix + "-").replace("/OUT", out))
