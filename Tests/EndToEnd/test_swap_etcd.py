@@ -135,7 +135,7 @@ class SwapEtcd(unittest.TestCase):
         etcd.kill(third, signal.SIGTERM)
         swap(etcd, second, third)
         for index in range(3):
-            wait_for("service", lambda: "is ready to serve" in self.log(etcd, index))
+            wait_for("service", lambda index=index: "is ready to serve" in self.log(etcd, index))
             self.assertEqual(read(index), ["key", "value"])
         self.assertEqual(list(pathlib.Path(etcd.scratch).glob("m?/conversion-waiting")), [])
 

@@ -183,7 +183,8 @@ private struct Founders {
     }
 
     @Test func `Other users are waited out, and other keys are a conflict`() throws {
-        var bootstrap = Bootstrap(clusterID: 1 << 24, name: "m1", members: members, bringsData: true)
+        var bootstrap = Bootstrap(
+            clusterID: 1 << 24, name: "m1", members: members, bringsData: true)
         var salted = PeerStanding(clusterID: 1 << 24 | 5, memberID: 2, phase: .new)
         salted.offer = [1, 2]
         #expect(try PeerStanding(decoding: salted.encoded()) == salted)
