@@ -209,7 +209,7 @@ extension NodeAgent {
         }
     }
 
-    private func readNode() async -> Object? {
+    func readNode() async -> Object? {
         let key: Bytes = ResourceKind.node.key(namespace: "", name: configuration.nodeName)
         return try? await abandonable(after: PodWork.readDeadline) {
             try await self.access.get(key)

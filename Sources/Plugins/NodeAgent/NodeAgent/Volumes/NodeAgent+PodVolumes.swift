@@ -17,7 +17,14 @@ extension NodeAgent {
             access: access(for: pod.object), host: runtime.host, nodeName: configuration.nodeName)
         // A pod that has run here keeps its volumes, whatever the labels are by now.
         if pod.lifecycle.records.allSatisfy(\.containerID.isEmpty) {
-            storage.nodeLabels = nodeState.value.object?.labels
+            var node: Object? = nodeState.value.object
+            // A Node that the agent has just registered is read only with its next report.
+            if node == nil {
+                node = try? await abandonable(after: .seconds(5), when: isObsolete) {
+                    await self.readNode()
+                }
+            }
+            storage.nodeLabels = node?.labels
         }
         let (used, root): (Object, String) = (pod.withUsedVolumes, drivers.host.root)
         let names: [String] = CoreV1.Pod(used).spec.volumes.map(\.name)
