@@ -106,7 +106,7 @@ extension PodLifecycle {
         }
     }
 
-    /// The runtime's number for the attempt that a status shows. Nil if it has no record to tell by.
+    /// The runtime's number for the attempt that a status shows. Nil without a record to tell by.
     private static func attempt(_ stored: JSON, in attempts: [RuntimeContainer]) -> Int? {
         func number(_ json: JSON?) -> Int? {
             attempts.first { $0.id == containerID(in: json ?? .null) }?.attempt

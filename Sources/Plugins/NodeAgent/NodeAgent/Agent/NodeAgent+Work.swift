@@ -264,7 +264,7 @@ extension NodeAgent {
         where old.name == container.name && old.attempt < attempt - 1 {
             await runtime.removeContainer(old.id)
         }
-        // A program that is signalled as it starts has no handler yet, and waits out its grace period.
+        // A program that is signalled as it starts has no handler yet, and uses up its grace.
         guard !isObsolete.value else { throw RuntimeError(RuntimeError.interrupted, "") }
         let id = try await runtime.createContainer(sandbox: object.uid, configuration)
         try await runtime.host.blocking("CreateContainerError") {
