@@ -22,7 +22,8 @@ extension EtcdFlag {
         .handled("heartbeat-interval", "milliseconds; by default 50"),
         .handled(
             "election-timeout",
-            "milliseconds, at least five heartbeats; by default 300, or 1000 with a slower heartbeat"
+            "milliseconds, at least five heartbeats; by default 300, or 1000 with a slower"
+                + " heartbeat"
         ),
         .ignored("initial-election-tick-advance", "elections begin at once", isSwitch: true),
         .handled("listen-peer-urls", "one URL; http only on loopback"),
