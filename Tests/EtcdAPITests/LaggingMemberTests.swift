@@ -21,7 +21,7 @@ func `A lagging replica's answer shows the member change`(scheme: String) async 
             let isLearner: Bytes = [0x28, 1]
             #expect(Bytes(updated.suffix(url.count + 2)) == url + isLearner)
             let other = bytes("\(scheme == "http" ? "https" : "http")://127.0.0.1:2")
-            let refused = try await channel.call(
+            let refused = await channel.call(
                 service + "MemberUpdate", [8, 0x77, 0x12, UInt8(other.count)] + other)
             #expect("\(refused)".contains("cannot be changed"))
             let promoted = try await channel.call(service + "MemberPromote", [8, 0x77]).get()
