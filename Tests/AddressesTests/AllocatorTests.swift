@@ -151,7 +151,7 @@ struct AllocatorTests {
         var world = World(pool: "192.0.2.104/31")
         world.setService("web")
         world.hold("192.0.2.104", by: "s1")
-        for text in ["192.0.2.104/", "192.0.2.0/24"] {
+        for text in ["192.0.2.104/", "192.0.2.0/24", "192.0.2.0/28", "192.0.2.104/31"] {
             world.setPool(text)
             #expect(world.published("web") == ["192.0.2.104"])
         }
@@ -187,6 +187,52 @@ struct AllocatorTests {
         world.setService("new", wishes: wish)
         #expect(world.summary("old") == ["Assigned 192.0.2.101"])
         #expect(world.summary("new") == ["AddressNotUsable"])
+    }
+
+    @Test(arguments: ["", "192.0.2.0/28", "192.0.2.100", "198.51.100.8/30"])
+    func `A Service keeps the nodes' addresses until one of the pool is announced`(pool: String)
+        throws
+    {
+        var world = World(pool: nil)
+        world.setService("web")
+        var service = try #require(world.objects[world.reference("web")])
+        service.json["status"] = ["loadBalancer": ["ingress": [["ip": "192.0.2.1"]]]]
+        world.put(service)
+        for text in [pool, "192.0.2.104/31"] {
+            world.setPool(text)
+            world.wait(seconds: 20)
+            #expect(world.published("web") == ["192.0.2.1"])
+        }
+        world.hold("192.0.2.104", by: "s1")
+        #expect(world.published("web") == ["192.0.2.104"])
+    }
+
+    @Test(arguments: ["192.0.2.1l3", "198.51.100.1", "192.0.2.100"], [false, true])
+    func `A bad wish takes no address away`(wish: String, isInSpec: Bool) {
+        var world = World(pool: "192.0.2.104")
+        world.setService("web")
+        world.hold("192.0.2.104", by: "s1")
+        world.setService("waiting")
+        world.events = []
+        world.setService(
+            "web", isInSpec ? ["loadBalancerIP": .string(wish)] : [:], wishes: isInSpec ? nil : wish
+        )
+        #expect(world.published("web") == ["192.0.2.104"])
+        #expect(world.records("web").map(\.holder) == ["s1"])
+        #expect(world.events.count == 1 && world.events[0].contains(wish))
+        world.setService("web")
+        #expect(world.records("web").map(\.message) == ["192.0.2.104 is announced by s1"])
+    }
+
+    @Test func `Only a wish that is granted withholds an address`() {
+        var world = World(pool: nil)
+        world.setService("a")
+        world.setService("both", wishes: "192.0.2.104,192.0.2.105")
+        world.setService("classed", ["loadBalancerClass": "example.com/x"], wishes: "192.0.2.105")
+        world.setService("z", wishes: "192.0.2.104")
+        world.setPool("192.0.2.104/31")
+        #expect(
+            ["a", "z"].flatMap(world.summary) == ["Assigned 192.0.2.105", "Assigned 192.0.2.104"])
     }
 
     @Test func `A Service gets one address of each of its families`() {

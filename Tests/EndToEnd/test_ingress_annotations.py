@@ -55,7 +55,8 @@ class Annotations(unittest.TestCase):
         for asked, sent in [("/api", "/v1/"), ("/API/a/b?q=%20", "/v1/a/b?q=%20"),
                             ("/api/a%20%0D%0A%3F%25", "/v1/a%20%0D%0A%3F%25")]:
             self.assertEqual(self.seen(asked)["path"], sent)
-        self.assertEqual([self.ask(path).status for path in ("/x/api", "/api../x")], [404, 400])
+        paths = "/x/api", "/api../x", "/api..;/x", "/api..%5Cx"
+        self.assertEqual([self.ask(path).status for path in paths], [404, 400, 400, 400])
 
     def test_an_invalid_pattern_is_closed(self):
         self.route("ahead")

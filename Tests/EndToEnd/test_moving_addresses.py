@@ -97,6 +97,8 @@ class MovingAddresses(unittest.TestCase):
         self.assertEqual(wait_for("its address", lambda: self.published("web")), [BALANCER])
         HOST.wait("web", BALANCER)
         self.assertEqual(self.holders(STRANGER), [])
+        for port in 443, 6443:
+            HOST.wait("refused", BALANCER, port)
 
     def test_2_a_local_policy_draws_the_address_to_the_endpoint(self):
         self.kubectl("label", "node", "agent", EXCLUDED + "-")
@@ -138,7 +140,8 @@ class MovingAddresses(unittest.TestCase):
 
         wait_for("the whole echo after a half-close", lambda: echoed() == 1 << 20)
         # The ingress is not served at the Gateway's address, nor the Gateway at a host's.
-        HOST.wait("refused", address, 443)
+        for port in 443, 6443:
+            HOST.wait("refused", address, port)
         HOST.wait("refused", self.agent.address, 81)
 
     def test_4_clients_carry_on_when_the_announcing_host_is_lost(self):

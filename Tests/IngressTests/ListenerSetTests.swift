@@ -75,6 +75,20 @@ struct ListenerSetTests {
         #expect(try Routes(objects).answer("a.t") == "r")
     }
 
+    @Test func `A set takes no hostname from another Gateway of its parent's namespace`() {
+        let added = set("s", ["pay.corp.t"], in: "m")
+        let plan = GatewayPlan([gateway("private", ["*.corp.t"]), parent("All"), added])
+        #expect(plan.reasons(added).first == "HostnameConflict")
+    }
+
+    @Test func `A namespace has a limited number of listeners`() {
+        let sets = (0...IngressLimits.listeners / 50).map { number in
+            set("s\(number)", (0..<50).map { "\($0).s\(number).t" }, in: "m")
+        }
+        let plan = GatewayPlan([parent("All")] + sets)
+        #expect(sets.suffix(2).map { plan.reasons($0).first } == ["Accepted", "PortUnavailable"])
+    }
+
     @Test(arguments: 0..<4 as Range<UInt64>)
     func `A plan that follows sets equals a new one`(seed: UInt64) throws {
         var random = SeededRandom(seed: seed)

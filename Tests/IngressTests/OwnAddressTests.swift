@@ -123,6 +123,41 @@ struct OwnAddressTests {
         #expect(try [nil, address].map { try answer(without, "a.t", at: $0) } == ["n/r", "none"])
     }
 
+    @Test func `A working Gateway leaves the hosts only for an address that is announced`() throws {
+        var working = gateway("g")
+        let waiting = joinedPlan([working], node: "s1")
+        working.json["status"] = joinedPlan([working], node: "s1", hasPool: false)
+            .status(ObjectReference(working))
+        func plan(_ record: ServiceAddress) throws -> GatewayPlan {
+            let held = try service(of: gateway("g"), waiting, record)
+            return joinedPlan([working, route("r", on: "g"), held], node: "s1")
+        }
+        let (bad, late) = (
+            ServiceAddress(.ipv4, lacking: .invalidPool, ""),
+            ServiceAddress(address, .neverAnnounced, "")
+        )
+        for record in [bad, late] { #expect(try answer(plan(record), "a.t", at: nil) == "n/r") }
+        let moved = try plan(ServiceAddress(address, announcedBy: "s1"))
+        #expect(try [nil, address].map { try answer(moved, "a.t", at: $0) } == ["none", "n/r"])
+        #expect(moved.ownPorts.map(\.port) == [80])
+        // It does not come back when the address loses its host.
+        working.json["status"] = moved.status(ObjectReference(working))
+        #expect(
+            try answer(plan(ServiceAddress(address, .unannounced, "")), "a.t", at: nil) == "none")
+    }
+
+    @Test(arguments: [(53, "Accepted"), (6443, "PortUnavailable")])
+    func `A port that Martlet binds at one address is free at a Gateway's`(
+        port: Int64, reason: String
+    ) {
+        var host = ListenerHost()
+        (host.nodeName, host.reservedPorts, host.singleAddressPorts) = ("s1", [53, 6443], [53])
+        var fixed = gateway("g")
+        fixed.spec["addresses"] = [["value": "192.0.2.100"]]
+        fixed.spec.updateEach("listeners") { $0["port"] = .integer(port) }
+        #expect(GatewayPlan([fixed], host: host).reasons(fixed).first == reason)
+    }
+
     @Test func `A static address is served only once the Service has that very one`() throws {
         var fixed = gateway("g")
         fixed.spec["addresses"] = [["value": "192.0.2.100"]]

@@ -20,6 +20,8 @@ public struct IngressOptions: Sendable {
     /// Martlet's own TCP and UDP ports at the listen addresses, which no Gateway gets.
     public var reservedPorts: Set<Int> = []
     public var reservedUDPPorts: Set<Int> = []
+    /// The reserved TCP ports that are bound at one address, and thus free at a Gateway's own.
+    package var singleAddressPorts: Set<Int> = []
     /// Where UDP listeners are opened, if not at the listen addresses. An answer must come from the
     /// address that was asked, so these are no wildcards.
     public var datagramAddresses: [String]?
@@ -98,13 +100,17 @@ public struct IngressPlugin: Sendable {
 
     /// Serves until the task is cancelled, then lets open requests end. The last known routes
     /// stay in use while the store is unreachable.
-    public func run() async {
+    public func run() async { await run { _ in } }
+
+    /// Also reports the ports that are served at Gateways' own addresses, whenever they may differ.
+    package func run(reportOwnPorts: @escaping @Sendable (Set<ListenerSocket>) -> Void) async {
         let watcher = ObjectWatcher(store: store)
         let secrets = SecretTracker(watcher: watcher, proxy: proxy)
         let gateways = GatewayController(
             host: listenerHost, listenAddresses: options.listenAddresses,
             datagramAddresses: options.datagramAddresses ?? options.listenAddresses, store: store,
-            watcher: watcher, proxy: proxy, recorder: recorder, log: log)
+            watcher: watcher, proxy: proxy, recorder: recorder, log: log,
+            reportOwnPorts: reportOwnPorts)
         let writer = StatusWriter(store: store, log: log)
         let status = Locked(
             IngressStatusReconciler(
@@ -224,6 +230,7 @@ public struct IngressPlugin: Sendable {
         if let tlsPort { host.ingressPorts[tlsPort] = true }
         host.reservedPorts = options.reservedPorts
         host.reservedUDPPorts = options.reservedUDPPorts
+        host.singleAddressPorts = options.singleAddressPorts
         host.address = options.joinedAddress
         host.statusAddresses = options.statusAddresses
         host.isOnlyHost = options.joinedAddress == nil

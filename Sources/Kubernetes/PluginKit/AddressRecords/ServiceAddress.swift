@@ -28,6 +28,9 @@ package struct ServiceAddress: Sendable, Hashable {
     /// The `loadBalancerClass` of the Service that holds a Gateway's addresses.
     package static let gatewayClass: String = "martlet.io/gateway"
 
+    private static let obstacleStart: String = "is kept, because "
+    private static let obstacleEnd: String = "; it "
+
     package let family: IPFamily
     package let state: State
     package let address: IPAddress?
@@ -80,7 +83,7 @@ package struct ServiceAddress: Sendable, Hashable {
     }
 
     /// The Service with these in place of its earlier ones, and with the served addresses as those
-    /// of its load balancer.
+    /// of its load balancer. It keeps the nodes' addresses until one of these is served.
     package static func recording(_ all: [ServiceAddress], in service: Object, now: WallTime)
         -> JSON
     {
@@ -94,11 +97,38 @@ package struct ServiceAddress: Sendable, Hashable {
         let points: [JSON] = all.filter(\.isServed).compactMap(\.address).map {
             ["ip": .string($0.description), "ipMode": "VIP"]
         }
-        if points != json.path("status", "loadBalancer", "ingress")?.elements ?? [] {
+        let staysOnNodes: Bool =
+            points.isEmpty && isOnNodes(service) && all.first?.state != .pending
+        if !staysOnNodes, points != json.path("status", "loadBalancer", "ingress")?.elements ?? [] {
             json.set(
                 points.isEmpty ? [:] : ["ingress": .array(points)], at: "status", "loadBalancer")
         }
         return json
+    }
+
+    /// Whether the Service's status lists addresses that are not of the pool.
+    package static func isOnNodes(_ service: Object) -> Bool {
+        service.status.path("loadBalancer", "ingress")?.elements.isEmpty == false
+            && !all(of: service).contains(where: \.isServed)
+    }
+
+    /// Why the Service keeps this address although it should have another.
+    package var obstacle: String? { parts.obstacle }
+
+    /// The same record with this obstacle, or with none.
+    package func kept(because obstacle: String?) -> ServiceAddress {
+        guard let address else { return self }
+        let start: String = obstacle.map { Self.obstacleStart + $0 + Self.obstacleEnd } ?? ""
+        return ServiceAddress(address, state, start + parts.note)
+    }
+
+    private var parts: (obstacle: String?, note: Substring) {
+        let rest: Substring = message.drop { $0 != " " }.dropFirst()
+        guard address != nil, rest.hasPrefix(Self.obstacleStart),
+            let end = rest.ranges(of: Self.obstacleEnd).last
+        else { return (nil, rest) }
+        let obstacle: Substring = rest[..<end.lowerBound].dropFirst(Self.obstacleStart.count)
+        return (String(obstacle), rest[end.upperBound...])
     }
 
     /// Whether clients can reach the address.

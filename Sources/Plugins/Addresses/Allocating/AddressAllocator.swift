@@ -97,11 +97,13 @@ package struct AddressAllocator: Reconciler {
         var assignment: Assignment = makeAssignment(objects, uptime: view.uptime)
         let earlierSilences: [IPAddress: MonotonicTime] = silences
         silences = [:]
-        for service in objects {
+        // Those who ask for an address come first, so that no other gets it by chance.
+        let asks: (Object) -> Bool = { !ServiceAddress.wishes(of: $0).isEmpty }
+        for service in objects.filter(asks) + objects.filter({ !asks($0) }) {
             let old: [ServiceAddress] = ServiceAddress.all(of: service)
             var new: [ServiceAddress] = []
             if servesLoadBalancers || ServiceAddress.isForGateway(service),
-                source.serves(service, configMap: configMap)
+                source.serves(service, configMap: configMap) || hasStrayWish(service, configMap)
             {
                 new = assignment.choose(
                     for: service, from: source.pool(for: service, configMap: configMap))
@@ -112,8 +114,12 @@ package struct AddressAllocator: Reconciler {
                 guard let address = one.address else { return one }
                 let since: MonotonicTime = earlierSilences[address] ?? view.uptime
                 return progress(of: one, address, silentSince: since, view.uptime, &plan)
+                    .kept(because: one.obstacle)
             }
-            for one in new where !old.contains(one) && Self.isProblem(one.state) {
+            for one in new
+            where !old.contains(one) && Self.isProblem(one.state)
+                || one.obstacle != nil && !old.contains(where: { $0.obstacle == one.obstacle })
+            {
                 plan.record(
                     EventRecord(.warning, "SyncLoadBalancerFailed", one.message, about: service))
             }
@@ -121,6 +127,16 @@ package struct AddressAllocator: Reconciler {
         }
         if let end = foreign.values.min() { _ = plan.isDue(end, uptime: view.uptime) }
         return plan
+    }
+
+    /// Whether a Service with an address of the pool has a `loadBalancerIP` that no node has either.
+    private func hasStrayWish(_ service: Object, _ configMap: Object?) -> Bool {
+        guard service.spec["type"] == "LoadBalancer", service.spec["loadBalancerClass"] == nil,
+            source.pool(for: service, configMap: configMap) != nil,
+            ServiceAddress.all(of: service).contains(where: { $0.address != nil }),
+            let wish = ServiceAddress.wishes(of: service).first
+        else { return false }
+        return !nodes.values.flatMap(\.addresses).contains { $0 == IPAddress(wish) }
     }
 
     private mutating func makeAssignment(_ services: [Object], uptime: MonotonicTime) -> Assignment

@@ -15,8 +15,6 @@ struct Assignment {
     /// Other machines answer for these.
     var foreign: Set<IPAddress> = []
     private var owners: [IPAddress: ObjectReference] = [:]
-    /// They are given only to those who ask for them.
-    private var wished: Set<IPAddress> = []
 
     /// Of two Services that have one address, the earlier keeps it.
     init(_ services: [Object]) {
@@ -24,12 +22,11 @@ struct Assignment {
             for address in ServiceAddress.all(of: service).compactMap(\.address) {
                 owners[address] = ObjectReference(service)
             }
-            let wishes: [String] = ServiceAddress.wishes(of: service)
-            wished.formUnion(wishes.prefix(2).compactMap { IPAddress($0) })
         }
     }
 
-    /// The Service's records: those that it keeps, new ones, or the reason why it gets none.
+    /// The Service's records: those that it keeps, new ones, or the reason why it gets none. Neither
+    /// a bad pool nor a bad wish takes an address away.
     mutating func choose(
         for service: Object, from given: Result<AddressPool, AddressPool.Invalid>?
     ) -> [ServiceAddress] {
@@ -38,14 +35,25 @@ struct Assignment {
         let first: IPFamily = families.first ?? .ipv4
         let held: [ServiceAddress] = ServiceAddress.all(of: service).filter {
             $0.address.map { owners[$0] == reference && !isReserved($0) } == true
+        }.map { $0.kept(because: nil) }
+        func keeping(_ refusal: ServiceAddress) -> [ServiceAddress] {
+            held.isEmpty ? [refusal] : held.map { $0.kept(because: refusal.message) }
         }
         switch given {
         case nil:
             return [ServiceAddress(first, lacking: .noPool, "the cluster has no address pool")]
-        case .failure(let error): return held.isEmpty ? [Self.lacking(first, error)] : held
+        case .failure(let error): return keeping(Self.lacking(first, error))
         case .success(let pool):
             let wishes: [String] = ServiceAddress.wishes(of: service)
-            if !wishes.isEmpty { return grant(wishes, to: reference, families, held, pool) }
+            if !wishes.isEmpty {
+                let granted: [ServiceAddress] = grant(wishes, to: reference, families, held, pool)
+                return granted.first { $0.address == nil }.map(keeping) ?? granted
+            }
+            if !held.compactMap(\.address).allSatisfy(pool.contains) {
+                do { try pool.check(against: clusterRanges, nodes: nodes) } catch {
+                    return keeping(Self.lacking(first, error))
+                }
+            }
             let served: [IPFamily] = families.filter(pool.has)
             return (served.isEmpty ? [first] : served).map { family in
                 let kept: ServiceAddress? = held.first { one in
@@ -66,7 +74,7 @@ struct Assignment {
             return Self.lacking(family, error)
         }
         let free: IPAddress? = pool.firstFree(family) {
-            owners[$0] != nil || api.contains($0) || foreign.contains($0) || wished.contains($0)
+            owners[$0] != nil || api.contains($0) || foreign.contains($0)
         }
         guard let free else {
             let others: [String] = foreign.filter(pool.contains).sorted().prefix(8).map { "\($0)" }

@@ -13,7 +13,7 @@ import Views
 /// The proxy serves the Service's ports on whatever the status lists. One port of one address
 /// belongs to one Service, so a second Service that needs it stays pending. So does one that
 /// needs a port which the node's host uses itself. Services that an address pool serves are left
-/// to its allocator.
+/// to its allocator, once they have no node's address.
 public struct LoadBalancerController: Reconciler {
     public let component: String = "service-controller"
 
@@ -72,7 +72,8 @@ public struct LoadBalancerController: Reconciler {
         let view: ClusterView = context.view
         let configMap: Object? = view.object(.configMap, AddressPool.namespace, AddressPool.name)
         let objects: [Object] = services.sorted().compactMap { view[$0] }.filter {
-            !pool.serves($0, configMap: configMap) && ServiceAddress.all(of: $0).isEmpty
+            ServiceAddress.isOnNodes($0)
+                || !pool.serves($0, configMap: configMap) && ServiceAddress.all(of: $0).isEmpty
         }
         guard !objects.isEmpty else { return plan }
         // A Service keeps the ports that it has, whatever the others ask for.

@@ -30,7 +30,9 @@ enum PathRewrite {
             guard result.utf8.count <= 65_536 else { throw Refusal(414, "the path is too long") }
         }
         // With /files(.*) and /public/$1, the path /files../x would leave /public.
-        guard !result.prefix(while: { $0 != "?" }).split(separator: "/").contains("..") else {
+        let written = Bytes(result.utf8.prefix { $0 != UInt8(ascii: "?") })
+        let decoded: Bytes = PercentCoding.decodeStrictly(written) ?? written
+        guard !decoded.split(separator: .slash).contains(where: RequestPath.hidesParent) else {
             throw Refusal(400, "invalid path")
         }
         if let mark = original.utf8.firstIndex(of: UInt8(ascii: "?")) {

@@ -27,6 +27,7 @@ actor GatewayController {
     private let listenAddresses: [String]
     private let datagramAddresses: [String]
     private let log: Logger
+    private let reportOwnPorts: @Sendable (Set<ListenerSocket>) -> Void
     private var plan: GatewayPlan
     private var followed: [ObjectReference: Task<Void, Never>] = [:]
     /// A status must not announce what the proxy does not do yet.
@@ -41,8 +42,10 @@ actor GatewayController {
     init(
         host: ListenerHost, listenAddresses: [String], datagramAddresses: [String],
         store: any Store, watcher: ObjectWatcher,
-        proxy: Proxy, recorder: RequestRecorder?, log: Logger
+        proxy: Proxy, recorder: RequestRecorder?, log: Logger,
+        reportOwnPorts: @escaping @Sendable (Set<ListenerSocket>) -> Void
     ) {
+        self.reportOwnPorts = reportOwnPorts
         plan = GatewayPlan(host: host, rule: .forObjects)
         self.listenAddresses = listenAddresses
         self.datagramAddresses = datagramAddresses
@@ -181,6 +184,7 @@ actor GatewayController {
             let bindings: [ListenerSocket: String?] = await ports.open(wanted)
             if bindings != plan.bindings { changed.continuation.yield() }
             plan.setBindings(bindings)
+            reportOwnPorts(plan.ownPorts)
             isReady = true
             writer.mark(unpublished.filter { isWriter || plan.announces($0) }.sorted())
             unpublished = []

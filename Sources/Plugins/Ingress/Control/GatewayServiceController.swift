@@ -66,9 +66,11 @@ package struct GatewayServiceController: Reconciler {
         guard !classes.isEmpty else { return plan }
         let isServed: Bool = classes.contains(where: GatewayAPI.isServed)
         let old: Object? = view[reference]
+        // It goes on working on the hosts' addresses until it has one of a new pool.
+        let isMoving: Bool = source == .stored && hasPool && Self.isProgrammed(gateway)
         let holdsAddresses: Bool =
             (hasPool || !GatewayAddresses.wishes(of: gateway).isEmpty)
-            && (Self.isWaiting(gateway) || old.map(ServiceAddress.isForGateway) == true)
+            && (isMoving || Self.isWaiting(gateway) || old.map(ServiceAddress.isForGateway) == true)
         let isWanted: Bool = isServed && (holdsAddresses || Self.hasInfrastructure(gateway))
         if let old {
             guard old.controllerOwner?.uid == gateway.uid, !old.isBeingDeleted else { return plan }

@@ -167,10 +167,15 @@ struct Precedent: Sendable, Equatable {
     /// Whether it is served or refused on the address of a host with a local pool. It then does not
     /// move to another.
     let staysOnHost: Bool
+    /// Whether it works on the hosts' addresses, in this or an earlier generation.
+    let worksOnHosts: Bool
 
     init(_ gateway: Object, on host: ListenerHost) {
         refusals = StandingRefusals(gateway)
         let status: JSON = gateway.status
+        worksOnHosts = status.items("conditions").contains {
+            $0["type"] == "Programmed" && $0["status"] == "True" && $0.text("message").isEmpty
+        }
         guard host.hasLocalPool,
             let programmed = GatewayAPI.condition("Programmed", in: status, of: gateway),
             programmed.text("reason") != GatewayAddresses.waitingReason
@@ -247,7 +252,10 @@ struct CompiledGateway: Sendable {
 
     /// The fields of a Gateway's or a ListenerSet's spec that have no effect.
     static func ignored(in spec: JSON) -> [String] {
-        spec.items("listeners").contains { $0.path("tls", "options") != nil } ? ["tls.options"] : []
+        let hasOptions: Bool = spec.items("listeners").contains { $0.path("tls", "options") != nil }
+        let ranges: String = "service.beta.kubernetes.io/load-balancer-source-ranges"
+        let hasRanges: Bool = spec.path("infrastructure", "annotations", ranges) != nil
+        return (hasOptions ? ["tls.options"] : []) + (hasRanges ? [ranges] : [])
     }
 
     var takesSets: Bool { setNamespaces != nil }

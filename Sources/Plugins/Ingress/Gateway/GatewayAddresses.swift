@@ -9,6 +9,8 @@ import Reconciling
 struct GatewayAddresses: Sendable {
     /// The reason of `Programmed` by which a Gateway asks for that Service.
     static let waitingReason: String = "AddressNotAssigned"
+    /// The message of `Programmed` for a Gateway that has left the hosts' addresses.
+    static let ownNote: String = "at an address of the pool"
 
     /// Where its listeners are opened.
     let assigned: [IPAddress]
@@ -31,6 +33,8 @@ struct GatewayAddresses: Sendable {
         holder = usable.first?.holder
         if served.count >= max(wanted.count, 1) {
             fault = nil
+        } else if !isCurrent, let obstacle = records?.compactMap(\.obstacle).first {
+            fault = Fault("AddressNotUsable", obstacle)
         } else if let cause = records?.first(where: { !$0.isServed }) {
             let isUnusable: Bool = [.notUsable, .inUse, .noPool].contains(cause.state)
             fault = Fault(isUnusable ? "AddressNotUsable" : Self.waitingReason, cause.message)

@@ -124,7 +124,8 @@ extension GatewayPlan {
         let idle: Fault? =
             states.contains { $0.isServing && $0.refusal == nil } || common.attachedSets > 0
             ? common.own?.fault : Fault("Invalid", "no listener is served")
-        return [accepted, Condition("Programmed", unless: idle)]
+        let note: String = common.own == nil ? "" : GatewayAddresses.ownNote
+        return [accepted, Condition("Programmed", unless: idle, note: note)]
     }
 
     private static func note(_ ignored: [String]) -> String {

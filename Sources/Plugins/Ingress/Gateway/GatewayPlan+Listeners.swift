@@ -1,3 +1,4 @@
+import AddressRecords
 package import Basics
 import GatewayKinds
 import Kinds
@@ -101,6 +102,7 @@ private struct Claims {
     var sites: [ObjectReference?: ListenerClaims] = [:]
     /// By namespace.
     var ports: [String: Set<Int>] = [:]
+    var counts: [String: Int] = [:]
     var credentials: CredentialUses = CredentialUses()
 }
 
@@ -202,17 +204,26 @@ extension GatewayPlan {
         return ListenerSocket(address: address, port: key.port)
     }
 
-    /// With a stored pool every Gateway has its own addresses. With a local one, a Gateway moves
+    /// With a stored pool every Gateway has its own addresses, but one that works on the hosts' stays
+    /// there until a host announces its new one. With a local pool, a Gateway moves
     /// only if it would be refused on the host's address, only when it is new or changed, and does
     /// not move back.
     private func needsOwnAddress(_ gateway: CompiledGateway, _ claims: Claims) -> Bool {
         if gateway.precedent.refusals.gateway != nil { return false }
-        if !gateway.wishes.isEmpty || hasStoredPool == true { return true }
-        if hasStoredPool == nil, pooled[gateway.service] != nil { return true }
+        if !gateway.wishes.isEmpty { return true }
+        let records: [ServiceAddress]? = pooled[gateway.service]
+        if host.nodeName != nil, gateway.precedent.worksOnHosts,
+            records?.contains(where: \.isServed) != true
+        {
+            return false
+        }
+        if hasStoredPool ?? (records != nil) { return true }
         guard host.hasLocalPool, !gateway.precedent.staysOnHost else { return false }
         return gateway.listeners.contains { listener in
             guard listener.refusal == nil, let use = listener.mode?.use else { return false }
-            return claims.sites[nil]?.conflict(listener.key, use: use, of: gateway.reference) != nil
+            let claimant = Claimant(
+                gateway: gateway.reference, namespace: gateway.reference.namespace)
+            return claims.sites[nil]?.conflict(listener.key, use: use, of: claimant) != nil
         }
     }
 
@@ -252,6 +263,7 @@ extension GatewayPlan {
         }
         let namespace: String = holder.reference.namespace
         let reference: ObjectReference = gateway.reference
+        let claimant = Claimant(gateway: reference, namespace: namespace)
         let site: ObjectReference? =
             listeners.gatewayStates[reference]?.own == nil ? nil : reference
         if siblings.contains(where: { $0.mode?.use != mode.use }) {
@@ -260,7 +272,7 @@ extension GatewayPlan {
         } else if siblings.contains(where: { $0.key == key }) {
             state.conflict = Fault(
                 "HostnameConflict", "another listener has this port and hostname")
-        } else if let fault = claims.sites[site]?.conflict(key, use: mode.use, of: reference) {
+        } else if let fault = claims.sites[site]?.conflict(key, use: mode.use, of: claimant) {
             state.conflict = fault
         } else if site == nil, !key.isUDP, let isTLS = host.ingressPorts[key.port],
             mode.use != (isTLS ? .tls : .http)
@@ -274,9 +286,14 @@ extension GatewayPlan {
             state.portFault = Fault(
                 "PortUnavailable", "the namespace would exceed \(IngressLimits.listenerPorts) ports"
             )
+        } else if claims.counts[namespace, default: 0] >= IngressLimits.listeners {
+            state.portFault = Fault(
+                "PortUnavailable", "the namespace would exceed \(IngressLimits.listeners) listeners"
+            )
         } else {
+            claims.counts[namespace, default: 0] += 1
             claims.ports[namespace, default: []].insert(key.port)
-            claims.sites[site, default: ListenerClaims()].add(key, use: mode.use, of: reference)
+            claims.sites[site, default: ListenerClaims()].add(key, use: mode.use, of: claimant)
             state.isServing =
                 !mode.needsCertificate || !state.certificates.isEmpty && state.clientFault == nil
             guard state.isServing else { return }
@@ -293,7 +310,9 @@ extension GatewayPlan {
     {
         if !port.isUDP, host.ingressPorts[port.number] != nil { return nil }
         let reserved: Set<Int> = port.isUDP ? host.reservedUDPPorts : host.reservedPorts
-        if reserved.contains(port.number), isShared || host.listensEverywhere { return "Martlet" }
+        let isEverywhere: Bool =
+            host.listensEverywhere && (port.isUDP || !host.singleAddressPorts.contains(port.number))
+        if reserved.contains(port.number), isShared || isEverywhere { return "Martlet" }
         if Self.nodePorts.contains(port.number) { return "the range of node ports" }
         let isBalanced: Bool =
             isShared

@@ -17,6 +17,8 @@ package struct ListenerHost: Sendable {
     /// Martlet's other ports.
     package var reservedPorts: Set<Int> = []
     package var reservedUDPPorts: Set<Int> = []
+    /// The reserved TCP ports that are bound at one address, and thus free at a Gateway's own.
+    package var singleAddressPorts: Set<Int> = []
     /// Where a LoadBalancer Service would compete with a listener.
     package var address: String?
     /// For the status of Gateways.
@@ -97,6 +99,19 @@ package struct GatewayPlan: Sendable {
     /// The sockets to open, beside those of the ingress.
     package var wantedPorts: Set<ListenerSocket> {
         Set(listeners.open.keys.compactMap { socket(for: $0.key, at: $0.address) })
+    }
+
+    /// The ports that are served at Gateways' own addresses, whichever socket accepts there.
+    package var ownPorts: Set<ListenerSocket> {
+        let places: [ListenerTable.Place] = listeners.open.keys.filter { place in
+            let socket: ListenerSocket? = socket(for: place.key, at: place.address)
+            let failure: String? = socket.flatMap { bindings[$0] ?? nil }
+            return place.address != nil && failure == nil
+        }
+        return Set(
+            places.map {
+                ListenerSocket(address: $0.address, port: $0.key.port, isUDP: $0.key.isUDP)
+            })
     }
 
     /// The Secrets and ConfigMaps that `load` should be given.

@@ -1,24 +1,36 @@
 import Reconciling
 
+/// Whose listener it is.
+struct Claimant: Hashable {
+    let gateway: ObjectReference
+    /// That of the Gateway, or of the ListenerSet that adds the listener.
+    let namespace: String
+
+    func mayOverlap(_ other: Claimant) -> Bool {
+        gateway == other.gateway
+            || gateway.namespace == other.gateway.namespace && namespace == other.namespace
+    }
+}
+
 /// What older Gateways have taken on one set of addresses. Pure.
 ///
 /// The most specific listener gets a request, so a listener takes requests from any other whose
 /// hostname covers its own. Only Gateways of one namespace may do that to each other.
 struct ListenerClaims {
     private var uses: [ListenerPort: PortUse] = [:]
-    private var holders: [ListenerKey: ObjectReference] = [:]
-    /// The namespaces with a listener that each hostname covers.
-    private var covered: [ListenerKey: Set<String>] = [:]
+    private var holders: [ListenerKey: Claimant] = [:]
+    /// Those with a listener that each hostname covers.
+    private var covered: [ListenerKey: Set<Claimant>] = [:]
 
     /// Why the listener of this Gateway cannot be served beside the older ones.
-    func conflict(_ key: ListenerKey, use: PortUse, of gateway: ObjectReference) -> Fault? {
+    func conflict(_ key: ListenerKey, use: PortUse, of claimant: Claimant) -> Fault? {
         if uses[key.transportPort] ?? use != use {
             return Fault("ProtocolConflict", "port \(key.port) is used with another protocol")
         }
         let isShared: Bool =
-            covered[key]?.contains { $0 != gateway.namespace } == true
+            covered[key]?.contains { !$0.mayOverlap(claimant) } == true
             || Self.covering(key).contains {
-                holders[$0]?.namespace ?? gateway.namespace != gateway.namespace
+                holders[$0]?.mayOverlap(claimant) == false
             }
         if isShared {
             return Fault(
@@ -27,15 +39,17 @@ struct ListenerClaims {
                     + " \(key.port)")
         }
         return holders[key].map {
-            let owner: String = $0 == gateway ? "an older listener" : "the older Gateway \($0.name)"
+            let owner: String =
+                $0.gateway == claimant.gateway
+                ? "an older listener" : "the older Gateway \($0.gateway.name)"
             return Fault("HostnameConflict", "\(owner) has this port and hostname")
         }
     }
 
-    mutating func add(_ key: ListenerKey, use: PortUse, of gateway: ObjectReference) {
+    mutating func add(_ key: ListenerKey, use: PortUse, of claimant: Claimant) {
         uses[key.transportPort] = use
-        holders[key] = gateway
-        for wider in Self.covering(key) { covered[wider, default: []].insert(gateway.namespace) }
+        holders[key] = claimant
+        for wider in Self.covering(key) { covered[wider, default: []].insert(claimant) }
     }
 
     /// Each hostname that covers the key's, on its port.

@@ -61,7 +61,7 @@ struct RequestPath {
     }
 
     /// Java servlet containers cut a segment at `;`, and other servers split it at a backslash.
-    private static func hidesParent(_ segment: ArraySlice<UInt8>) -> Bool {
+    static func hidesParent(_ segment: ArraySlice<UInt8>) -> Bool {
         segment.split(separator: backslash).contains { part in
             part.prefix { $0 != UInt8(ascii: ";") }.elementsEqual([dot, dot])
         }

@@ -12,6 +12,7 @@ package enum IngressLimits {
     /// Routes and matches of the Gateway API, counted for each hostname on each listener.
     package static let routePlacements: Int = 100_000
     package static let listenerPorts: Int = 64
+    package static let listeners: Int = 1_000
 
     package static let pathBytes: Int = 1_024
     package static let patternInstructions: Int = 2_000

@@ -18,11 +18,11 @@ public struct HostGuard: Sendable {
 
     /// Writes the table for the topology's served ports and these addresses of servers.
     public func install(servers: [AddressPort]) async throws(ProxyError) {
-        try await install(servers: servers, except: [])
+        try await install(servers: servers, pool: PoolUses())
     }
 
     /// A Service may use any port of its address from the pool, also on the host that has it.
-    private func install(servers: [AddressPort], except pooled: Set<IPAddress>)
+    private func install(servers: [AddressPort], pool: PoolUses)
         async throws(ProxyError)
     {
         let target: String = host.family.nft + " daddr"
@@ -36,22 +36,49 @@ public struct HostGuard: Sendable {
         rules += servers.filter { $0.address.family == host.family }.map {
             "\(target) \($0.address) tcp dport \($0.port) dnat to \($0)"
         }
-        if !pooled.isEmpty {
-            let list: String = pooled.sorted().map(\.description).joined(separator: ", ")
-            rules.insert("\(target) { \(list) } return", at: 0)
+        // No pod's host port takes a Gateway's connections.
+        rules += pool.announced.subtracting(pool.ofServices).sorted().map {
+            "\(target) \($0) dnat to \($0)"
         }
+        if !pool.ofServices.isEmpty { rules.insert("\(match(pool.ofServices)) return", at: 0) }
         var lines: [String] = removal + ["table \(table) {"]
         for hook in ["prerouting", "output"] {
             lines += ["chain \(hook) {", "type nat hook \(hook) priority -150;"] + rules + ["}"]
         }
-        try await run(lines + ["}"])
+        try await run(lines + inputChain(pool) + ["}"])
+    }
+
+    /// Keeps programs that listen on all addresses from answering at those of the pool. A Service's
+    /// packets have another destination by then.
+    private func inputChain(_ pool: PoolUses) -> [String] {
+        guard !pool.announced.isEmpty else { return [] }
+        let target: String = host.family.nft + " daddr"
+        var rules: [String] = ["ct state != new return"]
+        for isUDP in [false, true] {
+            let transport: String = isUDP ? "udp" : "tcp"
+            let open: [String] = pool.listeners.filter { $0.isUDP == isUDP }.compactMap { port in
+                port.address.map { "\($0) . \(port.number)" }
+            }
+            if !open.isEmpty {
+                let list: String = open.sorted().joined(separator: ", ")
+                rules.append("\(target) . \(transport) dport { \(list) } return")
+            }
+            let refusal: String = isUDP ? "reject" : "reject with tcp reset"
+            rules.append("\(match(pool.announced)) meta l4proto \(transport) \(refusal)")
+        }
+        return ["chain input {", "type filter hook input priority 0;"] + rules + ["}"]
+    }
+
+    private func match(_ addresses: Set<IPAddress>) -> String {
+        let list: String = addresses.sorted().map(\.description).joined(separator: ", ")
+        return "\(host.family.nft) daddr { \(list) }"
     }
 
     /// Writes the table again when the servers or the pool's addresses change or another program
     /// has removed it, until the task is cancelled.
     public func keep(pool: PoolAddresses, servers: () -> [AddressPort]) async {
         var installed: Set<AddressPort>?
-        var excepted: Set<IPAddress> = []
+        var excepted = PoolUses()
         var ruleset = RulesetWatch()
         let timer: Task<Void, Never> = Task {
             while (try? await Task.sleep(for: .seconds(5))) != nil {
@@ -61,7 +88,7 @@ public struct HostGuard: Sendable {
         defer { timer.cancel() }
         for await _ in pool.wakeups.stream {
             let wanted: [AddressPort] = servers().filter { $0.address.family == host.family }
-            let pooled: Set<IPAddress> = pool.ofServices.filter { $0.family == host.family }
+            let pooled: PoolUses = pool.uses(in: host.family)
             if pooled != excepted { (installed, excepted) = (nil, pooled) }
             guard ruleset.isDue() || installed != Set(wanted) else { continue }
             let hasNoRules: Bool =
@@ -72,7 +99,7 @@ public struct HostGuard: Sendable {
                 listing.split(whereSeparator: \.isWhitespace).contains("dnat")
                 || hasNoRules && !listing.isEmpty
             guard !isIntact || installed != Set(wanted) else { continue }
-            let isDone: Bool = (try? await install(servers: wanted, except: pooled)) != nil
+            let isDone: Bool = (try? await install(servers: wanted, pool: pooled)) != nil
             installed = isDone ? Set(wanted) : nil
         }
     }

@@ -36,14 +36,25 @@ extension HostSetup {
         }
     }
 
-    /// Only for a new cluster: later, one of its own servers answers.
-    func checkAPIAddressIsFree() throws(CommandError) {
+    /// For a host that gets the flag later. Another server may have had it first, and answer.
+    func checkChangedAPIAddress() throws(CommandError) {
+        guard try HostSettings.read(directory)?.apiAddress != host.apiAddress else { return }
+        let servers: [IPAddress?] = try KnownServers(directory).all.map { IPAddress($0.host) }
+        // The machine behind a name is not known.
+        guard !servers.contains(nil) else { return }
+        try checkAPIAddressIsFree(unlessAt: servers.compactMap { $0 })
+    }
+
+    /// Throws if a machine answers for the API's address, other than one of these servers.
+    func checkAPIAddressIsFree(unlessAt servers: [IPAddress] = []) throws(CommandError) {
         guard let address = host.apiAddress, let link = link(reaching: address) else { return }
         let machine: String?
         do { machine = try Neighbours.machine(with: address, on: link) } catch {
             throw CommandError("--api-address \(address): cannot use \(link.name): \(error)")
         }
-        if let machine {
+        if let machine,
+            !servers.contains(where: { (try? Neighbours.machine(with: $0, on: link)) == machine })
+        {
             throw CommandError("--api-address \(address) is in use: \(machine) answers for it")
         }
     }

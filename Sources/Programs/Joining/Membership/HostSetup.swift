@@ -70,6 +70,7 @@ package struct HostSetup {
         } else if !isNew, options.rejoins, let rejoined = try await rejoin() {
             layout = rejoined
         } else if !isNew {
+            try checkChangedAPIAddress()
             layout = try resume()
         } else if let server = options.server {
             layout = try await join(server)

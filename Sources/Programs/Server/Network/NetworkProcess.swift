@@ -83,7 +83,7 @@ package struct NetworkProcess: Sendable {
                 }
                 tasks.addTask { await servers.follow(channel) }
                 tasks.addTask { await followNodes(cache, overlay, stop) }
-                tasks.addTask { await ingress?.run() }
+                tasks.addTask { await ingress?.run { admit($0, network.proxies) } }
                 tasks.addTask { await serveMetrics(settings, network, ingress?.recorder) }
                 tasks.addTask { await announcer?.run() }
                 tasks.addTask { await follow(cache, network, announcer) }
@@ -102,6 +102,14 @@ package struct NetworkProcess: Sendable {
         }
         await network.remove()
         channel.close()
+    }
+
+    /// Lets connections to these ports of Gateways pass the host's guard.
+    private func admit(_ sockets: Set<ListenerSocket>, _ proxies: [ProxyPlugin]) {
+        let ports: [HostPort] = sockets.map {
+            HostPort(UInt16(clamping: $0.port), isUDP: $0.isUDP, at: $0.address)
+        }
+        for proxy in proxies { proxy.poolAddresses.setListeners(Set(ports)) }
     }
 
     var restart: ServiceRestart { ServiceRestart(directory) }
@@ -159,14 +167,16 @@ package struct NetworkProcess: Sendable {
         }
         options.trustedProxies = kubernetes.network.trustedProxies
         options.readsProxyHeader = kubernetes.network.readsProxyHeader
-        for port in settings.servedPorts(layout, joined, kubernetes)
-        where port.isOpen(at: joined == nil ? IPAddress(host) : nil) {
+        let served: [HostPort] = settings.servedPorts(layout, joined, kubernetes)
+        for port in served where port.isOpen(at: joined == nil ? IPAddress(host) : nil) {
             if !port.isUDP {
                 options.reservedPorts.insert(Int(port.number))
             } else if port.isOpen(at: IPAddress(host)) {
                 options.reservedUDPPorts.insert(Int(port.number))
             }
         }
+        options.singleAddressPorts = options.reservedPorts.subtracting(
+            served.filter { !$0.isUDP && $0.address == nil }.map { Int($0.number) })
         let ingress: IngressPlugin = await IngressPlugin.start(
             options, store: store, cache: cache, group: group,
             recorder: recorder,
