@@ -61,6 +61,25 @@ import Volumes
         }
     }
 
+    @Test func `A volume's node affinity must match a Node that could be read`() async throws {
+        let zone: JSON = ["key": "zone", "operator": "In", "values": ["a"]]
+        let affinity: JSON = ["required": ["nodeSelectorTerms": [["matchExpressions": [zone]]]]]
+        await bind("placed", ["hostPath": ["path": "/srv"], "nodeAffinity": affinity])
+        await bind("anywhere", ["hostPath": ["path": "/srv"]])
+        let cases: [(String, [String: String]?, Bool)] = [
+            ("placed", ["zone": "a"], true), ("placed", ["zone": "b"], false),
+            ("placed", nil, false), ("anywhere", nil, true),
+        ]
+        for (claim, labels, isUsable) in cases {
+            var storage = LocalStorage(
+                access: node.host.access, host: node.host.runtime, nodeName: "node-1")
+            (storage.checksAffinity, storage.nodeLabels) = (true, labels)
+            let pod = CoreFixture.pod("p", claims: [claim])
+            let resolved = try? await storage.resolve(pod, kubeletRoot: "/k")
+            #expect((resolved != nil) == isUsable, "\(claim)")
+        }
+    }
+
     /// The root has the group from the start, as it would after a change that was cut short.
     @Test func `OnRootMismatch skips a volume only if its root shows a whole change`() throws {
         let data: String = node.directory + "/data"

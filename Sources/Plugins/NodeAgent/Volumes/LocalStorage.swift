@@ -16,7 +16,9 @@ package struct LocalStorage: Sendable {
     let access: ObjectAccess
     let host: RuntimeHost
     let nodeName: String
-    /// If set, a volume's `nodeAffinity` must match them.
+    /// Whether a volume's `nodeAffinity` must match `nodeLabels`.
+    package var checksAffinity: Bool = false
+    /// Nil if the Node could not be read.
     package var nodeLabels: [String: String]?
 
     package init(access: ObjectAccess, host: RuntimeHost, nodeName: String) {
@@ -80,10 +82,15 @@ package struct LocalStorage: Sendable {
             throw failure(volume, "has volumeMode \(mode), but is specified in \(list)")
         }
         let affinity = NodeAffinity(selector: volume.spec.path("nodeAffinity", "required"))
-        if let nodeLabels, !spec.csi.exists, Self.provisionedNode(volume) == nil,
-            !affinity.matches(name: nodeName, labels: nodeLabels)
+        if checksAffinity, !affinity.matchesEverything, !spec.csi.exists,
+            Self.provisionedNode(volume) == nil
         {
-            throw failure(volume, "has a nodeAffinity that does not match the node \(nodeName)")
+            guard let nodeLabels else {
+                throw failure(volume, "has a nodeAffinity, and the node \(nodeName) cannot be read")
+            }
+            guard affinity.matches(name: nodeName, labels: nodeLabels) else {
+                throw failure(volume, "has a nodeAffinity that does not match the node \(nodeName)")
+            }
         }
         if spec.csi.exists || (spec.nfs.exists && !isBlock) {
             return mount(VolumeUse(use, of: pod, claim: claim, bound: volume))

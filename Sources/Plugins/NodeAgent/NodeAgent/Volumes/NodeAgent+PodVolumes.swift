@@ -24,7 +24,7 @@ extension NodeAgent {
                     await self.readNode()
                 }
             }
-            storage.nodeLabels = node?.labels
+            (storage.checksAffinity, storage.nodeLabels) = (true, node?.labels)
         }
         let (used, root): (Object, String) = (pod.withUsedVolumes, drivers.host.root)
         let names: [String] = CoreV1.Pod(used).spec.volumes.map(\.name)
