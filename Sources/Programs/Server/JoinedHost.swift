@@ -47,7 +47,7 @@ package struct JoinedHost {
         {
             // The replica may learn of a removal before the agent does.
             throw CommandError(
-                "this server was removed from the cluster; \(options.role.rejoinAdvice)",
+                "this server was removed from the cluster; \(setup.host.identity.rejoinAdvice)",
                 exitCode: error.exitCode)
         }
     }

@@ -92,7 +92,7 @@ package actor HostMembership {
             await leaving?.value
             // A server of 0.3 would advise deleting the volumes.
             let (name, advice): (String, String) = (
-                host.identity.name, host.identity.role.rejoinAdvice
+                host.identity.name, host.identity.rejoinAdvice
             )
             end(
                 "\(name) was removed from the cluster; \(advice)",
@@ -131,7 +131,7 @@ package actor HostMembership {
                 throw error
             }
         } catch let error as APIError where error.code == 401 {
-            throw CommandError("\(error.message); \(host.identity.role.rejoinAdvice)")
+            throw CommandError("\(error.message); \(host.identity.rejoinAdvice)")
         }
     }
 
@@ -143,7 +143,7 @@ package actor HostMembership {
             link?.send(
                 .waiting(
                     "in vain: the cluster was recovered or restored without this server;"
-                        + " \(HostRole.server.rejoinAdvice)"))
+                        + " \(host.identity.rejoinAdvice)"))
         }
         let newest: Int = try Authorities.newest(in: directory).serial
         if var authorities = response.authorities, authorities.serial > newest {

@@ -182,7 +182,7 @@ package struct HostSetup {
             throw CommandError("\(directory.path) has keys but no cluster.json; pass --restore")
         }
         guard try !Files.isPresent(rejoinPath) else {
-            throw CommandError("a --rejoin was interrupted; \(options.role.rejoinAdvice)")
+            throw CommandError("a --rejoin was interrupted; \(host.identity.rejoinAdvice)")
         }
         // After a rejoin, a configuration file may still hold a token of the earlier CAs.
         if host.rejoinToken == nil, let token = try? options.readToken(),

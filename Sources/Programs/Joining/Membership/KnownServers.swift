@@ -92,14 +92,14 @@ package final class KnownServers: Sendable {
         unverified.verifiesServer = false
         var client = JoinClient(servers: all, tls: unverified)
         client.patienceMilliseconds = 0
-        guard let role = host?.identity.role,
+        guard let identity: HostIdentity = host?.identity,
             let offered: String = try? await client.ask(.authority, true),
             Set(CertificateFiles.certificates(in: offered))
                 .isDisjoint(with: CertificateFiles.certificates(in: trustedPEM))
         else { return }
         throw CommandError(
             "the cluster has other CAs than this host, as after a restore from before a CA"
-                + " rotation; \(role.rejoinAdvice)")
+                + " rotation; \(identity.rejoinAdvice)")
     }
 
     func save(_ listed: [ServerAddress]) throws {

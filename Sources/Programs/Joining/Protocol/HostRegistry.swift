@@ -39,7 +39,7 @@ package struct HostRegistry: Sendable {
     func register(_ host: HostIdentity) async throws -> (range: IPNetwork, isNew: Bool) {
         guard try await store.record(Self.revokedPrefix + host.id.utf8) == nil else {
             throw rejection(
-                410, "\(host.name) was removed from the cluster; \(host.role.rejoinAdvice)")
+                410, "\(host.name) was removed from the cluster; \(host.rejoinAdvice)")
         }
         for attempt in 1...20 {
             let node: KeyValue? = try await store.record(nodeKey(host.name))
