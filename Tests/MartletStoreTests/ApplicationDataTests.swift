@@ -108,5 +108,9 @@ import Testing
         try await a.removePeer("c")
         #expect(try await b.peers() == two)
         for store in [a, b] { try await store.close() }
+        let refusal = await #expect(throws: EmbeddedStoreError.self) {
+            try await open("a", ["a": "127.0.7.2:23801"])
+        }
+        #expect("\(refusal as Any)".contains("list them in peers"))
     }
 }

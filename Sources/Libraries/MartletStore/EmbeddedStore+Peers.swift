@@ -17,6 +17,10 @@ extension EmbeddedStore {
                 "this store has no peer port: open it with the new peer in its list, or, if it was"
                     + " created without replication, restore a snapshot into new directories")
         }
+        guard try await members().count < Replication.mostPeers else {
+            throw EmbeddedStoreError(
+                .invalidArgument, "a store has at most \(Replication.mostPeers) replicas")
+        }
         try await change(.add(member, staysLearner: false))
     }
 

@@ -77,7 +77,18 @@ public final class EmbeddedStore: Sendable {
             if replica.status.isWaitingForReplacement, !configuration.listensForPeers {
                 throw EmbeddedStoreError(.failed, "the log in \(directory) is missing")
             }
-            while try await !store.isServing() { try await Task.sleep(for: .milliseconds(20)) }
+            while try await !store.isServing() {
+                let status: ReplicaStatus = replica.status
+                // Without a peer port, no other voter will ever answer.
+                if !configuration.listensForPeers, status.members.count > status.learners.count + 1
+                {
+                    let names: String = status.members.map(\.name).joined(separator: ", ")
+                    throw EmbeddedStoreError(
+                        .invalidArgument, "this store has the replicas \(names); list them in peers"
+                    )
+                }
+                try await Task.sleep(for: .milliseconds(20))
+            }
         } catch {
             try? await store.close()
             throw EmbeddedStoreError(error)

@@ -26,6 +26,8 @@ public struct Replication: Sendable {
         self.security = security
     }
 
+    static let mostPeers: Int = 7
+
     /// Nothing listens at this address.
     static let alone: Replication = Replication(
         name: "alone", peers: ["alone": "localhost:1"], security: .plaintext)
@@ -34,9 +36,12 @@ public struct Replication: Sendable {
         guard !directory.isEmpty, !directory.utf8.contains(0) else {
             throw EmbeddedStoreError(.invalidArgument, "the directory is not a valid path")
         }
-        guard peers[name] != nil, peers.count <= 7, Set(peers.values).count == peers.count else {
+        guard peers[name] != nil, peers.count <= Self.mostPeers,
+            Set(peers.values).count == peers.count
+        else {
             throw EmbeddedStoreError(
-                .invalidArgument, "peers must be up to 7 different addresses, one for \"\(name)\"")
+                .invalidArgument,
+                "peers must be up to \(Self.mostPeers) different addresses, one for \"\(name)\"")
         }
         var members: [ReplicaMember] = []
         for (name, address) in peers.sorted(by: { $0.key < $1.key }) {
