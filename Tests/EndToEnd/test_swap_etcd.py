@@ -246,6 +246,35 @@ class SwapEtcd(unittest.TestCase):
             self.assertEqual(members.stop(1), 0)
         self.assertIn("ready to serve client requests", members.log(1))
 
+    def test_an_old_member_does_not_undo_a_restore(self):
+        etcd = Etcd()
+        self.addCleanup(etcd.close)
+        etcd.start()
+        etcd.etcdctl("put", "key", "saved")
+        first = {"endpoints": etcd.endpoints[0]}
+        etcd.etcdctl("get", "key", **first)
+        etcd.etcdctl("snapshot", "save", etcd.path("saved.db"), **first)
+        stop_all(etcd)
+        for index in range(3):
+            shutil.rmtree(etcd.path(f"m{index}"))
+        swap(etcd)
+        etcd.wait()
+        for _ in range(5):
+            etcd.etcdctl("put", "key", "bad")
+        old = contents(etcd)[0]
+        for index, process in enumerate(etcd.processes[:2]):
+            process.terminate()
+            process.wait(timeout=60)
+            shutil.rmtree(etcd.path(f"m{index}"))
+            flags = [part for name in ("name", "data-dir", "initial-cluster")
+                     for part in process.args[process.args.index(f"--{name}"):][:2]]
+            run([MARTLET, "store", "snapshot", "restore", etcd.path("saved.db"), *flags])
+        swap(etcd, 0, 1)
+        wait_for("a quorum", lambda: etcd.etcdctl("get", "key", check=False, **first).code == 0)
+        found = json.loads(etcd.etcdctl("get", "key", "-w", "json", **first).out)
+        self.assertEqual([pair["value"] for pair in found["kvs"]], ["c2F2ZWQ="])
+        self.assertNotEqual(found["header"]["cluster_id"], old)
+
     def test_a_snapshot_of_etcd_is_restored_for_one_member(self):
         etcd = Etcd(members=1)
         self.addCleanup(etcd.close)

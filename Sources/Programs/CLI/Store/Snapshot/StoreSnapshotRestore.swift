@@ -17,7 +17,7 @@ struct StoreSnapshotRestore: ParsableCommand {
             The data directory must be absent or empty. The cluster gets a new id; start it with \
             `martlet up --data-dir`. --to-revision, --to-time and --archive replay the archived \
             log on top of the snapshot. With --name or --initial-cluster it makes one member's \
-            directory with etcd's ids, also from a snapshot of etcd; run it for each member.
+            directory, also from a snapshot of etcd; run it for each member with the same file.
             """)
 
     @Argument(help: "Snapshot file, or a directory from which to pick the newest suitable one.")
@@ -85,6 +85,15 @@ struct StoreSnapshotRestore: ParsableCommand {
         } else {
             let (layout, own) = try member.layout()
             place.seed = { snapshot, directory in
+                var layout: ClusterLayout = layout
+                if layout.replicas.count > 1 {
+                    // With the id from the flags alone, an old member that still runs would be
+                    // elected for its longer log, and undo the restore.
+                    let revision: Int64 = try SnapshotFile.header(snapshot).revision
+                    layout.clusterID = EtcdIdentity.cluster(members: [
+                        layout.clusterID, UInt64(truncatingIfNeeded: revision),
+                    ])
+                }
                 let path: String = directory.replicaPath(own.number)
                 try Files.ensureDirectory(directory.path, mode: 0o700)
                 try Files.ensureDirectory(path, mode: 0o700)
