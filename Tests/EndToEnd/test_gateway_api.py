@@ -149,6 +149,7 @@ class GatewayAPI(unittest.TestCase):
                 "main",
                 listener("http", cls.port, allowedRoutes=ALL),
                 listener("https", cluster.tls_port, "HTTPS", "main"),
+                allowedListeners=ALL,
             ),
         )
 
@@ -787,7 +788,12 @@ class GatewayAPI(unittest.TestCase):
 
     def test_tls_routes_and_ingresses_share_a_port(self):
         port = self.cluster.tls_port
-        streams = gateway(
+
+        def added(name, *listeners):
+            return make("ListenerSet", name, parentRef={"name": "main"}, listeners=listeners)
+
+        parent = {"kind": "ListenerSet", "name": "streams"}
+        streams = added(
             "streams",
             listener("pass", port, "TLS", hostname="pass.test", tls={"mode": "Passthrough"}),
             listener("end", port, "TLS", "main", hostname="end.test"),
@@ -798,8 +804,8 @@ class GatewayAPI(unittest.TestCase):
             ingress("classic", "c", tls=[{"secretName": "classic"}]),
         )
         self.serve(
-            route("pass", {"backendRefs": [to("safe")]}, kind="TLSRoute", parent="streams"),
-            route("end", {"backendRefs": [to("b")]}, kind="TLSRoute", parent="streams"),
+            route("pass", {"backendRefs": [to("safe")]}, kind="TLSRoute", parent=parent),
+            route("end", {"backendRefs": [to("b")]}, kind="TLSRoute", parent=parent),
         )
         self.listeners(
             streams, "Programmed", **{"pass": "True Programmed", "end": "True Programmed"}
@@ -819,12 +825,14 @@ class GatewayAPI(unittest.TestCase):
         wait_for("the Ingress's certificate", classic)
         for protocol, mode in [("HTTPS", "Terminate"), ("TLS", "Passthrough")]:
             tls = {"mode": mode, "certificateRefs": [{"name": "main"}]}
-            wide = gateway("wide", listener("wide", port, protocol, hostname="*.test", tls=tls))
+            wide = added("wide", listener("wide", port, protocol, hostname="*.test", tls=tls))
             self.put(wide)
             self.listeners(wide, "Programmed", wide="True Programmed")
             self.assertTrue(classic(), protocol)
         self.call("DELETE", wide)
         wait_for("the listener goes", lambda: self.answers_tls("calls.test"))
+        self.put(ingress("pass", "c"))
+        wait_for("an Ingress without TLS to get its host", lambda: not self.answers_tls("pass.test"))
 
     def answers_tls(self, name):
         try:
@@ -922,9 +930,16 @@ class GatewayAPI(unittest.TestCase):
             return self.reaches("mutual.test", on=self.connect(port, "mutual.test", pair))
 
         self.assertEqual(with_certificate(self.issue("user", "user.test")), "strict")
-        for pair in None, self.maker.issue("outsider", stranger):
+        others = None, self.maker.issue("outsider", stranger)
+        for pair in others:
             self.assertRaises(OSError, with_certificate, pair)
         self.assertEqual(self.reaches("mutual.test"), 502, "the other Gateway shows no certificate")
+        check["validation"]["mode"] = "AllowInsecureFallback"
+        self.put(mutual)
+        self.listeners(mutual, "Programmed", https="True Programmed")
+        self.assertEqual([with_certificate(pair) for pair in others], ["strict"] * 2)
+        handshake = ["openssl", "s_client", "-msg", "-connect", f"127.0.0.1:{port}"]
+        self.assertIn("CertificateRequest", run(handshake, input="", check=False).out)
 
     def test_backend_tls_policies(self):
         def policy(name, **validation):

@@ -71,6 +71,25 @@ struct ClientCertificateTests {
     }
 
     @Test(
+        arguments: [("AllowValidOnly", .ingress), ("AllowInsecureFallback", .shared)]
+            as [(JSON, Routes.Handshake)])
+    func `No client of an Ingress is asked for a certificate`(
+        mode: JSON, expected: Routes.Handshake
+    )
+        throws
+    {
+        let (plan, _) = try plan(tls: [
+            "frontend": ["default": validation(["name": "ca"], mode: mode)]
+        ])
+        let ingresses = makePlan([ingress("i", ["rules": [rule("a.t", "/", "own")]])]).router
+        let routes = Routes(ingresses: ingresses, gateways: plan.router)
+        let handshakes = ["a.t", "b.t"].map {
+            routes.handshake(for: $0, onPort: 80, hasIngressCertificate: false)
+        }
+        #expect(handshakes == [expected, .listener])
+    }
+
+    @Test(
         arguments: [
             (["name": "missing"], "InvalidCACertificateRef"),
             (["name": "own", "kind": "Secret"], "InvalidCACertificateKind"),

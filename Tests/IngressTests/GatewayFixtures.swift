@@ -47,6 +47,26 @@ func route(
     return made
 }
 
+/// The objects with the statuses that a host gives them.
+func reported(_ objects: [Object], host: ListenerHost = ListenerHost()) -> [Object] {
+    let plan = GatewayPlan(objects, host: host)
+    return objects.map {
+        var stored = $0
+        if let status = plan.status(ObjectReference($0)) { stored.json["status"] = status }
+        return stored
+    }
+}
+
+extension Object {
+    /// The next generation, whose status is not written yet.
+    func edited(_ change: (inout JSON) -> Void) -> Object {
+        var next = self
+        change(&next.spec)
+        next.metadata["generation"] = .integer(generation + 1)
+        return next
+    }
+}
+
 extension ClusterView {
     /// Unlike `reset`, it also takes kinds that are in no registry.
     mutating func fill(with objects: [Object]) {

@@ -81,6 +81,34 @@ struct ListenerSetTests {
         #expect(plan.reasons(added).first == "HostnameConflict")
     }
 
+    @Test func `A listener that loses to its Gateway takes no other of its set along`() {
+        var mixed = set("s", ["a.t", ""])
+        mixed.spec.updateEach("listeners") { if $0["hostname"] == "" { $0["protocol"] = "TCP" } }
+        let listeners = GatewayPlan([parent("Same"), mixed]).status(ObjectReference(mixed))?[
+            "listeners"]
+        #expect(
+            listeners?.elements.map { $0["conditions"]?.elements.first?["reason"] } == [
+                "Accepted", "ProtocolConflict",
+            ])
+    }
+
+    @Test func `A working set keeps its hostname against another Gateway, but not its own`() throws
+    {
+        let objects = [gateway("old", ["x.t"], in: "m"), parent("Same"), set("s", ["a.t"])]
+        var stored = reported(objects) + [route("r", onSet: "s")]
+        let listeners = gateway("", ["a.t"]).spec["listeners"]
+        stored[0] = stored[0].edited { $0["listeners"] = listeners }
+        #expect(try Routes(stored).answer("a.t") == "r")
+        stored[1] = stored[1].edited { $0["listeners"] = listeners }
+        #expect(GatewayPlan(stored).reasons(stored[2]).first == "HostnameConflict")
+    }
+
+    @Test func `An edit of an older set takes nothing from a working Gateway`() throws {
+        var stored = reported([parent("All"), set("s", ["a.t"], in: "m"), gateway("new", ["b.t"])])
+        stored[1] = stored[1].edited { $0.updateEach("listeners") { $0["hostname"] = "b.t" } }
+        #expect(try Routes(stored + [IngressTests.route("r", on: "new")]).answer("b.t") == "r")
+    }
+
     @Test func `A namespace has a limited number of listeners`() {
         let sets = (0...IngressLimits.listeners / 50).map { number in
             set("s\(number)", (0..<50).map { "\($0).s\(number).t" }, in: "m")

@@ -73,7 +73,7 @@ struct OwnAddressTests {
         var new = gateway("new", ["a.t"])
         new.spec["infrastructure"] = ["labels": ["a": "1"]]
         new.spec["allowedListeners"] = ["namespaces": ["from": "All"]]
-        let plan = GatewayPlan([gateway("old"), new], host: localHost)
+        let plan = GatewayPlan([gateway("old", ["b.t"]), new], host: localHost)
         let listed: JSON = [["type": "IPAddress", "value": "127.0.0.1"]]
         #expect(plan.status(ObjectReference(new))?["addresses"] == listed)
         let made = writes(for: new, plan).first?.subject
@@ -106,6 +106,50 @@ struct OwnAddressTests {
             ])
         plan.take([change(old, nil)])
         #expect(plan.wantedPorts.map(\.address) == [address])
+    }
+
+    @Test func `With a local pool, the Gateway that is edited into a conflict moves`() throws {
+        var both = reported([gateway("old", ["a.t"]), gateway("new", ["b.t"])], host: localHost)
+        both[0] = both[0].edited { $0.updateEach("listeners") { $0["hostname"] = "*.t" } }
+        for objects in [both, reported(both, host: localHost)] {
+            let plan = GatewayPlan(objects + [route("r", on: "new")], host: localHost)
+            #expect(try answer(plan, "b.t", at: nil) == "n/r")
+        }
+        let plan = GatewayPlan(both, host: localHost)
+        #expect(plan.ownReasons(both[0]) == ["Accepted", "AddressNotAssigned"])
+    }
+
+    @Test(arguments: [
+        ("10.0.0.0/8", true), ("junk", true), ("::/0, 0.0.0.0/0", false), ("", false),
+    ])
+    func `A Gateway with source ranges is refused`(ranges: String, isRefused: Bool) throws {
+        let key = "service.beta.kubernetes.io/load-balancer-source-ranges"
+        var open = gateway("g")
+        open.spec["addresses"] = [["value": "192.0.2.100"]]
+        let held = try service(
+            of: open, GatewayPlan([open], host: localHost), ServiceAddress(address, .local, ""))
+        var (annotated, marked, patched) = (open, held, held)
+        annotated.json.set(.string(ranges), at: "spec", "infrastructure", "annotations", key)
+        marked.setAnnotation(key, ranges)
+        patched.spec["loadBalancerSourceRanges"] = [.string(ranges)]
+        for (old, new) in [(open, annotated), (held, marked), (held, patched)] {
+            var plan = GatewayPlan([open, held, route("r", on: "g")], host: localHost)
+            plan.take([change(old, new)])
+            #expect(plan.ownReasons(open).first == (isRefused ? "Invalid" : "Accepted"))
+            #expect(try answer(plan, "a.t", at: address) == (isRefused ? "none" : "n/r"))
+            plan.take([change(new, old)])
+            #expect(try answer(plan, "a.t", at: address) == "n/r")
+        }
+    }
+
+    @Test func `A wish that is not granted leaves a Gateway at its address`() throws {
+        var fixed = gateway("g")
+        fixed.spec["addresses"] = [["value": "192.0.2.1o0"]]
+        let record = ServiceAddress(address, .local, "").kept(because: "a typo")
+        let held = try service(of: fixed, GatewayPlan([fixed], host: localHost), record)
+        let plan = GatewayPlan([fixed, held, route("r", on: "g")], host: localHost)
+        #expect(plan.ownReasons(fixed) == ["Accepted", "AddressNotUsable"])
+        #expect(try answer(plan, "a.t", at: address) == "n/r")
     }
 
     @Test func `With a stored pool, the host that announces a Gateway writes its status`() throws {
@@ -158,7 +202,7 @@ struct OwnAddressTests {
         #expect(GatewayPlan([fixed], host: host).reasons(fixed).first == reason)
     }
 
-    @Test func `A static address is served only once the Service has that very one`() throws {
+    @Test func `A static address is reported only once the Service has that very one`() throws {
         var fixed = gateway("g")
         fixed.spec["addresses"] = [["value": "192.0.2.100"]]
         let first = GatewayPlan([fixed], host: localHost)

@@ -142,6 +142,7 @@ public struct IngressPlugin: Sendable {
             tasks.addTask {
                 var plan = RoutePlan(tlsPort: tlsPort)
                 var isAccepting = false
+                var servesAnyHost = false
                 for await _ in compiler.results {
                     let (results, isComplete) = compiler.takeResults()
                     for routes in results {
@@ -155,6 +156,10 @@ public struct IngressPlugin: Sendable {
                     writer.mark(dirty.keys)
                     routeWarnings.withLock { [warnings = plan.warnings] in $0 = warnings }
                     wake.yield()
+                    if plan.router.servesAnyHost != servesAnyHost {
+                        servesAnyHost.toggle()
+                        await gateways.setIngressForAnyHost(servesAnyHost)
+                    }
                     if isComplete, !isAccepting { await accept(after: secrets, gateways) }
                     isAccepting = isComplete
                 }

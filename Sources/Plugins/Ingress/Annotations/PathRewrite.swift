@@ -30,8 +30,7 @@ enum PathRewrite {
             guard result.utf8.count <= 65_536 else { throw Refusal(414, "the path is too long") }
         }
         // With /files(.*) and /public/$1, the path /files../x would leave /public.
-        let written = Bytes(result.utf8.prefix { $0 != UInt8(ascii: "?") })
-        let decoded: Bytes = PercentCoding.decodeStrictly(written) ?? written
+        let decoded = Bytes(PercentCoding.decode(result.prefix { $0 != "?" }).utf8)
         guard !decoded.split(separator: .slash).contains(where: RequestPath.hidesParent) else {
             throw Refusal(400, "invalid path")
         }

@@ -120,6 +120,11 @@ actor GatewayController {
         if hasView { changed.continuation.yield() }
     }
 
+    func setIngressForAnyHost(_ exists: Bool) {
+        plan.setIngressForAnyHost(exists)
+        if hasView { changed.continuation.yield() }
+    }
+
     private var isWriter: Bool { !plan.host.statusAddresses.isEmpty }
 
     /// A server of release 0.2 denies this read, like those of the kinds.

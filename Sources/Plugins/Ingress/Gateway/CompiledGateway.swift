@@ -49,6 +49,7 @@ struct CompiledListener: Sendable, Equatable {
     }
 
     let name: String
+    let namespace: String
     let key: ListenerKey
     /// Nil for a protocol that is not supported.
     let mode: Mode?
@@ -63,6 +64,7 @@ struct CompiledListener: Sendable, Equatable {
     /// `standing` has the reasons of refusals that outlast an upgrade, by listener name.
     init(_ json: JSON, of holder: Object, standing: [String: String] = [:]) {
         name = json.text("name")
+        namespace = holder.namespace
         key = ListenerKey(
             port: json.number("port") ?? 0, isUDP: json["protocol"] == "UDP",
             hostname: json.text("hostname").lowercased())
@@ -144,6 +146,7 @@ struct Seniority: Sendable, Comparable {
 /// One version of a ListenerSet's spec.
 struct CompiledListenerSet: Sendable {
     let seniority: Seniority
+    let tenure: Tenure
     let parent: ObjectReference?
     let listeners: [CompiledListener]
     /// The fields that have no effect.
@@ -152,6 +155,7 @@ struct CompiledListenerSet: Sendable {
     init(_ object: Object, createRevision: Int64) {
         ignored = CompiledGateway.ignored(in: object.spec)
         seniority = Seniority(object, createRevision: createRevision)
+        tenure = Tenure(object)
         parent = GatewayAPI.parent(ofSet: object).map {
             ObjectReference(GatewayAPI.gateway, namespace: $0.namespace, name: $0.name)
         }
@@ -164,6 +168,7 @@ struct CompiledListenerSet: Sendable {
 /// What a Gateway's status has decided for the present spec.
 struct Precedent: Sendable, Equatable {
     let refusals: StandingRefusals
+    let tenure: Tenure
     /// Whether it is served or refused on the address of a host with a local pool. It then does not
     /// move to another.
     let staysOnHost: Bool
@@ -172,6 +177,7 @@ struct Precedent: Sendable, Equatable {
 
     init(_ gateway: Object, on host: ListenerHost) {
         refusals = StandingRefusals(gateway)
+        tenure = Tenure(gateway)
         let status: JSON = gateway.status
         worksOnHosts = status.items("conditions").contains {
             $0["type"] == "Programmed" && $0["status"] == "True" && $0.text("message").isEmpty
@@ -244,6 +250,8 @@ struct CompiledGateway: Sendable {
             refusal = Fault("UnsupportedAddress", "an address must be of type IPAddress")
         } else if let reason = standing.gateway {
             refusal = Fault(reason, StandingRefusals.message)
+        } else if SourceRanges.restrict(gateway: object) {
+            refusal = SourceRanges.refusal
         }
         let takesSets: Bool = GatewayAPI.allowsSets(object) && !standing.ignoresSets
         setNamespaces = takesSets ? spec.path("allowedListeners", "namespaces") : nil
@@ -252,10 +260,7 @@ struct CompiledGateway: Sendable {
 
     /// The fields of a Gateway's or a ListenerSet's spec that have no effect.
     static func ignored(in spec: JSON) -> [String] {
-        let hasOptions: Bool = spec.items("listeners").contains { $0.path("tls", "options") != nil }
-        let ranges: String = "service.beta.kubernetes.io/load-balancer-source-ranges"
-        let hasRanges: Bool = spec.path("infrastructure", "annotations", ranges) != nil
-        return (hasOptions ? ["tls.options"] : []) + (hasRanges ? [ranges] : [])
+        spec.items("listeners").contains { $0.path("tls", "options") != nil } ? ["tls.options"] : []
     }
 
     var takesSets: Bool { setNamespaces != nil }

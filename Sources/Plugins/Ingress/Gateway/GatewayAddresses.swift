@@ -12,7 +12,7 @@ struct GatewayAddresses: Sendable {
     /// The message of `Programmed` for a Gateway that has left the hosts' addresses.
     static let ownNote: String = "at an address of the pool"
 
-    /// Where its listeners are opened.
+    /// Where its listeners are opened. A wish that is not granted takes none away.
     let assigned: [IPAddress]
     /// Those that clients can reach.
     let served: [IPAddress]
@@ -28,7 +28,7 @@ struct GatewayAddresses: Sendable {
         let wanted: Set<String> = Set(wishes.map { IPAddress($0)?.description ?? $0 })
         let isCurrent: Bool = wanted.isEmpty || wanted == Set(given.map(\.description))
         let usable: [ServiceAddress] = isCurrent ? (records ?? []).filter(\.isServed) : []
-        assigned = isCurrent ? given : []
+        assigned = given
         served = usable.compactMap(\.address)
         holder = usable.first?.holder
         if served.count >= max(wanted.count, 1) {

@@ -77,7 +77,9 @@ extension GatewayPlan {
         state.unresolved = faults.first ?? state.unresolved
         if bundles.isEmpty {
             state.clientFault = Fault("NoValidCACertificate", "no CA for clients can be used")
-        } else if !check.isOptional {
+        } else if check.isOptional {
+            state.invitesCertificate = true
+        } else {
             state.clientAuthorities = bundles.joined(separator: "\n")
         }
     }

@@ -187,8 +187,15 @@ extension GatewayPlan {
             state.isServing && state.refusal == nil
             ? common.own?.fault.map { Fault("Pending", $0.message) }
             : Fault(reason, cause?.message ?? "the Gateway is not accepted")
+        let key: ListenerKey = state.listener.key
+        let isSecond: Bool =
+            hasIngressForAnyHost && common.own == nil && !key.isUDP
+            && host.ingressPorts[key.port] != nil
+        let note: String =
+            isSecond ? "an Ingress for all hosts or a default backend comes first on this port" : ""
         let conditions: [Condition] = [
-            Condition("Accepted", unless: state.refusal), Condition("Programmed", unless: idle),
+            Condition("Accepted", unless: state.refusal),
+            Condition("Programmed", unless: idle, note: note),
             Condition("ResolvedRefs", unless: state.unresolved),
             Condition(
                 "Conflicted", state.conflict != nil, state.conflict ?? Fault("NoConflicts", "")),
@@ -199,8 +206,8 @@ extension GatewayPlan {
             state.listener.kinds.map {
                 ["group": .string(GatewayAPI.group), "kind": .string($0.kind)]
             })
-        let key = RouteTable.ListenerName(gateway: gateway, name: name)
-        status["attachedRoutes"] = .integer(Int64(routes.attachedCounts[key] ?? 0))
+        let counted = RouteTable.ListenerName(gateway: gateway, name: name)
+        status["attachedRoutes"] = .integer(Int64(routes.attachedCounts[counted] ?? 0))
         return status
     }
 }

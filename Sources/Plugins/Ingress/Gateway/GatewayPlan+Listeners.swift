@@ -17,6 +17,8 @@ struct ListenerState: Sendable {
     var lacksCertificate: Bool = false
     /// The CAs of which a client needs a certificate, in PEM.
     var clientAuthorities: String?
+    /// Whether a client is asked for a certificate, but served with any or none.
+    var invitesCertificate: Bool = false
     /// Set while the Gateway's check of clients has no CA.
     var clientFault: Fault?
     /// Whether a Secret or ConfigMap has not been read yet.
@@ -60,6 +62,7 @@ struct ListenerTable: Sendable {
         let mode: CompiledListener.Mode
         let certificates: [ListenerCertificate]
         let clientAuthorities: String?
+        let invitesCertificate: Bool
         let identity: ListenerCertificate?
     }
 
@@ -90,6 +93,7 @@ private struct Holder {
     let seniority: Seniority
     let gateway: CompiledGateway
     let listeners: [CompiledListener]
+    let tenure: Tenure
 
     var rank: (Seniority, Int, Seniority) {
         (max(seniority, gateway.seniority), reference == gateway.reference ? 0 : 1, seniority)
@@ -100,10 +104,22 @@ private struct Holder {
 private struct Claims {
     /// By the Gateway that has addresses of its own; under nil, on the hosts' addresses.
     var sites: [ObjectReference?: ListenerClaims] = [:]
+    /// The listeners that work on the hosts' addresses, newer ones too.
+    var working: ListenerClaims = ListenerClaims()
     /// By namespace.
     var ports: [String: Set<Int>] = [:]
     var counts: [String: Int] = [:]
     var credentials: CredentialUses = CredentialUses()
+
+    func conflict(
+        _ listener: CompiledListener, of gateway: ObjectReference, at site: ObjectReference?
+    )
+        -> Fault?
+    {
+        guard listener.refusal == nil else { return nil }
+        return sites[site]?.conflict(listener, of: gateway)
+            ?? (site == nil ? working.conflictWithOthers(listener, of: gateway) : nil)
+    }
 }
 
 extension GatewayPlan {
@@ -112,18 +128,23 @@ extension GatewayPlan {
     /// Decides anew for all Gateways and ListenerSets, oldest first.
     mutating func settleListeners() {
         let earlier: [ObjectReference: [ListenerState]] = listeners.states
-        var claims = Claims()
+        let holders: [Holder] = holders()
+        var claims = Claims(working: workingListeners(of: holders))
         (listeners.states, listeners.gatewayStates, listeners.open) = ([:], [:], [:])
-        for holder in holders() {
+        for holder in holders {
             let (reference, gateway) = (holder.reference, holder.gateway)
             if reference == gateway.reference {
                 var common: GatewayState = resolveIdentity(of: gateway, &claims.credentials)
-                if needsOwnAddress(gateway, claims) {
+                if hasOwnAddress(gateway) || takesLocalAddress(gateway, claims) {
                     common.own = GatewayAddresses(pooled[gateway.service], wishes: gateway.wishes)
                 }
                 listeners.gatewayStates[reference] = common
             }
-            let states: [ListenerState] = holder.listeners.map { listener in
+            let site: ObjectReference? =
+                listeners.gatewayStates[gateway.reference]?.own == nil ? nil : gateway.reference
+            let conflicts: [Fault?] = Self.conflicts(of: holder, at: site, claims)
+            let states: [ListenerState] = zip(holder.listeners, conflicts).map {
+                listener, conflict in
                 var state = ListenerState(listener: listener)
                 resolveCertificates(&state, of: reference, &claims.credentials)
                 // While a listener moves to another Secret, it keeps its certificates.
@@ -134,7 +155,10 @@ extension GatewayPlan {
                     state.certificates += old.certificates
                 }
                 resolveClientCheck(&state, of: gateway, &claims.credentials)
-                if refusal(of: gateway) == nil { admit(&state, of: holder, &claims) }
+                if refusal(of: gateway) == nil {
+                    state.conflict = conflict
+                    admit(&state, of: gateway, at: site, &claims)
+                }
                 return state
             }
             listeners.states[reference] = states
@@ -166,7 +190,7 @@ extension GatewayPlan {
         var all: [Holder] = own.values.map {
             Holder(
                 reference: $0.reference, seniority: $0.seniority, gateway: $0,
-                listeners: $0.listeners)
+                listeners: $0.listeners, tenure: $0.precedent.tenure)
         }
         for (reference, set) in listeners.sets {
             guard let gateway = set.parent.flatMap({ own[$0] }) else { continue }
@@ -174,9 +198,30 @@ extension GatewayPlan {
             all.append(
                 Holder(
                     reference: reference, seniority: set.seniority, gateway: gateway,
-                    listeners: isTaken ? set.listeners : []))
+                    listeners: isTaken ? set.listeners : [], tenure: set.tenure))
         }
         return all.sorted { $0.rank < $1.rank }
+    }
+
+    /// Of two that overlap, the one whose spec has just changed gives way, or else the newer.
+    private func workingListeners(of holders: [Holder]) -> ListenerClaims {
+        var working = ListenerClaims()
+        let onHosts: [Holder] = holders.filter {
+            $0.gateway.precedent.worksOnHosts && refusal(of: $0.gateway) == nil
+                && !hasOwnAddress($0.gateway)
+        }
+        for isOutdated in [false, true] {
+            for holder in onHosts where holder.tenure.isOutdated == isOutdated {
+                let gateway: ObjectReference = holder.gateway.reference
+                for listener in holder.listeners
+                where holder.tenure.listeners.contains(listener.name) && listener.refusal == nil
+                    && working.conflict(listener, of: gateway) == nil
+                {
+                    working.add(listener, of: gateway)
+                }
+            }
+        }
+        return working
     }
 
     func refusal(ofSet set: ObjectReference, by gateway: CompiledGateway) -> Fault? {
@@ -204,11 +249,9 @@ extension GatewayPlan {
         return ListenerSocket(address: address, port: key.port)
     }
 
-    /// With a stored pool every Gateway has its own addresses, but one that works on the hosts' stays
-    /// there until a host announces its new one. With a local pool, a Gateway moves
-    /// only if it would be refused on the host's address, only when it is new or changed, and does
-    /// not move back.
-    private func needsOwnAddress(_ gateway: CompiledGateway, _ claims: Claims) -> Bool {
+    /// With a stored pool every Gateway has its own addresses, but one that works on the hosts'
+    /// stays there until a host announces its new one. With a local pool, it keeps what it has.
+    private func hasOwnAddress(_ gateway: CompiledGateway) -> Bool {
         if gateway.precedent.refusals.gateway != nil { return false }
         if !gateway.wishes.isEmpty { return true }
         let records: [ServiceAddress]? = pooled[gateway.service]
@@ -217,14 +260,17 @@ extension GatewayPlan {
         {
             return false
         }
-        if hasStoredPool ?? (records != nil) { return true }
-        guard host.hasLocalPool, !gateway.precedent.staysOnHost else { return false }
-        return gateway.listeners.contains { listener in
-            guard listener.refusal == nil, let use = listener.mode?.use else { return false }
-            let claimant = Claimant(
-                gateway: gateway.reference, namespace: gateway.reference.namespace)
-            return claims.sites[nil]?.conflict(listener.key, use: use, of: claimant) != nil
-        }
+        return hasStoredPool ?? (records != nil)
+    }
+
+    /// A Gateway moves to the local pool only if it would be refused on the host's address, and
+    /// only when it is new or changed.
+    private func takesLocalAddress(_ gateway: CompiledGateway, _ claims: Claims) -> Bool {
+        host.hasLocalPool && !gateway.precedent.staysOnHost
+            && gateway.precedent.refusals.gateway == nil
+            && gateway.listeners.contains {
+                claims.conflict($0, of: gateway.reference, at: nil) != nil
+            }
     }
 
     private mutating func openListeners() {
@@ -235,7 +281,8 @@ extension GatewayPlan {
                 let opening = ListenerTable.Opening(
                     name: RouteTable.ListenerName(gateway: reference, name: state.listener.name),
                     mode: mode, certificates: state.certificates,
-                    clientAuthorities: state.clientAuthorities, identity: common.identity)
+                    clientAuthorities: state.clientAuthorities,
+                    invitesCertificate: state.invitesCertificate, identity: common.identity)
                 for address in common.addresses {
                     listeners.open[ListenerTable.Place(address: address, key: state.listener.key)] =
                         opening
@@ -248,33 +295,45 @@ extension GatewayPlan {
 
     func refusal(of gateway: CompiledGateway) -> Fault? {
         gateway.refusal ?? classes[gateway.className].flatMap { $0 }
+            ?? (restricted.contains(gateway.service) ? SourceRanges.refusal : nil)
     }
 
-    /// Listeners of one object that conflict all lose. Between objects the older one wins.
-    private func admit(
-        _ state: inout ListenerState, of holder: Holder, _ claims: inout Claims
-    ) {
-        let gateway: CompiledGateway = holder.gateway
-        let (listener, key) = (state.listener, state.listener.key)
-        guard listener.refusal == nil, let mode = listener.mode else { return }
-        let siblings: [CompiledListener] = holder.listeners.filter {
-            $0.key.transportPort == key.transportPort && $0.name != listener.name
-                && $0.refusal == nil
+    /// For each listener of the object. Those that have not lost to another object all lose if
+    /// they conflict with each other.
+    private static func conflicts(of holder: Holder, at site: ObjectReference?, _ claims: Claims)
+        -> [Fault?]
+    {
+        let lost: [Fault?] = holder.listeners.map {
+            claims.conflict($0, of: holder.gateway.reference, at: site)
         }
-        let namespace: String = holder.reference.namespace
-        let reference: ObjectReference = gateway.reference
-        let claimant = Claimant(gateway: reference, namespace: namespace)
-        let site: ObjectReference? =
-            listeners.gatewayStates[reference]?.own == nil ? nil : reference
-        if siblings.contains(where: { $0.mode?.use != mode.use }) {
-            state.conflict = Fault(
-                "ProtocolConflict", "port \(key.port) is used with another protocol")
-        } else if siblings.contains(where: { $0.key == key }) {
-            state.conflict = Fault(
-                "HostnameConflict", "another listener has this port and hostname")
-        } else if let fault = claims.sites[site]?.conflict(key, use: mode.use, of: claimant) {
-            state.conflict = fault
-        } else if site == nil, !key.isUDP, let isTLS = host.ingressPorts[key.port],
+        var uses: [ListenerPort: Set<PortUse?>] = [:]
+        var counts: [ListenerKey: Int] = [:]
+        for (listener, fault) in zip(holder.listeners, lost)
+        where fault == nil && listener.refusal == nil {
+            uses[listener.key.transportPort, default: []].insert(listener.mode?.use)
+            counts[listener.key, default: 0] += 1
+        }
+        return zip(holder.listeners, lost).map { listener, fault in
+            guard fault == nil, listener.refusal == nil else { return fault }
+            if uses[listener.key.transportPort]?.count != 1 {
+                return ListenerClaims.protocolConflict(on: listener.key.port)
+            }
+            return counts[listener.key] == 1
+                ? nil : Fault("HostnameConflict", "another listener has this port and hostname")
+        }
+    }
+
+    /// Gives a listener without a conflict its place, if the port and the limits allow it.
+    private func admit(
+        _ state: inout ListenerState, of gateway: CompiledGateway, at site: ObjectReference?,
+        _ claims: inout Claims
+    ) {
+        let (listener, key) = (state.listener, state.listener.key)
+        guard listener.refusal == nil, state.conflict == nil, let mode = listener.mode else {
+            return
+        }
+        let namespace: String = listener.namespace
+        if site == nil, !key.isUDP, let isTLS = host.ingressPorts[key.port],
             mode.use != (isTLS ? .tls : .http)
         {
             state.portFault = Fault(
@@ -293,7 +352,7 @@ extension GatewayPlan {
         } else {
             claims.counts[namespace, default: 0] += 1
             claims.ports[namespace, default: []].insert(key.port)
-            claims.sites[site, default: ListenerClaims()].add(key, use: mode.use, of: claimant)
+            claims.sites[site, default: ListenerClaims()].add(listener, of: gateway.reference)
             state.isServing =
                 !mode.needsCertificate || !state.certificates.isEmpty && state.clientFault == nil
             guard state.isServing else { return }

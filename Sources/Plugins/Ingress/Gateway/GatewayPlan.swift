@@ -60,6 +60,8 @@ package struct GatewayPlan: Sendable {
     var balancers: [ObjectReference: (owner: RouteOwner, ports: Set<ListenerPort>)] = [:]
     /// What each Service of a Gateway has of the pool.
     var pooled: [ObjectReference: [ServiceAddress]] = [:]
+    /// The Services of Gateways that have source ranges.
+    private(set) var restricted: Set<ObjectReference> = []
     /// Nil until that is known, and on a host that does not follow it.
     private(set) var hasStoredPool: Bool?
     var listeners: ListenerTable = ListenerTable()
@@ -69,6 +71,8 @@ package struct GatewayPlan: Sendable {
     var bindings: [ListenerSocket: String?] = [:]
     /// While the host's Node is not ready, no status lists its addresses.
     private(set) var isHostReady: Bool = true
+    /// Whether an Ingress takes requests for any host on the ingress's ports.
+    private(set) var hasIngressForAnyHost: Bool = false
     var areListenersStale: Bool = false
     var staleRoutes: Set<ObjectReference> = []
     var staleStatuses: Set<ObjectReference> = []
@@ -88,7 +92,7 @@ package struct GatewayPlan: Sendable {
             let entrance = Entrance(
                 isNamed: !key.hostname.isEmpty, mode: opening.mode,
                 certificates: opening.certificates, clientAuthorities: opening.clientAuthorities,
-                identity: opening.identity,
+                invitesCertificate: opening.invitesCertificate, identity: opening.identity,
                 tables: routes.tables[opening.name] ?? HostnameTable())
             router.hasIdentities = router.hasIdentities || opening.identity != nil
             router.add(entrance, for: key, at: place.address)
@@ -160,9 +164,9 @@ package struct GatewayPlan: Sendable {
     }
 
     private func hasNewPrecedent(_ change: Change) -> Bool {
-        guard let new = change.new, let known = listeners.gateways[change.reference] else {
-            return false
-        }
+        guard let new = change.new else { return false }
+        if let known = listeners.sets[change.reference] { return known.tenure != Tenure(new) }
+        guard let known = listeners.gateways[change.reference] else { return false }
         return known.precedent != Precedent(new, on: host)
     }
 
@@ -225,6 +229,12 @@ package struct GatewayPlan: Sendable {
         let new: [ServiceAddress]? = change.new.flatMap {
             ServiceAddress.isForGateway($0) ? ServiceAddress.all(of: $0) : nil
         }
+        let isRestricted: Bool =
+            new != nil && change.new.map(SourceRanges.restrict(service:)) == true
+        if isRestricted != restricted.contains(change.reference) {
+            restricted.formSymmetricDifference([change.reference])
+            areListenersStale = true
+        }
         guard new != pooled[change.reference] else { return }
         pooled[change.reference] = new
         areListenersStale = true
@@ -273,6 +283,11 @@ package struct GatewayPlan: Sendable {
     package mutating func setHostReady(_ isReady: Bool) {
         if isReady != isHostReady { staleStatuses.formUnion(listeners.states.keys) }
         isHostReady = isReady
+    }
+
+    package mutating func setIngressForAnyHost(_ exists: Bool) {
+        if exists != hasIngressForAnyHost { staleStatuses.formUnion(listeners.states.keys) }
+        hasIngressForAnyHost = exists
     }
 
     /// Brings `router` up to date. Returns the routes that were looked at again.

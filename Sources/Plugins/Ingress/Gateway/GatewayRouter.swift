@@ -135,15 +135,19 @@ final class Entrance: Sendable {
     let certificates: [ListenerCertificate]
     /// The CAs of which a client needs a certificate, in PEM.
     let clientAuthorities: String?
+    /// Whether a client is asked for a certificate, but served with any or none.
+    let invitesCertificate: Bool
     /// Shown to backends.
     let identity: ListenerCertificate?
     let tables: HostnameTable<RuleTable>
 
     init(
         isNamed: Bool, mode: CompiledListener.Mode, certificates: [ListenerCertificate],
-        clientAuthorities: String?, identity: ListenerCertificate?, tables: HostnameTable<RuleTable>
+        clientAuthorities: String?, invitesCertificate: Bool, identity: ListenerCertificate?,
+        tables: HostnameTable<RuleTable>
     ) {
         self.clientAuthorities = clientAuthorities
+        self.invitesCertificate = invitesCertificate
         self.identity = identity
         self.isNamed = isNamed
         self.mode = mode

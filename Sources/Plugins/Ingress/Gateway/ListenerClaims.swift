@@ -1,63 +1,94 @@
+import Basics
 import Reconciling
 
-/// Whose listener it is.
-struct Claimant: Hashable {
-    let gateway: ObjectReference
-    /// That of the Gateway, or of the ListenerSet that adds the listener.
-    let namespace: String
-
-    func mayOverlap(_ other: Claimant) -> Bool {
-        gateway == other.gateway
-            || gateway.namespace == other.gateway.namespace && namespace == other.namespace
-    }
-}
-
-/// What older Gateways have taken on one set of addresses. Pure.
+/// What Gateways have taken on one set of addresses. Pure.
 ///
 /// The most specific listener gets a request, so a listener takes requests from any other whose
-/// hostname covers its own. Only Gateways of one namespace may do that to each other.
+/// hostname covers its own. Only those of one Gateway and its ListenerSets may do that.
 struct ListenerClaims {
-    private var uses: [ListenerPort: PortUse] = [:]
-    private var holders: [ListenerKey: Claimant] = [:]
-    /// Those with a listener that each hostname covers.
-    private var covered: [ListenerKey: Set<Claimant>] = [:]
+    /// A hostname, spelled so that it is a prefix of exactly those that it covers.
+    private struct Domain {
+        let stem: Bytes
+        let gateway: ObjectReference
 
-    /// Why the listener of this Gateway cannot be served beside the older ones.
-    func conflict(_ key: ListenerKey, use: PortUse, of claimant: Claimant) -> Fault? {
-        if uses[key.transportPort] ?? use != use {
-            return Fault("ProtocolConflict", "port \(key.port) is used with another protocol")
+        init(_ name: String, of gateway: ObjectReference) {
+            let isWide: Bool = name.isEmpty || name.hasPrefix("*.")
+            stem = isWide ? name.utf8.dropFirst().reversed() : name.utf8.reversed() + [0xff]
+            self.gateway = gateway
         }
-        let isShared: Bool =
-            covered[key]?.contains { !$0.mayOverlap(claimant) } == true
-            || Self.covering(key).contains {
-                holders[$0]?.mayOverlap(claimant) == false
+    }
+
+    private struct Port {
+        let use: PortUse
+        /// Sorted. A hostname that another one covers is left out: it has the same Gateway.
+        var domains: [Domain] = []
+
+        /// The one that covers this domain, or else those that it covers.
+        func overlap(with domain: Domain) -> Range<Int> {
+            var (start, end): (Int, Int) = (0, domains.count)
+            while start < end {
+                let middle: Int = (start + end) / 2
+                if domains[middle].stem.lexicographicallyPrecedes(domain.stem) {
+                    start = middle + 1
+                } else {
+                    end = middle
+                }
             }
-        if isShared {
-            return Fault(
-                "HostnameConflict",
-                "an older Gateway in another namespace has an overlapping hostname on port"
-                    + " \(key.port)")
+            if start > 0, domain.stem.starts(with: domains[start - 1].stem) {
+                return start - 1..<start
+            }
+            return start..<domains[start...].prefix { $0.stem.starts(with: domain.stem) }.endIndex
         }
-        return holders[key].map {
-            let owner: String =
-                $0.gateway == claimant.gateway
-                ? "an older listener" : "the older Gateway \($0.gateway.name)"
-            return Fault("HostnameConflict", "\(owner) has this port and hostname")
+
+        mutating func add(_ domain: Domain) {
+            let range: Range<Int> = overlap(with: domain)
+            if domains[range].first?.stem.count ?? .max > domain.stem.count {
+                domains.replaceSubrange(range, with: [domain])
+            }
         }
     }
 
-    mutating func add(_ key: ListenerKey, use: PortUse, of claimant: Claimant) {
-        uses[key.transportPort] = use
-        holders[key] = claimant
-        for wider in Self.covering(key) { covered[wider, default: []].insert(claimant) }
+    private var ports: [ListenerPort: Port] = [:]
+    private var keys: Set<ListenerKey> = []
+
+    /// Why the listener cannot be served beside the earlier ones.
+    func conflict(_ listener: CompiledListener, of gateway: ObjectReference) -> Fault? {
+        let key: ListenerKey = listener.key
+        if let fault = conflictWithOthers(listener, of: gateway) { return fault }
+        if let use = ports[key.transportPort]?.use, use != listener.mode?.use {
+            return Self.protocolConflict(on: key.port)
+        }
+        return keys.contains(key)
+            ? Fault("HostnameConflict", "an older listener has this port and hostname") : nil
     }
 
-    /// Each hostname that covers the key's, on its port.
-    private static func covering(_ key: ListenerKey) -> [ListenerKey] {
-        let name: String = key.hostname
-        let wildcards: [String] = name.indices.filter { name[$0] == "." }.map { "*\(name[$0...])" }
-        return ([name, ""] + wildcards).map {
-            ListenerKey(port: key.port, isUDP: key.isUDP, hostname: $0)
-        }
+    /// The same, if the cause is another Gateway.
+    func conflictWithOthers(_ listener: CompiledListener, of gateway: ObjectReference) -> Fault? {
+        let key: ListenerKey = listener.key
+        guard let port = ports[key.transportPort] else { return nil }
+        let isOfSameUse: Bool = port.use == listener.mode?.use
+        let rivals: Range<Int> =
+            isOfSameUse
+            ? port.overlap(with: Domain(key.hostname, of: gateway)) : port.domains.indices
+        guard let other = port.domains[rivals].first(where: { $0.gateway != gateway })?.gateway
+        else { return nil }
+        guard isOfSameUse else { return Self.protocolConflict(on: key.port) }
+        let name: String =
+            other.namespace == listener.namespace
+            ? "the Gateway \(other.name)" : "a Gateway in another namespace"
+        return Fault(
+            "HostnameConflict", "\(name) already has an overlapping hostname on port \(key.port)")
+    }
+
+    /// The listener must have no conflict.
+    mutating func add(_ listener: CompiledListener, of gateway: ObjectReference) {
+        guard let use = listener.mode?.use else { return }
+        keys.insert(listener.key)
+        ports[listener.key.transportPort, default: Port(use: use)].add(
+            Domain(listener.key.hostname, of: gateway))
+    }
+
+    static func protocolConflict(on port: Int) -> Fault {
+        Fault("ProtocolConflict", "port \(port) is used with another protocol")
     }
 }

@@ -67,11 +67,10 @@ final class CertificateSelector: Sendable {
 
     func update(_ new: HostTable<ServerCertificate>) { table.withLock { $0 = new } }
 
-    /// Whether an Ingress has a certificate for this very name.
-    func names(_ host: String) -> Bool { table.withLock { $0 }.names(host) }
-
-    /// Whether an Ingress without hosts has a certificate, which is shown for any name.
-    var servesAnyName: Bool { table.withLock { $0.values[""] != nil } }
+    /// Whether this name gets the certificate of an Ingress.
+    func covers(_ name: String) -> Bool {
+        table.withLock { $0 }.first(matching: name) { _ in true } ?? false
+    }
 
     /// Names without a certificate get a generated one that no client trusts.
     func makeContext() throws -> NIOSSLContext {

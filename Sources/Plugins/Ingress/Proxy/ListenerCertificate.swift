@@ -9,6 +9,7 @@ final class ListenerCertificate: Sendable, Hashable {
     private struct Use: Hashable {
         let offersHTTP: Bool
         let clientAuthorities: String?
+        let invitesCertificate: Bool
     }
 
     private static let contextsMax: Int = 64
@@ -45,11 +46,17 @@ final class ListenerCertificate: Sendable, Hashable {
     }
 
     /// With `clientAuthorities`, a handshake fails unless the client has a certificate of one.
-    func serverContext(offersHTTP: Bool, clientAuthorities: String?) throws -> NIOSSLContext {
-        let use = Use(offersHTTP: offersHTTP, clientAuthorities: clientAuthorities)
+    /// With `invitesCertificate`, the connection's handler must judge what the client shows.
+    func serverContext(offersHTTP: Bool, clientAuthorities: String?, invitesCertificate: Bool)
+        throws -> NIOSSLContext
+    {
+        let use = Use(
+            offersHTTP: offersHTTP, clientAuthorities: clientAuthorities,
+            invitesCertificate: invitesCertificate)
         if let known = contexts.withLock({ $0[use] }) { return known }
         var configuration: TLSConfiguration = certificate.configuration
         if !offersHTTP { configuration.applicationProtocols = [] }
+        if invitesCertificate { configuration.certificateVerification = .optionalVerification }
         if let clientAuthorities {
             configuration.certificateVerification = .noHostnameVerification
             configuration.trustRoots = .certificates(

@@ -28,35 +28,39 @@ struct TLSFrontend {
         try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(reader))
     }
 
-    /// False if nothing serves the name. A name for which an Ingress has a certificate stays its.
+    /// False if nothing serves the name.
     private func serve(_ name: String) throws -> Bool {
         let port: Int = channel.localAddress?.port ?? 0
-        let isIngressHost: Bool = ingress != nil && worker.routes.ingresses.names(name)
-        let hasAnyName: Bool = ingress?.certificates.servesAnyName == true
-        guard ingress?.certificates.names(name) != true, !(isIngressHost && hasAnyName),
+        let handshake: Routes.Handshake? = ingress.map {
+            worker.routes.handshake(
+                for: name, onPort: port, hasIngressCertificate: $0.certificates.covers(name))
+        }
+        guard handshake != .ingress,
             let entrance = worker.routes.gateways.port(port, at: gatewayAddress)?.entrance(
                 for: name)
-        else { return try serveHTTP(name, with: ingress?.context) }
-        let fitting: ListenerCertificate? = entrance.certificates.first { $0.isFor(name) }
-        let certificate: ListenerCertificate? = fitting ?? entrance.certificates.first
+        else { return try serveAsIngress(name) }
         let authorities: String? = entrance.clientAuthorities
+        let invites: Bool = entrance.invitesCertificate && handshake != .shared
+        let certificate: ListenerCertificate? =
+            entrance.certificates.first { $0.isFor(name) } ?? entrance.certificates.first
         let context: NIOSSLContext? = try certificate?.serverContext(
-            offersHTTP: entrance.mode == .https, clientAuthorities: authorities)
-        if entrance.mode == .https {
-            // The clients of an Ingress need no certificate.
-            if hasAnyName && fitting == nil || isIngressHost && authorities != nil {
-                return try serveHTTP(name, with: ingress?.context)
-            }
-            return try serveHTTP(name, with: context, clientAuthorities: authorities)
+            offersHTTP: entrance.mode == .https, clientAuthorities: authorities,
+            invitesCertificate: invites)
+        func handler() -> NIOSSLServerHandler? {
+            guard let context else { return nil }
+            guard invites else { return NIOSSLServerHandler(context: context) }
+            let acceptAny: NIOSSLCustomVerificationCallback = { $1.succeed(.certificateVerified) }
+            return NIOSSLServerHandler(context: context, customVerificationCallback: acceptAny)
         }
-        let table: RuleTable? = entrance.tables.first(matching: name) { $0 }
-        let isNamed: Bool = entrance.isNamed || table?.isNamed == true
-        guard let rule = table?.root.first?.rule, isNamed || !(isIngressHost || hasAnyName) else {
-            return try serveHTTP(name, with: ingress?.context)
+        if entrance.mode == .https {
+            return try serveHTTP(name, behind: handler(), clientAuthorities: authorities)
+        }
+        guard let rule = entrance.tables.first(matching: name, { $0 })?.root.first?.rule else {
+            return try serveAsIngress(name)
         }
         guard let backend = rule.drawBackend() else { return false }
         let pipeline: ChannelPipeline.SynchronousOperations = channel.pipeline.syncOperations
-        if let context { try pipeline.addHandler(NIOSSLServerHandler(context: context)) }
+        if let tls = handler() { try pipeline.addHandler(tls) }
         let tunnel = Tunnel(worker: worker)
         try pipeline.addHandler(tunnel)
         let target = Tunnel.Target(
@@ -67,16 +71,20 @@ struct TLSFrontend {
         return true
     }
 
+    private func serveAsIngress(_ name: String) throws -> Bool {
+        try serveHTTP(name, behind: ingress.map { NIOSSLServerHandler(context: $0.context) })
+    }
+
     private func serveHTTP(
-        _ name: String, with context: NIOSSLContext?, clientAuthorities: String? = nil
+        _ name: String, behind tls: NIOSSLServerHandler?, clientAuthorities: String? = nil
     ) throws -> Bool {
-        guard let context else { return false }
+        guard let tls else { return false }
         let origin = Origin(
             channel, client: client, isTLS: true, serverName: name,
             clientAuthorities: clientAuthorities, gatewayAddress: gatewayAddress,
             servesIngresses: ingress != nil)
         try channel.pipeline.syncOperations.addHandlers(
-            NIOSSLServerHandler(context: context), HTTP1Downstream(origin: origin, worker: worker))
+            tls, HTTP1Downstream(origin: origin, worker: worker))
         return true
     }
 }

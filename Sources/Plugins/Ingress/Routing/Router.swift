@@ -23,11 +23,6 @@ struct HostTable<Value: Sendable>: Sendable {
         values[host].flatMap(find) ?? wildcard(covering: host).flatMap { values[$0] }.flatMap(find)
             ?? values[""].flatMap(find)
     }
-
-    /// The same without the pattern for all.
-    func first<Found>(naming host: String, _ find: (Value) -> Found?) -> Found? {
-        values[host].flatMap(find) ?? wildcard(covering: host).flatMap { values[$0] }.flatMap(find)
-    }
 }
 
 /// Chooses the backend for a host and path. Pure.
@@ -47,16 +42,6 @@ package struct Router: Sendable {
         let found: Backend? = hosts.first(matching: host) { $0.backend(for: path, steps: &steps) }
         guard steps >= 0 else { throw Self.tooLong }
         return found ?? hosts.first(matching: host) { $0.defaultBackend } ?? lastResort
-    }
-
-    /// The same, if an Ingress that names the host has a rule or a default backend for the path.
-    func namedRoute(host: String, path: Bytes) throws(Refusal) -> Backend? {
-        var steps: Int = IngressLimits.matchSteps
-        let found: Backend? = hosts.first(naming: host) { $0.backend(for: path, steps: &steps) }
-        guard steps >= 0 else { throw Self.tooLong }
-        if let found { return found }
-        if hosts.first(naming: host, { $0.defaultBackend }) == nil { return nil }
-        return try route(host: host, path: path)
     }
 
     func names(_ host: String) -> Bool {

@@ -24,25 +24,45 @@ package final class Routes: Sendable {
         self.gateways = gateways
     }
 
-    /// On a port that both serve, the order is: Ingresses that name the host, routes that name it,
-    /// Ingresses for all hosts, routes for all hosts.
+    /// Whose TLS handshake a connection gets.
+    package enum Handshake: Sendable {
+        case ingress
+        case listener
+        /// The listener's certificate for a name that has none as an Ingress's, and no request for
+        /// the client's.
+        case shared
+    }
+
+    /// On a port that both serve, routes get only what no Ingress answers. Those without a hostname
+    /// get nothing of a host that an Ingress names.
     func choose(_ head: RequestHead, from origin: Origin) throws(Refusal) -> Choice? {
         guard let port = gateways.port(of: origin) else {
             guard origin.servesIngresses else { return nil }
             return try ingresses.route(host: head.host, path: head.path).map(Choice.ingress)
         }
         let isNamed: Bool = origin.servesIngresses && ingresses.names(head.host)
-        if isNamed, let backend = try ingresses.namedRoute(host: head.host, path: head.path) {
+        if isNamed || origin.servesIngresses && ingresses.servesAnyHost,
+            let backend = try ingresses.route(host: head.host, path: head.path)
+        {
             return .ingress(backend)
         }
-        if isNamed || origin.servesIngresses && ingresses.servesAnyHost {
-            if let found = try port.route(head, from: origin, needsHostname: true) {
-                return .route(found)
-            }
-            let backend: Backend? = try ingresses.route(host: head.host, path: head.path)
-            if backend != nil || isNamed { return backend.map(Choice.ingress) }
-        }
-        return try port.route(head, from: origin, needsHostname: false).map(Choice.route)
+        return try port.route(head, from: origin, needsHostname: isNamed).map(Choice.route)
+    }
+
+    /// For a server name on the ingress's TLS port. Wherever an Ingress may get a request, the
+    /// connection carries HTTP, needs no client certificate and keeps the Ingress's certificate.
+    package func handshake(for name: String, onPort port: Int, hasIngressCertificate: Bool)
+        -> Handshake
+    {
+        guard !hasIngressCertificate,
+            let entrance = gateways.port(port, at: nil)?.entrance(for: name)
+        else { return .ingress }
+        // Without a name, a client may go on to ask for any host.
+        let mayReachIngress: Bool =
+            ingresses.servesAnyHost
+            || (name.isEmpty ? !ingresses.hosts.values.isEmpty : ingresses.names(name))
+        guard mayReachIngress else { return .listener }
+        return entrance.mode == .https && entrance.clientAuthorities == nil ? .shared : .ingress
     }
 
     /// The request with a path that leads to the same rule however a backend reads it. The path
