@@ -380,8 +380,8 @@ let layers: KeyValuePairs<String, KeyValuePairs<String, [Target.Dependency]>> = 
 /// The folders of `Tests`, without that suffix. Tests/EndToEnd drives the built programs instead.
 let tests: KeyValuePairs<String, [Target.Dependency]> = [
     "Addresses": [
-        "AddressRecords", "Addresses", "Basics", "ClusterView", "Documents", "Kinds", "Objects",
-        "Pipeline", "Reconciling", "Store",
+        "AddressRecords", "Addresses", "Basics", "ClusterView", "Documents", "HostState", "Kinds",
+        "Objects", "Pipeline", "Reconciling", "Store",
     ],
     "APIServer": [
         "APIServer", "Audit", "Basics", "Documents", "GateCalls", "HTTP", "Host", "Identity",

@@ -3,6 +3,7 @@ import Addresses
 import Basics
 import ClusterView
 import Documents
+import HostState
 import Kinds
 import Objects
 import Pipeline
@@ -25,14 +26,17 @@ private struct World {
         if let pool { setPool(pool) }
     }
 
-    mutating func setNode(_ number: Int, isReady: Bool) {
+    mutating func setNode(
+        _ number: Int, isReady: Bool, subnets: String? = "192.0.2.0/25,2001:db8::/64"
+    ) {
         let status: JSON = [
             "conditions": [["type": "Ready", "status": isReady ? "True" : "Unknown"]],
             "addresses": [["type": "InternalIP", "address": .string("192.0.2.\(number)")]],
         ]
-        put(
-            Object(
-                kind: .node, json: ["metadata": ["name": .string("s\(number)")], "status": status]))
+        var node = Object(
+            kind: .node, json: ["metadata": ["name": .string("s\(number)")], "status": status])
+        node.setAnnotation(Subnets.annotation, subnets)
+        put(node)
     }
 
     mutating func setPool(_ text: String) {
@@ -49,6 +53,22 @@ private struct World {
             more, to: ["type": "LoadBalancer", "clusterIP": "10.96.0.9"])
         service.setAnnotation(ServiceAddress.wishAnnotation, wishes)
         put(service)
+    }
+
+    /// Makes the Service of a Gateway, and returns its name.
+    mutating func setGateway() -> String {
+        let name = ServiceAddress.serviceName(ofGateway: "g", uid: "u")
+        let owner: JSON = ["kind": "Gateway", "name": "g", "uid": "u", "controller": true]
+        let json: JSON = [
+            "metadata": ["name": .string(name), "namespace": "n", "ownerReferences": [owner]],
+            "spec": [
+                "type": "LoadBalancer", "clusterIP": "10.96.0.9",
+                "loadBalancerClass": .string(ServiceAddress.gatewayClass),
+                "ports": [["port": 80, "protocol": "TCP"], ["port": 53, "protocol": "UDP"]],
+            ],
+        ]
+        put(Object(kind: .service, json: json))
+        return name
     }
 
     mutating func hold(_ address: String, by host: String?, answeredBy: String? = nil) {
@@ -138,6 +158,7 @@ struct AllocatorTests {
             ("", "is empty"), ("192.0.2.0/28", "overlaps the address 192.0.2.1 of node s1"),
             ("10.96.5.0/24", "overlaps the cluster's range 10.96.0.0/16"),
             ("192.0.2.100", "is used up"),
+            ("198.51.100.0/28", "198.51.100.1 is not a machine's address in any Ready host's"),
         ])
     func `A bad pool gives a condition and one event`(pool: String, cause: String) {
         var world = World(pool: pool)
@@ -151,9 +172,13 @@ struct AllocatorTests {
         var world = World(pool: "192.0.2.104/31")
         world.setService("web")
         world.hold("192.0.2.104", by: "s1")
-        for text in ["192.0.2.104/", "192.0.2.0/24", "192.0.2.0/28", "192.0.2.104/31"] {
+        for text in [
+            "192.0.2.104/", "192.0.2.0/24", "192.0.2.0/28", "198.51.100.0/28", "192.0.2.100",
+            "192.0.2.104/31",
+        ] {
             world.setPool(text)
             #expect(world.published("web") == ["192.0.2.104"])
+            #expect((world.records("web").first?.obstacle == nil) == (text == "192.0.2.104/31"))
         }
         world.delete(ObjectReference(.configMap, namespace: "kube-system", name: AddressPool.name))
         #expect(world.summary("web") == [] && world.published("web") == [])
@@ -201,15 +226,15 @@ struct AllocatorTests {
         for text in [pool, "192.0.2.104/31"] {
             world.setPool(text)
             world.wait(seconds: 20)
-            #expect(world.published("web") == ["192.0.2.1"])
+            #expect(world.published("web") == ["192.0.2.1"] && world.records("web").count == 1)
         }
         world.hold("192.0.2.104", by: "s1")
         #expect(world.published("web") == ["192.0.2.104"])
     }
 
-    @Test(arguments: ["192.0.2.1l3", "198.51.100.1", "192.0.2.100"], [false, true])
+    @Test(arguments: ["192.0.2.1l3", "198.51.100.1", "192.0.2.100", "192.0.2.127"], [false, true])
     func `A bad wish takes no address away`(wish: String, isInSpec: Bool) {
-        var world = World(pool: "192.0.2.104")
+        var world = World(pool: "192.0.2.104,192.0.2.127")
         world.setService("web")
         world.hold("192.0.2.104", by: "s1")
         world.setService("waiting")
@@ -222,6 +247,58 @@ struct AllocatorTests {
         #expect(world.events.count == 1 && world.events[0].contains(wish))
         world.setService("web")
         #expect(world.records("web").map(\.message) == ["192.0.2.104 is announced by s1"])
+    }
+
+    @Test(
+        arguments: [
+            ("198.51.100.0/24,192.0.2.104", "192.0.2.104"),
+            ("192.0.2.127,192.0.2.104", "192.0.2.104"),
+            ("2001:db8:1::/48,2001:db8::100/120", "2001:db8::100"),
+            ("2001:d00::/24", "2001:db8::1"),
+        ])
+    func `An address that no host can announce is passed over`(pool: String, expected: String) {
+        var world = World(pool: pool)
+        world.setService("web", expected.contains(":") ? ["clusterIP": "fd00::9"] : [:])
+        #expect(world.summary("web") == ["Assigned " + expected])
+    }
+
+    @Test func `A change of the hosts' subnets moves only an address that nobody knows`() {
+        var world = World(pool: "198.51.100.8/31,192.0.2.104/31")
+        world.setNode(2, isReady: true, subnets: "198.51.100.0/24")
+        for name in ["known", "new"] { world.setService(name) }
+        world.hold("198.51.100.8", by: "s2")
+        #expect(world.summary("new") == ["Assigned 198.51.100.9"])
+        world.setNode(2, isReady: false, subnets: "198.51.100.0/24")
+        world.wait(seconds: 20)
+        #expect(world.summary("known") == ["Unannounced 198.51.100.8"])
+        #expect(world.summary("new") == ["NeverAnnounced 192.0.2.104"])
+    }
+
+    @Test func `Only a Gateway's own Service has the class of Gateways`() throws {
+        var world = World(pool: "192.0.2.104/30")
+        let own = world.setGateway()
+        world.setService("plain", ["loadBalancerClass": .string(ServiceAddress.gatewayClass)])
+        var copy = try #require(world.objects[world.reference(own)])
+        copy.metadata["name"] = "owned"
+        copy.json["status"] = nil
+        world.put(copy)
+        #expect(
+            [own, "plain", "owned"].flatMap(world.summary) == [
+                "Assigned 192.0.2.104", "AddressNotUsable", "AddressNotUsable",
+            ])
+        #expect(world.events.count == 2)
+    }
+
+    @Test func `A host offers the ports that it has open for a Gateway`() {
+        var world = World(pool: "192.0.2.104")
+        _ = world.setGateway()
+        let address = ip("192.0.2.104")
+        var candidacy = Candidacy(node: "s1", servesServices: true, servesGateways: true)
+        _ = candidacy.observe(world.view, world.objects.values.map { Change(old: nil, new: $0) })
+        candidacy.listeners = [HostPort(80, at: address), HostPort(53, at: address)]
+        #expect(candidacy.offers == [address: .init(openPorts: 2, isComplete: false)])
+        candidacy.listeners.insert(HostPort(53, isUDP: true, at: address))
+        #expect(candidacy.offers == [address: .init(openPorts: 3)])
     }
 
     @Test func `Only a wish that is granted withholds an address`() {
@@ -259,9 +336,9 @@ struct AllocatorTests {
             pool: "192.0.2.104/31", source: .local(services: pools[0], gateways: pools[1]))
         world.setService("plain")
         world.setService("asks", ["loadBalancerIP": "10.244.0.200"])
-        world.setService("gateway", ["loadBalancerClass": .string(ServiceAddress.gatewayClass)])
+        let gateway = world.setGateway()
         #expect(
-            ["plain", "asks", "gateway"].map(world.published) == [
+            ["plain", "asks", gateway].map(world.published) == [
                 [], ["10.244.0.200"], ["127.25.43.1"],
             ])
     }
@@ -297,7 +374,7 @@ struct AllocatorTests {
         var world = World(pool: "192.0.2.104/30")
         world.setService("any")
         world.setService("local", ["externalTrafficPolicy": "Local"])
-        world.setService("gateway", ["loadBalancerClass": .string(ServiceAddress.gatewayClass)])
+        _ = world.setGateway()
         var slice = Object(
             kind: .endpointSlice,
             json: ["metadata": ["name": "x", "namespace": "n"], "endpoints": [["nodeName": "s2"]]])

@@ -41,6 +41,14 @@ private struct Lan {
         hosts[index] = host
     }
 
+    /// For each host, how many of two ports it has open.
+    mutating func open(_ counts: Int...) {
+        for (index, count) in counts.enumerated() {
+            let offer = AnnouncerCore.Offer(openPorts: count, isComplete: count == 2)
+            hosts[index].inputs.append(.offers([Self.address: offer]))
+        }
+    }
+
     /// A new leader gives each session its whole time and two election timeouts.
     mutating func elect() {
         electionEnd = time + 600
@@ -104,9 +112,11 @@ private struct Lan {
             guard let end = sessions[session] else { return .expired(session) }
             sessions[session] = max(end, time + 1_000)
             return .renewed(session, asked: now)
-        case .claim(let address, let session, let machine) where hasStore && record == nil:
+        case .claim(let address, let session, let machine, let ports, let old)
+        where hasStore && record?.revision ?? 0 == old:
             guard sessions[session] != nil else { return .expired(session) }
-            let lease = AddressLease(.api, address, holder: "s\(index)", answeredBy: machine)
+            let lease = AddressLease(
+                .api, address, holder: "s\(index)", answeredBy: machine, openPorts: ports)
             record = AnnouncerCore.Record(lease, session: session, revision: revision + 1)
         case .release(_, let revision) where hasStore && record?.revision == revision: record = nil
         default: break
@@ -166,6 +176,37 @@ struct AnnouncerTests {
         #expect(lan.hosts.count { $0.core.nextStep == nil } == 2)
         lan.hosts[old].inputs.append(.wanted([]))
         #expect(lan.run(for: 3_000) { !$0.holders.isEmpty && $0.holders != [old] } < 600)
+    }
+
+    @Test(arguments: 0..<3)
+    func `A host that lacks a port has the address only while no other can`(able: Int) {
+        var lan = Lan()
+        lan.open(able == 0 ? 2 : 1, able == 1 ? 2 : 1, able == 2 ? 2 : 1)
+        lan.run(for: 3_000) { !$0.holders.isEmpty }
+        #expect(lan.holders == [able])
+        lan.hosts[able].isRunning = false
+        lan.hosts[able].isOnLink = false
+        #expect(lan.run(for: 10_000) { $0.holders.contains { $0 != able } } < 3_000)
+        lan.run(for: 3_000)
+        let holders = lan.holders
+        #expect(holders.count == 1 && lan.run(for: 10_000) { $0.holders != holders } == 10_000)
+        lan.hosts[able].isRunning = true
+        lan.hosts[able].isOnLink = true
+        #expect(lan.run(for: 5_000) { $0.holders.isEmpty } == 5_000)
+        #expect(lan.holders == [able] && lan.record?.lease.openPorts == 2)
+    }
+
+    @Test func `A new port moves the address only if its host cannot open it`() {
+        var lan = Lan()
+        lan.open(2, 1, 1)
+        lan.run(for: 3_000)
+        lan.open(2, 3, 3)
+        lan.run(for: 2_000)
+        lan.open(3, 3, 3)
+        #expect(lan.run(for: 10_000) { $0.holders != [0] } == 10_000)
+        lan.open(3, 3, 4)
+        lan.run(for: 4_000)
+        #expect(lan.holders == [2])
     }
 
     @Test func `A record that has lost its session is replaced`() throws {

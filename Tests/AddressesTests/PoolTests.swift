@@ -33,7 +33,8 @@ struct PoolTests {
 
     @Test(arguments: AddressLease.Scope.allCases, ["192.0.2.1", "2001:db8::"])
     func `A lease is read back from its object`(scope: AddressLease.Scope, address: String) {
-        let lease = AddressLease(scope, ip(address), holder: "s1", answeredBy: "02:00:00:00:00:01")
+        let lease = AddressLease(
+            scope, ip(address), holder: "s1", answeredBy: "02:00:00:00:00:01", openPorts: 3)
         var object = lease.object(uid: "u", now: WallTime(seconds: 0))
         #expect(AddressLease(object) == lease)
         #expect(NameRules.dnsSubdomain(object.name).isEmpty)

@@ -4,7 +4,9 @@ import Documents
 import GatewayKinds
 import Kinds
 import NodeGate
+import ObjectCache
 import Objects
+import Pipeline
 import Store
 import TestSupport
 import Testing
@@ -215,7 +217,25 @@ struct GateTests {
                 }
             }
             #expect(await failure(other, .delete(key: lease(100).key)) == .permissionDenied)
-            #expect(await failure(one, .delete(key: lease(100).key)) == nil)
+            let second = try await other.leaseGrant(id: 0, ttlSeconds: 10).id
+            for (ports, expected) in [(0, StoreError.Code.permissionDenied), (1, nil)] {
+                let rival = AddressLease(
+                    .pool, IPAddress(v4: 0xc000_0264), holder: "n2", openPorts: ports)
+                let mutation = put(rival.object(uid: "v", now: .now()), lease: second)
+                #expect(await failure(other, mutation) == expected)
+            }
+            let replaced = try await other.range(RangeRequest(AddressLease.Scope.pool.range))
+            #expect(replaced.keyValues.map(\.lease) == [second])
+            #expect(await failure(other, .delete(key: lease(100).key)) == nil)
+            // A Service keeps an address that the pool has lost, and hosts go on announcing it.
+            try await f.create(.service, "kept", "spec: {type: LoadBalancer, ports: [{port: 80}]}")
+            var kept = try await f.get(.service, "kept")
+            kept.json = ServiceAddress.recording(
+                [ServiceAddress(IPAddress(v4: 0xc000_0266), announcedBy: "n2")], in: kept,
+                now: .now())
+            _ = try await f.store.commit(CommitRequest(mutations: [put(kept)]))
+            try await f.pipeline.cache.synchronize([.service], .current)
+            #expect(await failure(one, put(lease(102), lease: session)) == nil)
         }
     }
 

@@ -290,10 +290,7 @@ public final class ProxyPlugin: Sendable {
 
     private func takenPorts() -> TakenPorts {
         let topology: HostTopology = host.withLock { $0 }
-        let devices: [NIONetworkDevice] = (try? System.enumerateDevices()) ?? []
-        let addresses: [IPAddress] = devices.compactMap {
-            $0.address?.ipAddress.flatMap { IPAddress($0) }
-        }
+        let addresses: [IPAddress] = PoolAddresses.onInterfaces()
         var taken = TakenPorts()
         taken.add(
             served: topology.servedPorts + servers().map { HostPort($0.port, at: $0.address) },

@@ -1,3 +1,4 @@
+import Addresses
 import Basics
 import BuiltInFiles
 import CRI
@@ -67,6 +68,9 @@ package struct AgentProcess {
         if joined != nil {
             configuration.kubeletRoot = "/var/lib/kubelet"
             configuration.logRoot = "/var/log"
+            configuration.annotations = { [pods = network.clusterRanges] in
+                Link.nodeAnnotations(outside: pods)
+            }
         }
         configuration.clusterDNS = network.nameserver(kubernetes)
         configuration.servedPorts = network.servedPorts(layout, joined, kubernetes)

@@ -15,15 +15,20 @@ extension GateClient {
         key.hasPrefix(AddressLease.Scope.pool.range.start)
     }
 
-    /// A host creates a Lease in its own name, for an address of the pool or one that a Service
-    /// still has while the pool is invalid.
-    func mayClaim(_ object: Object, _ cache: ObjectCache) async -> Bool {
+    /// A host writes a Lease in its own name, for an address of the pool or one that a Service
+    /// still has. It replaces another host's only if it has more ports open.
+    func mayClaim(_ object: Object, over old: Object?, _ cache: ObjectCache) async -> Bool {
         guard let lease = AddressLease(object), lease.scope == .pool, lease.holder == host,
             let stored = try? await cache.object(
                 .configMap, namespace: AddressPool.namespace, name: AddressPool.name, .local)?
                 .object
         else { return false }
-        if let pool = try? AddressPool(configMap: stored) { return pool.contains(lease.address) }
+        if let old {
+            guard let earlier = AddressLease(old),
+                earlier.holder == host || earlier.openPorts < lease.openPorts
+            else { return false }
+        }
+        if (try? AddressPool(configMap: stored))?.contains(lease.address) == true { return true }
         let services: CachedList? = try? await cache.list(ObjectSelector(.service), .local)
         return (services?.objects ?? []).compactMap(\.object).contains { service in
             ServiceAddress.all(of: service).contains { $0.address == lease.address }

@@ -150,7 +150,7 @@ struct GatedCommit: Sendable {
             return try await pipeline.admit(write, client.writeOptions, session, now: now)
         }
         guard let json = try? StoredValue(value).decode() else { return nil }
-        let new = Object(kind: kind, json: json)
+        var new = Object(kind: kind, json: json)
         guard new.key == key else { return nil }
         if GateClient.hasGatewayStatus(kind) {
             guard await GateClient.mayWriteStatus(of: old, pipeline.cache),
@@ -159,7 +159,8 @@ struct GatedCommit: Sendable {
             return try await pipeline.admit(write, client.writeOptions, session, now: now)
         }
         if case .network = client, kind == .lease {
-            guard old == nil, await client.mayClaim(new, pipeline.cache) else { return nil }
+            guard await client.mayClaim(new, over: old, pipeline.cache) else { return nil }
+            if let old { new.metadata["uid"] = .string(old.uid) }
         }
         guard let write = client.put(new, over: old) else { return nil }
         var admitted = try await pipeline.admit(

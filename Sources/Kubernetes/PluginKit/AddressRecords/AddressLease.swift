@@ -34,6 +34,7 @@ package struct AddressLease: Sendable, Hashable {
 
     private static let addressAnnotation: String = "martlet.io/address"
     private static let answerAnnotation: String = "martlet.io/answered-by"
+    private static let portsAnnotation: String = "martlet.io/open-ports"
 
     package let scope: Scope
     package let address: IPAddress
@@ -42,12 +43,19 @@ package struct AddressLease: Sendable, Hashable {
     /// The hardware address of another machine that answers for the address. The holder then
     /// announces nothing, and only waits for that to end.
     package let answeredBy: String?
+    /// How many of a Gateway's ports the holder has open at the address. A host that has more may
+    /// replace the Lease.
+    package let openPorts: Int
 
-    package init(_ scope: Scope, _ address: IPAddress, holder: String, answeredBy: String? = nil) {
+    package init(
+        _ scope: Scope, _ address: IPAddress, holder: String, answeredBy: String? = nil,
+        openPorts: Int = 0
+    ) {
         self.scope = scope
         self.address = address
         self.holder = holder
         self.answeredBy = answeredBy
+        self.openPorts = openPorts
     }
 
     /// Nil for any other object.
@@ -58,7 +66,8 @@ package struct AddressLease: Sendable, Hashable {
         else { return nil }
         self.init(
             scope, address, holder: object.spec["holderIdentity"]?.stringValue ?? "",
-            answeredBy: object.annotation(Self.answerAnnotation).map { String($0.prefix(64)) })
+            answeredBy: object.annotation(Self.answerAnnotation).map { String($0.prefix(64)) },
+            openPorts: object.annotation(Self.portsAnnotation).flatMap { Int($0) } ?? 0)
     }
 
     package func object(uid: String, now: WallTime) -> Object {
@@ -78,6 +87,7 @@ package struct AddressLease: Sendable, Hashable {
             ])
         object.setAnnotation(Self.addressAnnotation, address.description)
         if let answeredBy { object.setAnnotation(Self.answerAnnotation, answeredBy) }
+        if openPorts != 0 { object.setAnnotation(Self.portsAnnotation, String(openPorts)) }
         return object
     }
 }

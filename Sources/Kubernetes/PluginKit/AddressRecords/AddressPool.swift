@@ -88,10 +88,13 @@ package struct AddressPool: Sendable, Hashable, CustomStringConvertible {
         }
     }
 
-    /// The first address that is not taken. Those that may stand for a whole subnet are passed
-    /// over, unless the pool names them singly.
-    package func firstFree(_ family: IPFamily, isTaken: (IPAddress) -> Bool) -> IPAddress? {
-        for range in ranges where range.family == family {
+    /// The first address that is not taken, and that these subnets reach if they are known. Those
+    /// that may stand for a whole subnet are passed over, unless the pool names them singly.
+    package func firstFree(
+        _ family: IPFamily, in subnets: Subnets? = nil, isTaken: (IPAddress) -> Bool
+    ) -> IPAddress? {
+        for range in ranges.flatMap({ subnets?.parts(of: $0) ?? [$0] })
+        where range.family == family {
             var offset: UInt128 = 0
             while let address = range.address(at: offset) {
                 offset += 1
@@ -99,7 +102,11 @@ package struct AddressPool: Sendable, Hashable, CustomStringConvertible {
                     address.isIPv6
                     ? UInt64(truncatingIfNeeded: address.value) == 0
                     : [0, 255].contains(UInt8(truncatingIfNeeded: address.value))
-                if !isEdge || range.hostMask == 0, !isTaken(address) { return address }
+                if !isEdge || range.hostMask == 0, !isTaken(address),
+                    subnets?.reach(address) != false
+                {
+                    return address
+                }
             }
         }
         return nil

@@ -36,15 +36,11 @@ package enum PoolSource: Sendable, Hashable {
         switch pool(for: service, configMap: configMap) {
         case nil: return false
         // A slip in the ConfigMap moves nobody's address.
-        case .failure: return hasRecord || wish == nil && !hasNodeAddresses(service)
+        case .failure: return hasRecord || wish == nil
         case .success(let pool):
             if let wish { return IPAddress(wish).map(pool.contains) == true }
             let fits: Bool = service.clusterIPs.contains { pool.has($0.family) }
-            return fits && (self == .stored || hasRecord)
+            return fits && (self == .stored || hasRecord && !ServiceAddress.isOnNodes(service))
         }
-    }
-
-    private func hasNodeAddresses(_ service: Object) -> Bool {
-        service.status.path("loadBalancer", "ingress")?.elements.isEmpty == false
     }
 }

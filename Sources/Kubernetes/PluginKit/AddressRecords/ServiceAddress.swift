@@ -78,8 +78,18 @@ package struct ServiceAddress: Sendable, Hashable {
         return text.split { $0 == "," || $0.isWhitespace }.map(String.init)
     }
 
+    /// The name depends on the Gateway's UID, so no Service of the user's has it by chance.
+    package static func serviceName(ofGateway name: String, uid: String) -> String {
+        let stem: String = String(name.prefix(44).map { $0 == "." ? "-" : $0 })
+        return "gateway-\(stem)-" + String(CRC32C.checksum(Bytes(uid.utf8)), radix: 16)
+    }
+
+    /// Whether it is the one Service that holds the addresses of the Gateway that owns it.
     package static func isForGateway(_ service: Object) -> Bool {
-        service.spec["loadBalancerClass"] == .string(gatewayClass)
+        guard service.spec["loadBalancerClass"] == .string(gatewayClass),
+            let owner = service.controllerOwner, owner.kind == "Gateway"
+        else { return false }
+        return service.name == serviceName(ofGateway: owner.name, uid: owner.uid)
     }
 
     /// The Service with these in place of its earlier ones, and with the served addresses as those

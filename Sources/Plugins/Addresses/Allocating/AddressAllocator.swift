@@ -13,6 +13,8 @@ package struct AddressAllocator: Reconciler {
     private struct NodeState: Equatable {
         let isReady: Bool
         let addresses: [IPAddress]
+        /// Nil for a host that announces nothing.
+        let subnets: Subnets?
     }
 
     /// One key for all Services, because they compete for the same addresses.
@@ -107,6 +109,8 @@ package struct AddressAllocator: Reconciler {
             {
                 new = assignment.choose(
                     for: service, from: source.pool(for: service, configMap: configMap))
+            } else if let refusal = Self.refusal(ofClass: service) {
+                new = [refusal]
             } else if old.isEmpty {
                 continue
             }
@@ -127,6 +131,16 @@ package struct AddressAllocator: Reconciler {
         }
         if let end = foreign.values.min() { _ = plan.isDue(end, uptime: view.uptime) }
         return plan
+    }
+
+    /// Nil unless a Service that is not a Gateway's has their class.
+    private static func refusal(ofClass service: Object) -> ServiceAddress? {
+        guard service.spec["type"] == "LoadBalancer",
+            service.spec["loadBalancerClass"] == .string(ServiceAddress.gatewayClass)
+        else { return nil }
+        return ServiceAddress(
+            service.clusterIPs.first?.family ?? .ipv4, lacking: .notUsable,
+            "the class \(ServiceAddress.gatewayClass) is only for the Service made for a Gateway")
     }
 
     /// Whether a Service with an address of the pool has a `loadBalancerIP` that no node has either.
@@ -152,6 +166,8 @@ package struct AddressAllocator: Reconciler {
         assignment.api = apiLeases.union(apiAddress.map { [$0] } ?? [])
         guard source == .stored else { return assignment }
         assignment.clusterRanges = clusterRanges
+        let reported: [Subnets] = nodes.values.compactMap(\.subnets)
+        assignment.subnets = reported.isEmpty ? nil : Subnets(reported.flatMap(\.ranges))
         for (name, node) in nodes.sorted(by: { $0.key > $1.key }) {
             for address in node.addresses { assignment.nodes[address] = name }
         }
@@ -197,6 +213,7 @@ package struct AddressAllocator: Reconciler {
     private static func state(of object: Object) -> NodeState {
         NodeState(
             isReady: Candidacy.isReady(object),
-            addresses: CoreV1.Node(object).status.addresses.compactMap { IPAddress($0.address) })
+            addresses: CoreV1.Node(object).status.addresses.compactMap { IPAddress($0.address) },
+            subnets: Candidacy.takesTraffic(object) ? Subnets(of: object) : nil)
     }
 }

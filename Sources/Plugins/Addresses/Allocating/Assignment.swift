@@ -8,12 +8,16 @@ import Reconciling
 ///
 /// An address that a Service gives up is free only in a later round, when the view shows that.
 struct Assignment {
+    private static let unreached: String = "is not a machine's address in any Ready host's subnet"
+
     /// No Service keeps one of these.
     var api: Set<IPAddress> = []
     var nodes: [IPAddress: String] = [:]
     var clusterRanges: [IPNetwork] = []
     /// Other machines answer for these.
     var foreign: Set<IPAddress> = []
+    /// Of the hosts that may announce addresses. Nil if that is not known or does not matter.
+    var subnets: Subnets?
     private var owners: [IPAddress: ObjectReference] = [:]
 
     /// Of two Services that have one address, the earlier keeps it.
@@ -25,8 +29,8 @@ struct Assignment {
         }
     }
 
-    /// The Service's records: those that it keeps, new ones, or the reason why it gets none. Neither
-    /// a bad pool nor a bad wish takes an address away.
+    /// The Service's records: those that it keeps, new ones, or the reason why it gets none. It
+    /// keeps an address that clients may know until it gets another, whatever its pool or wish is.
     mutating func choose(
         for service: Object, from given: Result<AddressPool, AddressPool.Invalid>?
     ) -> [ServiceAddress] {
@@ -36,54 +40,58 @@ struct Assignment {
         let held: [ServiceAddress] = ServiceAddress.all(of: service).filter {
             $0.address.map { owners[$0] == reference && !isReserved($0) } == true
         }.map { $0.kept(because: nil) }
-        func keeping(_ refusal: ServiceAddress) -> [ServiceAddress] {
-            held.isEmpty ? [refusal] : held.map { $0.kept(because: refusal.message) }
+        func keeping(_ refusal: ServiceAddress, from held: [ServiceAddress]) -> [ServiceAddress] {
+            let known: [ServiceAddress] = held.filter { !$0.isUnknown }
+            return known.isEmpty ? [refusal] : known.map { $0.kept(because: refusal.message) }
         }
         switch given {
         case nil:
             return [ServiceAddress(first, lacking: .noPool, "the cluster has no address pool")]
-        case .failure(let error): return keeping(Self.lacking(first, error))
+        case .failure(let error): return keeping(Self.lacking(first, error), from: held)
         case .success(let pool):
             let wishes: [String] = ServiceAddress.wishes(of: service)
             if !wishes.isEmpty {
                 let granted: [ServiceAddress] = grant(wishes, to: reference, families, held, pool)
-                return granted.first { $0.address == nil }.map(keeping) ?? granted
+                return granted.first { $0.address == nil }.map { keeping($0, from: held) }
+                    ?? granted
             }
-            if !held.compactMap(\.address).allSatisfy(pool.contains) {
-                do { try pool.check(against: clusterRanges, nodes: nodes) } catch {
-                    return keeping(Self.lacking(first, error))
-                }
+            do { try pool.check(against: clusterRanges, nodes: nodes) } catch {
+                return keeping(Self.lacking(first, error), from: held)
             }
             let served: [IPFamily] = families.filter(pool.has)
-            return (served.isEmpty ? [first] : served).map { family in
-                let kept: ServiceAddress? = held.first { one in
-                    guard let address = one.address, one.family == family else { return false }
-                    // An address that clients may know stays, even if another machine takes it.
-                    return pool.contains(address)
-                        && !(one.isUnknown && foreign.contains(address))
-                }
-                return kept ?? take(family, for: reference, from: pool)
+            return (served.isEmpty ? [first] : served).flatMap { family -> [ServiceAddress] in
+                let own: [ServiceAddress] = held.filter { $0.family == family }
+                if let kept = own.first(where: { stays($0, in: pool) }) { return [kept] }
+                let new: ServiceAddress = take(family, for: reference, from: pool)
+                return new.address == nil ? keeping(new, from: own) : [new]
             }
         }
+    }
+
+    /// An address that clients may know stays, even if another machine takes it or no host is left
+    /// for it.
+    private func stays(_ record: ServiceAddress, in pool: AddressPool) -> Bool {
+        guard let address = record.address, pool.contains(address) else { return false }
+        return !record.isUnknown || !foreign.contains(address) && subnets?.reach(address) != false
     }
 
     private mutating func take(
         _ family: IPFamily, for service: ObjectReference, from pool: AddressPool
     ) -> ServiceAddress {
-        do { try pool.check(against: clusterRanges, nodes: nodes) } catch {
-            return Self.lacking(family, error)
+        func isTaken(_ address: IPAddress) -> Bool {
+            owners[address] != nil || api.contains(address) || foreign.contains(address)
         }
-        let free: IPAddress? = pool.firstFree(family) {
-            owners[$0] != nil || api.contains($0) || foreign.contains($0)
-        }
-        guard let free else {
+        guard let free = pool.firstFree(family, in: subnets, isTaken: isTaken) else {
+            var message: String =
+                "the address pool is used up: it has no free \(family.rawValue) address"
+            if let other = pool.firstFree(family, isTaken: isTaken) {
+                message += " that a host can announce; \(other) \(Self.unreached)"
+            }
             let others: [String] = foreign.filter(pool.contains).sorted().prefix(8).map { "\($0)" }
-            let note: String =
-                others.isEmpty
-                ? "" : "; other machines answer for " + others.joined(separator: ", ")
-            return ServiceAddress(
-                family, lacking: .exhausted,
-                "the address pool is used up: it has no free \(family.rawValue) address" + note)
+            if !others.isEmpty {
+                message += "; other machines answer for " + others.joined(separator: ", ")
+            }
+            return ServiceAddress(family, lacking: .exhausted, message)
         }
         owners[free] = service
         return Self.assigned(free)
@@ -107,6 +115,10 @@ struct Assignment {
             }
             guard !granted.contains(where: { $0.family == address.family }) else {
                 return refusal("is the second address of its IP family")
+            }
+            let isKnown: Bool = held.contains { $0.address == address && !$0.isUnknown }
+            guard isKnown || subnets?.reach(address) != false else {
+                return refusal(Self.unreached)
             }
             granted.append(address)
         }

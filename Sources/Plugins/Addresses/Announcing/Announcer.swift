@@ -42,10 +42,11 @@ package final class Announcer: @unchecked Sendable {
     }
 
     /// Replaces the addresses that this host can serve. It competes for those on its subnets.
-    package func want(_ addresses: Set<IPAddress>) {
+    package func want(_ addresses: Set<IPAddress>, offers: [IPAddress: AnnouncerCore.Offer] = [:]) {
         if !addresses.isEmpty { firstWish.continuation.yield() }
         queue.async {
             self.wanted = addresses
+            self.core.take(.offers(offers), now: .now())
             self.step()
         }
     }
@@ -163,11 +164,13 @@ package final class Announcer: @unchecked Sendable {
                 case .failure(let error): self.failed(error, session)
                 }
             }
-        case .claim(let address, let session, let machine):
+        case .claim(let address, let session, let machine, let ports, let revision):
             if let machine {
                 warn("\(address) is not taken: the machine \(machine) answers for it")
             }
-            claim(AddressLease(scope, address, holder: host, answeredBy: machine), session)
+            let lease = AddressLease(
+                scope, address, holder: host, answeredBy: machine, openPorts: ports)
+            claim(lease, session, over: revision)
         case .release(let address, let revision):
             let key: Bytes = scope.key(of: address)
             let request = CommitRequest(
@@ -200,11 +203,11 @@ package final class Announcer: @unchecked Sendable {
         }
     }
 
-    private func claim(_ lease: AddressLease, _ session: Int64) {
+    private func claim(_ lease: AddressLease, _ session: Int64, over revision: Int64) {
         var random = SystemRandomNumberGenerator()
         let object: Object = lease.object(uid: Names.uid(using: &random), now: .now())
         let request = CommitRequest(
-            guards: [.modRevision(key: object.key, equals: 0)],
+            guards: [.modRevision(key: object.key, equals: revision)],
             mutations: [.put(key: object.key, value: object.encodeStored(), lease: session)])
         store.commit(request) { result in
             if case .failure(let error) = result { self.failed(error, session) }

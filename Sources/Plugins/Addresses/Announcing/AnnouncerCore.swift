@@ -21,9 +21,22 @@ package struct AnnouncerCore: Sendable {
         }
     }
 
+    /// What this host has open at a Gateway's address. The host with the most ports gets it.
+    package struct Offer: Sendable, Hashable {
+        package var openPorts: Int
+        /// If a port is missing, the host lets others claim first.
+        package var isComplete: Bool
+
+        package init(openPorts: Int = 0, isComplete: Bool = true) {
+            self.openPorts = openPorts
+            self.isComplete = isComplete
+        }
+    }
+
     package enum Input: Sendable {
         /// The addresses that this host can serve.
         case wanted(Set<IPAddress>)
+        case offers([IPAddress: Offer])
         /// All records of the scope.
         case records([IPAddress: Record])
         /// The store has granted or renewed the session, upon a request of this time.
@@ -39,8 +52,8 @@ package struct AnnouncerCore: Sendable {
         case renew(Int64)
         /// Ask the link who has the address.
         case probe(IPAddress)
-        /// Create the record, unless there is one.
-        case claim(IPAddress, session: Int64, answeredBy: String?)
+        /// Write the record if it still has this revision; 0 if there is none.
+        case claim(IPAddress, session: Int64, answeredBy: String?, openPorts: Int, revision: Int64)
         /// Delete the record if it still has this revision.
         case release(IPAddress, revision: Int64)
         /// Give the address to the interface for `lifetime`.
@@ -66,6 +79,8 @@ package struct AnnouncerCore: Sendable {
         var nextWrite: MonotonicTime = MonotonicTime(nanoseconds: 0)
         /// Whether a host of the cluster has announced it, so that it is moving.
         var wasAnnounced: Bool = false
+        /// Since when this host has had more ports open than the holder.
+        var aheadSince: MonotonicTime?
     }
 
     package static let lifetime: Duration = .seconds(2)
@@ -78,9 +93,12 @@ package struct AnnouncerCore: Sendable {
     /// Longer than a former holder can keep an address. Whoever answers then is a stranger.
     private static let strangerAge: UInt64 = 5_000
     private static let strangerProbePause: UInt64 = 300
+    /// Longer than hosts differ in opening a new port.
+    private static let takeoverAge: UInt64 = 3_000
 
     private let host: String
     private var wanted: Set<IPAddress> = []
+    private var offers: [IPAddress: Offer] = [:]
     /// Nil until the store has been read.
     private var records: [IPAddress: Record]?
     private var entries: [IPAddress: Entry] = [:]
@@ -107,6 +125,7 @@ package struct AnnouncerCore: Sendable {
     package mutating func take(_ input: Input, now: MonotonicTime) {
         switch input {
         case .wanted(let addresses): wanted = addresses
+        case .offers(let all): offers = all
         case .records(let all): records = all
         case .opened(let id, let asked):
             guard session == nil else { return }
@@ -164,6 +183,7 @@ package struct AnnouncerCore: Sendable {
         }
         // A claim that is on its way needs its session.
         if now < entry.nextWrite, session != nil { needsSession = true }
+        compare(&entry, address, isWanted ? record : nil, now, &effects)
         guard let record else {
             guard isWanted else { return entry.search = nil }
             return acquire(&entry, address, now, &effects)
@@ -186,6 +206,37 @@ package struct AnnouncerCore: Sendable {
         entry.nextWrite = now.advanced(milliseconds: Self.writePause)
         entry.search = nil
         effects.append(.release(address, revision: record.revision))
+    }
+
+    /// Keeps the number of ports in the host's own record true, and replaces the record of a host
+    /// that has fewer.
+    private mutating func compare(
+        _ entry: inout Entry, _ address: IPAddress, _ record: Record?, _ now: MonotonicTime,
+        _ effects: inout [Effect]
+    ) {
+        let ports: Int = offers[address]?.openPorts ?? 0
+        guard let record, record.lease.answeredBy == nil, record.session != 0,
+            isOwn(record) ? ports != record.lease.openPorts : ports > record.lease.openPorts
+        else { return entry.aheadSince = nil }
+        needsSession = true
+        if !isOwn(record) {
+            let since: MonotonicTime = entry.aheadSince ?? now
+            entry.aheadSince = since
+            guard now.milliseconds(since: since) >= Self.takeoverAge else { return }
+        }
+        claim(&entry, address, answeredBy: nil, over: record.revision, now, &effects)
+    }
+
+    private func claim(
+        _ entry: inout Entry, _ address: IPAddress, answeredBy machine: String?,
+        over revision: Int64, _ now: MonotonicTime, _ effects: inout [Effect]
+    ) {
+        guard let session, entry.nextWrite <= now else { return }
+        entry.nextWrite = now.advanced(milliseconds: Self.writePause)
+        effects.append(
+            .claim(
+                address, session: session.id, answeredBy: machine,
+                openPorts: offers[address]?.openPorts ?? 0, revision: revision))
     }
 
     private func keep(
@@ -215,9 +266,7 @@ package struct AnnouncerCore: Sendable {
         }
         guard isFree || stranger != nil else { return }
         needsSession = true
-        guard let session, entry.nextWrite <= now else { return }
-        entry.nextWrite = now.advanced(milliseconds: Self.writePause)
-        effects.append(.claim(address, session: session.id, answeredBy: stranger))
+        claim(&entry, address, answeredBy: stranger, over: 0, now, &effects)
     }
 
     /// Probes until the search is ended. Returns whether the latest probes went unanswered.
@@ -232,7 +281,8 @@ package struct AnnouncerCore: Sendable {
         if now.milliseconds(since: search.due) > Self.confirmationAgeMax {
             search = Search(due: now)
         }
-        let needed: Int = entry.wasAnnounced ? 2 : 5
+        let needed: Int =
+            (entry.wasAnnounced ? 2 : 5) + (offers[address]?.isComplete == false ? 4 : 0)
         if search.due <= now {
             search.unanswered = min(search.unanswered + 1, needed + 1)
             search.due = now.advanced(milliseconds: pause)

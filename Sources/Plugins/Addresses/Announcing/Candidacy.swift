@@ -1,6 +1,7 @@
 import AddressRecords
 package import Basics
 import Documents
+package import HostState
 import Kinds
 import Objects
 package import Reconciling
@@ -11,6 +12,8 @@ package struct Candidacy: Sendable {
     private struct Entry: Sendable {
         let addresses: [IPAddress]
         let isServable: Bool
+        /// Those of a Gateway's own listeners.
+        var ports: [HostPort] = []
     }
 
     private let node: String
@@ -18,6 +21,8 @@ package struct Candidacy: Sendable {
     private let servesGateways: Bool
     private var isEligible: Bool = false
     private var entries: [ObjectReference: Entry] = [:]
+    /// The ports that the ingress has open at Gateways' addresses.
+    package var listeners: Set<HostPort> = []
 
     package init(node: String, servesServices: Bool, servesGateways: Bool) {
         self.node = node
@@ -29,8 +34,25 @@ package struct Candidacy: Sendable {
         isEligible ? Set(entries.values.filter(\.isServable).flatMap(\.addresses)) : []
     }
 
+    /// What the host has open at each Gateway's address.
+    package var offers: [IPAddress: AnnouncerCore.Offer] {
+        var offers: [IPAddress: AnnouncerCore.Offer] = [:]
+        for case let address? in listeners.map(\.address) {
+            offers[address, default: AnnouncerCore.Offer()].openPorts += 1
+        }
+        for entry in entries.values {
+            for address in entry.addresses
+            where !entry.ports.allSatisfy({
+                listeners.contains(HostPort($0.number, isUDP: $0.isUDP, at: address))
+            }) {
+                offers[address, default: AnnouncerCore.Offer()].isComplete = false
+            }
+        }
+        return offers
+    }
+
     /// Takes the changes of a view of Services, EndpointSlices and Nodes. Returns whether
-    /// `addresses` may differ.
+    /// `addresses` or `offers` may differ.
     package mutating func observe(_ view: ClusterView, _ changes: [Change]) -> Bool {
         var isChanged: Bool = false
         var services: Set<ObjectReference> = []
@@ -56,7 +78,7 @@ package struct Candidacy: Sendable {
         }
     }
 
-    private static func takesTraffic(_ node: Object) -> Bool {
+    static func takesTraffic(_ node: Object) -> Bool {
         isReady(node) && !node.isBeingDeleted
             && node.label("node.kubernetes.io/exclude-from-external-load-balancers") == nil
     }
@@ -66,7 +88,10 @@ package struct Candidacy: Sendable {
             .compactMap(\.address)
         if addresses.isEmpty { return nil }
         if ServiceAddress.isForGateway(service) {
-            return Entry(addresses: addresses, isServable: servesGateways)
+            let ports: [HostPort] = CoreV1.Service(service).spec.ports.map {
+                HostPort(UInt16(clamping: $0.port), isUDP: $0.protocol == "UDP")
+            }
+            return Entry(addresses: addresses, isServable: servesGateways, ports: ports)
         }
         guard servesServices, service.spec["externalTrafficPolicy"] == "Local" else {
             return Entry(addresses: addresses, isServable: servesServices)

@@ -1,3 +1,4 @@
+import AddressRecords
 package import Basics
 import Glibc
 import HostState
@@ -28,6 +29,8 @@ package struct Link: Sendable {
     package var isUsable: Bool = false
     package var addresses: Set<IPAddress> = []
     package var subnets: [IPNetwork] = []
+    /// Those of `addresses` that came with a subnet, as an announced one never does.
+    package var subnetAddresses: Set<IPAddress> = []
 
     package init(name: String) { self.name = name }
 
@@ -53,14 +56,21 @@ package struct Link: Sendable {
         return links.values.sorted { $0.index < $1.index }
     }
 
+    /// What the host's Node says about its subnets. Empty if the kernel cannot be asked.
+    package static func nodeAnnotations(outside pods: [IPNetwork]) -> [String: String] {
+        guard let links = all() else { return [:] }
+        let subnets: [IPNetwork] = links.filter(\.isUsable).flatMap(\.subnets).filter { subnet in
+            AddressPool.isUnicast(subnet.base)
+                && !pods.contains {
+                    $0.contains(subnet.base) && $0.prefixLength <= subnet.prefixLength
+                }
+        }
+        return [Subnets.annotation: Subnets(subnets).description]
+    }
+
     /// Whether the link's neighbours would ask for the address.
     package func reaches(_ address: IPAddress) -> Bool {
-        isUsable
-            && subnets.contains { subnet in
-                let offset: UInt128 = address.value & subnet.hostMask
-                let isBroadcast: Bool = !address.isIPv6 && offset == subnet.hostMask
-                return subnet.contains(address) && offset != 0 && !isBroadcast
-            }
+        isUsable && Subnets(subnets).reach(address)
     }
 
     /// Adds the address or extends its life. It is marked as deprecated, so that the host neither
@@ -112,6 +122,7 @@ package struct Link: Sendable {
             let subnet = IPNetwork(address, prefixLength: length)
         {
             subnets.append(subnet)
+            subnetAddresses.insert(address)
         }
     }
 

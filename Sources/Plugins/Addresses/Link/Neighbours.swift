@@ -1,4 +1,5 @@
 package import Basics
+import Dispatch
 import Glibc
 
 /// The sockets through which a host asks and tells its neighbours about addresses. They are opened
@@ -32,6 +33,21 @@ package struct Neighbours {
             if let found { return found.machine }
         }
         return nil
+    }
+
+    /// Whether this host has the address or a neighbour answers for it. Also true if the host cannot
+    /// ask.
+    package static func isAnswered(_ address: IPAddress) async -> Bool {
+        guard let link = Link.all()?.first(where: { $0.reaches(address) }),
+            !link.addresses.contains(address)
+        else { return true }
+        return await withCheckedContinuation { (done: CheckedContinuation<Bool, Never>) in
+            DispatchQueue.global().async {
+                do { done.resume(returning: try machine(with: address, on: link) != nil) } catch {
+                    done.resume(returning: true)
+                }
+            }
+        }
     }
 
     mutating func probe(_ address: IPAddress, on link: Link) throws(LinkError) {

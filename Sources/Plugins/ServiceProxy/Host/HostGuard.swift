@@ -21,13 +21,16 @@ public struct HostGuard: Sendable {
         try await install(servers: servers, pool: PoolUses())
     }
 
-    /// A Service may use any port of its address from the pool, also on the host that has it.
-    private func install(servers: [AddressPort], pool: PoolUses)
-        async throws(ProxyError)
-    {
+    private func install(servers: [AddressPort], pool: PoolUses) async throws(ProxyError) {
+        try await run(script(servers: servers, pool: pool))
+    }
+
+    /// The input for `nft` that replaces the table.
+    package func script(servers: [AddressPort], pool: PoolUses) -> [String] {
         let target: String = host.family.nft + " daddr"
         let ports: [HostPort] = host.servedPorts.filter { $0.address?.family != host.family.other }
-        var rules: [String] = ports.map { port in
+        var rules: [String] = natRules(pool)
+        rules += ports.map { port in
             let local: String = "fib daddr type local \(target) != \(host.serviceRange)"
             let address: String = port.address.map { "\(target) \($0)" } ?? local
             let transport: String = port.isUDP ? "udp" : "tcp"
@@ -36,37 +39,44 @@ public struct HostGuard: Sendable {
         rules += servers.filter { $0.address.family == host.family }.map {
             "\(target) \($0.address) tcp dport \($0.port) dnat to \($0)"
         }
-        // No pod's host port takes a Gateway's connections.
-        rules += pool.announced.subtracting(pool.ofServices).sorted().map {
-            "\(target) \($0) dnat to \($0)"
-        }
-        if !pool.ofServices.isEmpty { rules.insert("\(match(pool.ofServices)) return", at: 0) }
         var lines: [String] = removal + ["table \(table) {"]
         for hook in ["prerouting", "output"] {
             lines += ["chain \(hook) {", "type nat hook \(hook) priority -150;"] + rules + ["}"]
         }
-        try await run(lines + inputChain(pool) + ["}"])
+        return lines + inputChain(pool) + ["}"]
+    }
+
+    /// A Service may use any port of its address from the pool, also on the host that has it. No
+    /// pod's host port takes the other connections to such an address.
+    private func natRules(_ pool: PoolUses) -> [String] {
+        var rules: [String] = []
+        if !pool.exempt.isEmpty { rules.append("\(match(pool.exempt)) return") }
+        if !pool.servicePorts.isEmpty { rules.append("\(match(pool.servicePorts)) return") }
+        if !pool.guarded.isEmpty {
+            rules.append("\(match(pool.guarded)) dnat to \(host.family.nft) daddr")
+        }
+        return rules
     }
 
     /// Keeps programs that listen on all addresses from answering at those of the pool. A Service's
-    /// packets have another destination by then.
+    /// packets have another destination by then, or IPVS has taken them.
     private func inputChain(_ pool: PoolUses) -> [String] {
-        guard !pool.announced.isEmpty else { return [] }
-        let target: String = host.family.nft + " daddr"
+        guard !pool.guarded.isEmpty else { return [] }
         var rules: [String] = ["ct state != new return"]
-        for isUDP in [false, true] {
-            let transport: String = isUDP ? "udp" : "tcp"
-            let open: [String] = pool.listeners.filter { $0.isUDP == isUDP }.compactMap { port in
-                port.address.map { "\($0) . \(port.number)" }
-            }
-            if !open.isEmpty {
-                let list: String = open.sorted().joined(separator: ", ")
-                rules.append("\(target) . \(transport) dport { \(list) } return")
-            }
-            let refusal: String = isUDP ? "reject" : "reject with tcp reset"
-            rules.append("\(match(pool.announced)) meta l4proto \(transport) \(refusal)")
+        if !pool.listeners.isEmpty { rules.append("\(match(pool.listeners)) return") }
+        rules += [
+            "\(match(pool.guarded)) meta l4proto tcp reject with tcp reset",
+            "\(match(pool.guarded)) meta l4proto { udp, sctp } reject",
+        ]
+        return ["chain input {", "type filter hook input priority 200;"] + rules + ["}"]
+    }
+
+    private func match(_ frontends: Set<Frontend>) -> String {
+        let list: [String] = frontends.map {
+            "\($0.destination.address) . \($0.transport.rawValue) . \($0.destination.port)"
         }
-        return ["chain input {", "type filter hook input priority 0;"] + rules + ["}"]
+        let key: String = "\(host.family.nft) daddr . meta l4proto . th dport"
+        return "\(key) { \(list.sorted().joined(separator: ", ")) }"
     }
 
     private func match(_ addresses: Set<IPAddress>) -> String {

@@ -30,8 +30,9 @@ struct NftablesObjects {
         }
         for (frontend, route) in routes.frontends {
             let target: AddressPort = frontend.destination
+            let external: String = route.isPooled ? "pool-ips" : "external-ips"
             let element = Element(
-                set: route.origin == .clusterIP ? "cluster-ips" : "external-ips",
+                set: route.origin == .clusterIP ? "cluster-ips" : external,
                 key: "\(target.address) . \(frontend.transport.rawValue) . \(target.port)")
             elements[element] = " : goto service-" + route.name
         }

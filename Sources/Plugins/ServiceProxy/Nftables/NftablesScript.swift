@@ -84,7 +84,7 @@ public struct NftablesScript: Sendable {
     private var dispatch: [String] {
         let key: String = "\(ip) daddr . meta l4proto . th dport"
         let foreign: String = "\(ip) saddr != \(host.clusterRange) return"
-        var lines: [String] = ["cluster-ips", "external-ips"].map {
+        var lines: [String] = ["cluster-ips", "external-ips", "pool-ips"].map {
             "add map \(table) \($0) { type \(type) . inet_proto . inet_service : verdict; }"
         }
         lines += chain("refuse", ["meta l4proto tcp reject with tcp reset", "reject"])
@@ -100,6 +100,9 @@ public struct NftablesScript: Sendable {
             ])
         for hook in ["prerouting", "output"] {
             lines += chain(hook, hook: "nat hook \(hook) priority -100", ["jump services"])
+            // Host ports have the priority -100 too.
+            lines += chain(
+                "pool-" + hook, hook: "nat hook \(hook) priority -110", ["\(key) vmap @pool-ips"])
         }
         return lines
     }

@@ -1,28 +1,36 @@
 import AddressRecords
-import Basics
+package import Basics
 package import HostState
-import Kinds
+package import Kinds
+import NIOCore
 import Objects
-import Reconciling
+package import Reconciling
+import Views
 
 /// What is served at the pool's addresses of one family.
-struct PoolUses: Equatable {
-    /// Those that packet rules serve, rather than the ingress.
-    var ofServices: Set<IPAddress> = []
-    /// Those that may be on this host's interface.
-    var announced: Set<IPAddress> = []
-    var listeners: Set<HostPort> = []
+package struct PoolUses: Equatable {
+    /// Those that this host may announce. Only the ports below answer there.
+    var guarded: Set<IPAddress> = []
+    /// What packet rules serve there.
+    var servicePorts: Set<Frontend> = []
+    /// What the ingress serves there.
+    var listeners: Set<Frontend> = []
+    /// Addresses of Services whose ports are not listed.
+    var exempt: Set<IPAddress> = []
 }
 
 /// The addresses that Services and Gateways have from the pool. One of them may be on this host's
 /// interface, but it is never the host's own.
 public final class PoolAddresses: Sendable {
     private struct Entry: Equatable {
-        let addresses: [IPAddress]
-        let isGateway: Bool
-        /// Of the pool of `martlet up`, which no other machine reaches.
-        let isLocal: Bool
+        var addresses: [IPAddress] = []
+        var guarded: Set<IPAddress> = []
+        var servicePorts: Set<Frontend> = []
+        var exempt: Set<IPAddress> = []
     }
+
+    /// Of one Service. More would slow down every rewrite of the guard's table.
+    private static let listedPortsMax: Int = 100
 
     /// Yields after a change, and whenever somebody else wants its one reader to look again.
     let wakeups = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
@@ -33,17 +41,25 @@ public final class PoolAddresses: Sendable {
 
     var all: Set<IPAddress> { Set(entries.withLock { $0 }.values.flatMap(\.addresses)) }
 
-    func uses(in family: IPFamily) -> PoolUses {
+    /// The addresses that the host's interfaces have now.
+    package static func onInterfaces() -> [IPAddress] {
+        let devices: [NIONetworkDevice] = (try? System.enumerateDevices()) ?? []
+        return devices.compactMap { $0.address?.ipAddress.flatMap { IPAddress($0) } }
+    }
+
+    package func uses(in family: IPFamily) -> PoolUses {
         let all: [Entry] = Array(entries.withLock { $0 }.values)
-        func addresses(_ isWanted: (Entry) -> Bool) -> Set<IPAddress> {
-            Set(all.filter(isWanted).flatMap(\.addresses).filter { $0.family == family })
+        var uses = PoolUses()
+        uses.guarded = Set(all.flatMap(\.guarded).filter { $0.family == family })
+        uses.exempt = Set(all.flatMap(\.exempt).filter { $0.family == family })
+        uses.servicePorts = Set(
+            all.flatMap(\.servicePorts).filter { $0.destination.address.family == family })
+        for port in listeners.withLock({ $0 }) {
+            guard let address = port.address, uses.guarded.contains(address) else { continue }
+            let destination = AddressPort(address, port.number)
+            uses.listeners.insert(Frontend(port.isUDP ? .udp : .tcp, destination))
         }
-        let announced: Set<IPAddress> = addresses { !$0.isLocal }
-        return PoolUses(
-            ofServices: addresses { !$0.isGateway }, announced: announced,
-            listeners: listeners.withLock { $0 }.filter {
-                $0.address.map(announced.contains) == true
-            })
+        return uses
     }
 
     /// Replaces the ports that the ingress serves at Gateways' addresses.
@@ -54,23 +70,54 @@ public final class PoolAddresses: Sendable {
     }
 
     /// Returns whether any has changed.
-    func observe(_ changes: [Change]) -> Bool {
+    package func observe(
+        _ changes: [Change], onInterfaces: () -> [IPAddress] = PoolAddresses.onInterfaces
+    ) -> Bool {
         var isChanged: Bool = false
+        var present: [IPAddress]?
         for change in changes where change.kind == .service {
-            let records: [ServiceAddress] = change.new.map(ServiceAddress.all) ?? []
-            let addresses: [IPAddress] = records.compactMap(\.address)
-            let new: Entry? =
-                addresses.isEmpty
-                ? nil
-                : Entry(
-                    addresses: addresses, isGateway: ServiceAddress.isForGateway(change.latest),
-                    isLocal: records.contains { $0.state == .local })
             let reference: ObjectReference = change.reference
-            guard entries.withLock({ $0[reference] }) != new else { continue }
+            let old: Entry? = entries.withLock { $0[reference] }
+            let new: Entry? = change.new.flatMap { service in
+                Self.entry(of: service) { address in
+                    if old?.guarded.contains(address) == true { return false }
+                    present = present ?? onInterfaces()
+                    return present?.contains(address) == true
+                }
+            }
+            guard old != new else { continue }
             entries.withLock { $0[reference] = new }
             isChanged = true
         }
         if isChanged { wakeups.continuation.yield() }
         return isChanged
+    }
+
+    /// A pool may include a further address of this host by mistake. That is never announced, and
+    /// its ports must stay open. `wasPresent` tells whether the host had one before the Service.
+    private static func entry(of service: Object, wasPresent: (IPAddress) -> Bool) -> Entry? {
+        var entry = Entry()
+        for record in ServiceAddress.all(of: service) {
+            guard let address = record.address else { continue }
+            entry.addresses.append(address)
+            if record.state == .announced
+                || record.state != .local && record.state != .inUse && !wasPresent(address)
+            {
+                entry.guarded.insert(address)
+            }
+            guard !ServiceAddress.isForGateway(service) else { continue }
+            let ports: [CoreV1.ServicePort] = Array(CoreV1.Service(service).spec.ports)
+            if record.state == .local || ports.count > listedPortsMax {
+                entry.exempt.insert(address)
+            } else if entry.guarded.contains(address) {
+                for port in ports {
+                    guard let transport = TransportProtocol(field: port.protocol),
+                        let number = UInt16(port: port.port)
+                    else { continue }
+                    entry.servicePorts.insert(Frontend(transport, AddressPort(address, number)))
+                }
+            }
+        }
+        return entry.addresses.isEmpty ? nil : entry
     }
 }

@@ -113,6 +113,7 @@ public struct RouteCompiler {
             var route: ServiceRoute = base
             route.name += "/" + "\(origin)-\(routes.count)".lowercased()
             route.origin = origin
+            route.isPooled = host.poolAddresses.contains(address)
             route.destinations = [AddressPort(address, port)]
             route.allowedSources = origin == .loadBalancer ? sourceRanges : nil
             route.masquerade = isLocal ? .never : .always

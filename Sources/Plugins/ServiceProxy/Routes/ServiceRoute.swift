@@ -83,6 +83,8 @@ public struct ServiceRoute: Sendable, Hashable {
     public var affinitySeconds: Int64?
     /// For UDP, the terminating backends that still serve. Their flows stay with them.
     public var draining: Set<AddressPort> = []
+    /// Whether the destinations are of the address pool, where no pod's host port may come first.
+    package var isPooled: Bool = false
 
     public var frontends: [Frontend] { destinations.map { Frontend(transport, $0) } }
 

@@ -39,15 +39,19 @@ extension HostSetup {
     /// For a host that gets the flag later. Another server may have had it first, and answer.
     func checkChangedAPIAddress() throws(CommandError) {
         guard try HostSettings.read(directory)?.apiAddress != host.apiAddress else { return }
-        let servers: [IPAddress?] = try KnownServers(directory).all.map { IPAddress($0.host) }
-        // The machine behind a name is not known.
-        guard !servers.contains(nil) else { return }
-        try checkAPIAddressIsFree(unlessAt: servers.compactMap { $0 })
+        try checkMovingAddresses()
+        try checkAPIAddressIsFree(
+            unlessAt: try KnownServers(directory).all.compactMap { IPAddress($0.host) })
     }
 
     /// Throws if a machine answers for the API's address, other than one of these servers.
     func checkAPIAddressIsFree(unlessAt servers: [IPAddress] = []) throws(CommandError) {
         guard let address = host.apiAddress, let link = link(reaching: address) else { return }
+        // The kernel does not answer its own probes.
+        if link.subnetAddresses.contains(address) {
+            throw CommandError(
+                "--api-address \(address) is in use: \(link.name) of this host has it")
+        }
         let machine: String?
         do { machine = try Neighbours.machine(with: address, on: link) } catch {
             throw CommandError("--api-address \(address): cannot use \(link.name): \(error)")

@@ -64,13 +64,13 @@ package struct HostSetup {
                 "\(directory.path) belongs to `martlet up` or a store member; choose another"
                     + " --data-dir")
         }
+        if !isNew { try checkChangedAPIAddress() }
         let layout: ClusterLayout
         if let snapshot {
             layout = try restore(snapshot)
         } else if !isNew, options.rejoins, let rejoined = try await rejoin() {
             layout = rejoined
         } else if !isNew {
-            try checkChangedAPIAddress()
             layout = try resume()
         } else if let server = options.server {
             layout = try await join(server)
@@ -117,6 +117,9 @@ package struct HostSetup {
             .describe, JoinRequest(host.identity, token: token))
         var layout: ClusterLayout = try adopt(cluster)
         try checkRoutes()
+        if host.apiAddress != cluster.apiAddress.flatMap({ IPAddress($0.host) }) {
+            try checkAPIAddressIsFree()
+        }
         if let earlier = try? JoinCoding.decode(Files.load(pendingPath)) as HostIdentity,
             earlier.name == host.identity.name, earlier.role == options.role,
             earlier.isWitness == host.identity.isWitness

@@ -71,6 +71,11 @@ package struct NetworkProcess: Sendable {
             store: store, scope: .perKind, log: log)
         let network = await HostNetwork(self, settings, group: group)
         let ingress: IngressPlugin? = await startIngress(settings, store, cache, group)
+        let candidacy: Locked<Candidacy> = Locked(
+            Candidacy(
+                node: joined?.identity.name ?? "",
+                servesServices: kubernetes.isEnabled(.proxy) && !network.proxies.isEmpty,
+                servesGateways: kubernetes.isEnabled(.ingress)))
         await stop.run(grace: .seconds(2)) {
             await withTaskGroup(of: Void.self) { tasks in
                 tasks.addTask { await network.run(cache, group) }
@@ -83,10 +88,10 @@ package struct NetworkProcess: Sendable {
                 }
                 tasks.addTask { await servers.follow(channel) }
                 tasks.addTask { await followNodes(cache, overlay, stop) }
-                tasks.addTask { await ingress?.run { admit($0, network.proxies) } }
+                tasks.addTask { await ingress?.run { admit($0, network, candidacy, announcer) } }
                 tasks.addTask { await serveMetrics(settings, network, ingress?.recorder) }
                 tasks.addTask { await announcer?.run() }
-                tasks.addTask { await follow(cache, network, announcer) }
+                tasks.addTask { await follow(cache, network, candidacy, announcer) }
             }
         }
         if sharesPorts, isOrphaned(), network.hasTakenOver {
@@ -104,12 +109,20 @@ package struct NetworkProcess: Sendable {
         channel.close()
     }
 
-    /// Lets connections to these ports of Gateways pass the host's guard.
-    private func admit(_ sockets: Set<ListenerSocket>, _ proxies: [ProxyPlugin]) {
-        let ports: [HostPort] = sockets.map {
-            HostPort(UInt16(clamping: $0.port), isUDP: $0.isUDP, at: $0.address)
+    /// Lets connections to these ports of Gateways pass the host's guard, and competes with them
+    /// for their addresses.
+    private func admit(
+        _ sockets: Set<ListenerSocket>, _ network: HostNetwork, _ candidacy: Locked<Candidacy>,
+        _ announcer: Announcer?
+    ) {
+        let ports: Set<HostPort> = Set(
+            sockets.map { HostPort(UInt16(clamping: $0.port), isUDP: $0.isUDP, at: $0.address) })
+        for proxy in network.proxies { proxy.poolAddresses.setListeners(ports) }
+        candidacy.withLock { candidacy in
+            guard candidacy.listeners != ports else { return }
+            candidacy.listeners = ports
+            announcer?.want(candidacy.addresses, offers: candidacy.offers)
         }
-        for proxy in proxies { proxy.poolAddresses.setListeners(Set(ports)) }
     }
 
     var restart: ServiceRestart { ServiceRestart(directory) }
@@ -192,25 +205,28 @@ package struct NetworkProcess: Sendable {
         return ingress
     }
 
-    private func follow(_ cache: ObjectCache, _ network: HostNetwork, _ announcer: Announcer?) async
-    {
+    private func follow(
+        _ cache: ObjectCache, _ network: HostNetwork, _ candidacy: Locked<Candidacy>,
+        _ announcer: Announcer?
+    ) async {
         let follower = ViewFollower(
             cache: cache, kinds: [.service, .endpointSlice, .node],
             indexes: [.endpointSlice: [.label]])
         var isFirst: Bool = true
-        var candidacy = Candidacy(
-            node: joined?.identity.name ?? "",
-            servesServices: kubernetes.isEnabled(.proxy) && !network.proxies.isEmpty,
-            servesGateways: kubernetes.isEnabled(.ingress))
         await follower.run { view, changes in
             await network.observe(view, changes)
             if kubernetes.isEnabled(.proxy) {
                 for proxy in network.proxies { proxy.observe(view, changes) }
-            } else if isFirst {
-                for proxy in network.proxies { proxy.observe(ClusterView(kinds: []), []) }
+            } else {
+                for proxy in network.proxies {
+                    if isFirst { proxy.observe(ClusterView(kinds: []), []) }
+                    // The guard also covers Gateways' addresses.
+                    _ = proxy.poolAddresses.observe(changes)
+                }
             }
-            if let announcer, candidacy.observe(view, changes) {
-                announcer.want(candidacy.addresses)
+            candidacy.withLock { candidacy in
+                guard let announcer, candidacy.observe(view, changes) else { return }
+                announcer.want(candidacy.addresses, offers: candidacy.offers)
             }
             if isFirst, network.proxies.isEmpty { link?.send(.ready) }
             isFirst = false

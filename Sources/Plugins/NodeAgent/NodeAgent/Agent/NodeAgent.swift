@@ -37,6 +37,8 @@ public final class NodeAgent: Sendable {
         public var clusterDomain: String = "cluster.local"
         /// The ports of Martlet's processes on this host, which no pod gets as a host port.
         public var servedPorts: [HostPort] = []
+        /// More annotations for the Node object, which are read anew for each report.
+        package var annotations: @Sendable () -> [String: String] = { [:] }
         /// Whether containers wait until the network process has their NetworkPolicy rules.
         public var awaitsPolicies: @Sendable () -> Bool = { false }
         /// For ServiceAccount tokens.

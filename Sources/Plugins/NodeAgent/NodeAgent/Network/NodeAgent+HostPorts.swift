@@ -23,10 +23,11 @@ extension NodeAgent {
         }
     }
 
-    /// The Node's annotations from which the load balancer learns the host's ports.
+    /// The Node's annotations from which load balancers learn the host's ports and subnets.
     func portAnnotations() -> [String: String] {
         HostPort.annotations(
             served: configuration.servedPorts, listening: HostPort.listening(),
-            at: IPAddress(runtime.host.address))
+            at: IPAddress(runtime.host.address)
+        ).merging(configuration.annotations()) { ports, _ in ports }
     }
 }
