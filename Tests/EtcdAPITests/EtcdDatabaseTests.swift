@@ -75,6 +75,7 @@ struct EtcdDatabaseTests {
         var mod: Int64 = 2
         var version: Int64 = 1
         var lease: Int64 = 0
+        var isEmpty = false
 
         var position: Bytes {
             var writer = ByteWriter()
@@ -99,7 +100,9 @@ struct EtcdDatabaseTests {
         let path = directory.path + "/db"
         let writer = try BoltWriter(path)
         try writer.begin(bucket: bytes("key"))
-        for record in records { try writer.add(record.position, record.value) }
+        for record in records { 
+            try writer.add(record.position, record.isEmpty ? [] : record.value)
+        }
         try writer.begin(bucket: bytes("lease"))
         if let lease { try writer.add([1], lease) }
         try writer.begin(bucket: bytes("meta"))
@@ -135,6 +138,19 @@ struct EtcdDatabaseTests {
                 "\(error)".contains("/db: ") && "\(error)".contains(words)
             }
         }
+    }
+
+    @Test func `The record of a bumped revision is no key`() throws {
+        let bump = Record(revision: 1002, isEmpty: true)
+        let restored = try read([Record(), bump], compacted: bump.position)
+        #expect(restored.revision == 1002 && restored.compactRevision == 1002)
+        #expect(restored.changes == 1 && restored.notes == [])
+        let later = Record(revision: 1003, mod: 1003, version: 2)
+        for compacted in [bump, later] {
+            let used = try read([Record(), bump, later], compacted: compacted.position)
+            #expect(used.revision == 1003 && used.changes == 2 && used.notes == [])
+        }
+        #expect(throws: EtcdDatabaseError.self) { try read([Record(), bump]) }
     }
 
     @Test func `Meta and leases that cannot be are named`() throws {

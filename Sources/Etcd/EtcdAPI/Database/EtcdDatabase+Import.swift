@@ -57,6 +57,7 @@ extension EtcdDatabase {
         }
         let hasKeys = try reader.forEach(in: Bytes("key".utf8)) {
             key, value throws(EtcdDatabaseError) in
+            if value.isEmpty, isBump(Bytes(key), upTo: meta.compactRevision) { return }
             let found = try change(path, Bytes(key), Bytes(value))
             guard found.keyValue.key.count <= Limits.keyBytesMax else {
                 throw EtcdDatabaseError(
@@ -95,6 +96,13 @@ extension EtcdDatabase {
                     + " authentication is \(auth.isEnabled ? "on" : "off")")
         }
         return imported
+    }
+
+    /// `etcdutl snapshot restore --bump-revision` writes an empty record at the new revision and
+    /// marks that revision as compacted. etcd keeps the record through all later compactions.
+    private static func isBump(_ key: Bytes, upTo compactRevision: Int64) -> Bool {
+        key.count == 17 && key[8] == UInt8(ascii: "_") && bigEndian(key[9..<17]) == 0
+            && bigEndian(key[0..<8]) <= UInt64(compactRevision)
     }
 
     /// Revision, `_`, number within it, and `t` after a deletion; the value is a `KeyValue`.
