@@ -1,4 +1,6 @@
 import Basics
+import NIOCore
+import NIOPosix
 import Replica
 import ReplicaCore
 import Testing
@@ -54,6 +56,22 @@ import Testing
         // As it starts then.
         try cluster.start(1)
         #expect(cluster[1].status.isWaitingForReplacement)
+        try await cluster.end()
+    }
+
+    @Test func aPortThatTakesConnectionsAndNeverAnswersIsDialledAgain() async throws {
+        let cluster = try TestCluster()
+        let taken = Locked<[any Channel]>([])
+        let silent = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+            .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
+            .childChannelInitializer { channel in
+                taken.withLock { $0.append(channel) }
+                return channel.eventLoop.makeSucceededVoidFuture()
+            }
+            .bind(host: "127.0.0.1", port: cluster.configuration(of: 0).members[1].peerPort).get()
+        #expect(try await call(cluster, 0) { taken.withLock { $0.count > 1 } } == nil)
+        try await silent.close().get()
+        for channel in taken.withLock({ $0 }) { channel.close(promise: nil) }
         try await cluster.end()
     }
 

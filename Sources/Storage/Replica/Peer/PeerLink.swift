@@ -15,6 +15,8 @@ final class PeerLink: Sendable {
     private static let pieceBytesMax = 65_536
     private static let pauseMillisecondsMin: Int64 = 20
     private static let pauseMillisecondsMax: Int64 = 500
+    /// A proxy in front of a peer that is not up may take a connection and never answer or end it.
+    private static let answerPatience: TimeAmount = .seconds(5)
 
     /// What a link tells, on the event loop.
     enum Event: Sendable {
@@ -218,6 +220,8 @@ final class PeerLink: Sendable {
 
         private let link: PeerLink
         private var reader = PeerFrameReader()
+        /// Ends the connection unless the peer answers first.
+        private var deadline: Scheduled<Void>?
 
         init(_ link: PeerLink) {
             self.link = link
@@ -229,6 +233,16 @@ final class PeerLink: Sendable {
             let hello = PeerFrame.encoded(.hello, link.hello.encoded())
             context.writeAndFlush(
                 wrapOutboundOut(context.channel.allocator.buffer(bytes: hello)), promise: nil)
+            let (link, channel): (PeerLink, any Channel) = (link, context.channel)
+            deadline = context.eventLoop.scheduleTask(in: PeerLink.answerPatience) {
+                link.refused("it takes connections and does not answer")
+                channel.close(promise: nil)
+            }
+        }
+
+        func channelInactive(context: ChannelHandlerContext) {
+            deadline?.cancel()
+            context.fireChannelInactive()
         }
 
         func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -245,6 +259,7 @@ final class PeerLink: Sendable {
         private func take(
             _ frame: PeerFrame, _ context: ChannelHandlerContext
         ) throws(PeerProtocolError) {
+            deadline?.cancel()
             switch frame.kind {
             case .welcome: link.welcomed(context.channel)
             case .waiting:
