@@ -29,3 +29,29 @@ func `A lagging replica's answer shows the member change`(scheme: String) async 
         }
     }
 }
+
+@Test(arguments: [false, true])
+func `A new member is called a learner only if it has to be promoted`(asLearner: Bool) async throws
+{
+    try await withServedStore { _, port in
+        try await withChannel(port) { channel in
+            let url = bytes("https://127.0.0.1:2")
+            let request: Bytes = [0x0a, UInt8(url.count)] + url + [0x10, asLearner ? 1 : 0]
+            let answer = try await channel.call("/etcdserverpb.Cluster/MemberAdd", request).get()
+            // The new member comes before the list of all.
+            let end = try #require(answer.firstRange(of: url)).upperBound
+            #expect(answer[end...].starts(with: [0x28, 1]) == asLearner)
+        }
+    }
+}
+
+@Test func `A promotion waits a moment for its learner`() async throws {
+    try await withServedStore { _, port in
+        try await withChannel(port) { channel in
+            let path = "/etcdserverpb.Cluster/MemberPromote"
+            _ = try await channel.call(path, [8, 0x78]).get()
+            let refused = await channel.call(path, [8, 0x79])
+            #expect("\(refused)".contains("in sync with leader"))
+        }
+    }
+}

@@ -12,6 +12,7 @@ struct OneMember: StoreAdmin {
     private static let memberID: UInt64 = 0xa1
 
     let store: KeyspaceStore
+    let promotions = Locked(0)
 
     func openSnapshot(
         _ form: SnapshotForm,
@@ -48,6 +49,14 @@ struct OneMember: StoreAdmin {
         // Accepted but never applied, as on a replica that lags.
         if case .promote(0x77) = request { return done(.success(0x77)) }
         if case .update(0x77, _, _) = request { return done(.success(0x77)) }
+        // A learner that has caught up when it is asked for the third time, and one that never has.
+        if case .promote(let id) = request, id == 0x78 || id == 0x79 {
+            let tries = promotions.withLock { count in
+                count += 1
+                return count
+            }
+            return done(id == 0x78 && tries >= 3 ? .success(id) : .failure(.learnerNotReady))
+        }
         done(.failure(.memberNotFound))
     }
 

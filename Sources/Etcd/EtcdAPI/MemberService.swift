@@ -86,9 +86,20 @@ struct MemberService: Sendable {
         } catch {
             return reply(GRPCStatus(error))
         }
+        change(request, triesLeft: 10, reply)
+    }
+
+    /// The leader needs some heartbeats to see that a learner keeps up, and by then the learner has
+    /// long told its script that it is ready. So a promotion is tried for a second.
+    private func change(_ request: MemberRequest, triesLeft: Int, _ reply: GRPCReply) {
         admin.changeMembers(request) { result in
             switch result {
             case .success(let id): answer(request, id, reply)
+            case .failure(let error) where error == .learnerNotReady && triesLeft > 0:
+                Task {
+                    try? await Task.sleep(for: .milliseconds(100))
+                    change(request, triesLeft: triesLeft - 1, reply)
+                }
             case .failure(let error): reply(GRPCStatus(error))
             }
         }
@@ -103,7 +114,7 @@ struct MemberService: Sendable {
                 let isPlain: Bool = members.first?.peerURLs.first?.hasPrefix("http://") == true
                 let scheme: String = isPlain ? "http" : "https"
                 switch request {
-                case .add(let member, _):
+                case .add(let member, let staysLearner):
                     var message = MemberMessage()
                     message.id = id
                     let known = status.members.first { $0.id == id }
@@ -112,6 +123,8 @@ struct MemberService: Sendable {
                     message.isLearner = known?.isLearner ?? true
                     members.removeAll { $0.id == id }
                     members.append(message)
+                    // To a client a learner is one that it has to promote.
+                    message.isLearner = staysLearner
                     added = message
                 case .remove(let id): members.removeAll { $0.id == id }
                 case .promote(let id):
