@@ -110,6 +110,7 @@ import Testing
         ("--tls-min-version TLS1.3 --tls-max-version TLS1.2", "is above --tls-max-version"),
         ("--cipher-suites TLS_NONE", "TLS_NONE is not a cipher suite"),
         ("--listen-peer-urls unix://localhost:1", "peers need http or https"),
+        ("--listen-client-urls http://localhost:1,https://localhost:1", "both http and https"),
         ("--config-file /nowhere", "--config-file /nowhere"),
         ("--auth-token paper", "paper is neither simple nor jwt"),
         ("--auth-token jwt", "jwt needs sign-method"),

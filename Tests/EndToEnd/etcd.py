@@ -18,6 +18,7 @@ DEBIAN = pathlib.Path(os.environ.get("MARTLET_TEST_ETCD34_FOLDER", "/usr/bin"))
 class Etcd:
     def __init__(self, members=3, folder=WHEEL, tls=False, flags=(), host="127.0.0.1"):
         self.host = host
+        self.peer_host = "127.0.0.1"
         self.scratch = tempfile.mkdtemp(prefix="martlet-etcd-")
         self.program = str(folder / "etcd")
         self.flags = ["--max-txn-ops", "10000", "--log-level", "error", *flags]
@@ -41,7 +42,7 @@ class Etcd:
 
     def start(self, *only):
         """Starts all members, or some again."""
-        peers = [f"http://127.0.0.1:{self.port + 2 * index + 1}"
+        peers = [f"http://{self.peer_host}:{self.port + 2 * index + 1}"
                  for index in range(len(self.endpoints))]
         names = ",".join(f"m{index}={peer}" for index, peer in enumerate(peers))
         secure = []

@@ -24,6 +24,7 @@ class Members:
         self.before = before or {}
         self.folder = tempfile.mkdtemp(prefix="martlet-e2e-")
         self.first = free_ports(12)
+        self.peer_host = "127.0.0.1"
         self.flags = list(flags)
         self.environment = environment or {}
         self.processes = {}
@@ -36,7 +37,7 @@ class Members:
         return f"http://127.0.0.1:{self.port(number)}"
 
     def peer(self, number):
-        return f"http://127.0.0.1:{self.first + 3 * (number - 1) + 1}"
+        return f"http://{self.peer_host}:{self.first + 3 * (number - 1) + 1}"
 
     def metrics_port(self, number):
         return self.first + 3 * (number - 1) + 2
@@ -174,7 +175,9 @@ class EtcdFlagsTests(unittest.TestCase):
 
     def test_a_fourth_joins_by_what_etcdctl_prints(self):
         members = self.members()
+        members.peer_host = "localhost"
         members.start_all()
+        self.assertEqual(members.listed()["infra2"]["peerURLs"], [members.peer(2)])
         members.ctl("put", "foo", "bar")
         out = members.ctl("member", "add", "infra4", f"--peer-urls={members.peer(4)}").out
         printed = dict(re.findall(r'^(ETCD_\w+)="(.*)"$', out, re.MULTILINE))

@@ -62,6 +62,7 @@ class SwapEtcd(unittest.TestCase):
 
     def test_three_members_convert_only_when_they_agree(self):
         etcd = Etcd(folder=DEBIAN)
+        etcd.peer_host = "localhost"
         self.addCleanup(etcd.close)
         etcd.start()
         lease = etcd.etcdctl("lease", "grant", "600").out.split()[1]

@@ -194,7 +194,7 @@ extension EtcdMember {
                         + " --listen-peer-urls; change it with `etcdctl member update`")
             }
             var replica = ClusterLayout.Replica(
-                number: layout.replicas.count + 1, memberID: member.id, host: url.address,
+                number: layout.replicas.count + 1, memberID: member.id, host: url.host,
                 storePort: 0, apiPort: 0)
             (replica.name, replica.peerPort) = (member.name, url.port)
             replica.clientURLs = member.clientURLs

@@ -64,7 +64,10 @@ struct EtcdMember {
             ?? ClusterLayout.Replica(
                 number: layout.replicas.count + 1, memberID: member.id, storePort: 0, apiPort: 0)
         replica.name = member.name
-        replica.host = member.peerURL.address
+        // Release 0.3 stored `localhost` as its address, and the other members know it so.
+        if known == nil || replica.host != member.peerURL.address {
+            replica.host = member.peerURL.host
+        }
         replica.peerPort = member.peerURL.port
         if let known { layout.replicas[known] = replica } else { layout.replicas.append(replica) }
     }

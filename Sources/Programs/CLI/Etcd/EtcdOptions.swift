@@ -61,6 +61,14 @@ public struct EtcdOptions: Sendable {
         try flags.requireLoopbackIfPlain(peers, "listen-peer-urls")
         try flags.requireLoopbackIfPlain(listenClients, "listen-client-urls")
         try flags.requireLoopbackIfPlain(listenMetrics, "listen-metrics-urls")
+        for url in listenClients where url.isSecure && url.socketPath == nil {
+            var plain: EtcdURL = url
+            plain.isSecure = false
+            guard listenClients.contains(plain) else { continue }
+            throw EtcdFlags.Failure(
+                description: "\(flags.source("listen-client-urls")): port \(url.port) cannot serve"
+                    + " both http and https; give each its own")
+        }
         if isFirstStart {
             (members, clusterID) = try Self.cluster(flags, name)
         } else {
