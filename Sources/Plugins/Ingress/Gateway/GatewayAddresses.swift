@@ -50,9 +50,7 @@ struct GatewayAddresses: Sendable {
 
     /// The name depends on the Gateway's UID, so no Service of the user's has it by chance.
     static func service(of gateway: Object) -> ObjectReference {
-        let stem: String = String(gateway.name.prefix(44).map { $0 == "." ? "-" : $0 })
-        let checksum: String = String(CRC32C.checksum(Bytes(gateway.uid.utf8)), radix: 16)
-        return ObjectReference(
-            .service, namespace: gateway.namespace, name: "gateway-\(stem)-\(checksum)")
+        let name: String = ServiceAddress.serviceName(ofGateway: gateway.name, uid: gateway.uid)
+        return ObjectReference(.service, namespace: gateway.namespace, name: name)
     }
 }
