@@ -143,6 +143,14 @@ class MovingAddresses(unittest.TestCase):
         for port in 443, 6443:
             HOST.wait("refused", address, port)
         HOST.wait("refused", self.agent.address, 81)
+        # The address leaves a host on which another program has the port of a new listener.
+        holder = self.servers[self.holder(address)]
+        with holder.open_socket() as other:
+            other.bind(("", 82))
+            other.listen()
+            self.apply(gateway("main", listener("tcp", 80, "TCP"), listener("new", 82, "TCP")))
+            self.holder(address, unlike=holder.name)
+        HOST.wait("web", address)
 
     def test_4_clients_carry_on_when_the_announcing_host_is_lost(self):
         seen, done = set(), threading.Event()
@@ -179,3 +187,18 @@ class MovingAddresses(unittest.TestCase):
             if fault == "partition":
                 victim.connect(True)
                 wait_for("its return", lambda v=victim: all(v.nodes().values()))
+
+
+class LaterStarts(unittest.TestCase):
+    def test_the_address_of_the_api_is_checked_and_answers_after_a_restore(self):
+        lan = Lan()
+        self.addCleanup(lan.close)
+        old, new = lan.add("old"), lan.add("new")
+        old.start("server", "--cluster-init", *PROCESS, "--api-address", API).ready()
+        backup = str(lan.folder / "backup")
+        old.run("martlet", "backup", "save", backup)
+        old.stop()
+        refusal = old.run("martlet", "server", "--api-address", new.address, check=False)
+        self.assertIn(f"--api-address {new.address} is in use", refusal.err)
+        new.start("server", "--cluster-init", "--restore", backup).ready()
+        self.assertIn(f" {API}/32 ", new.run("ip", "-oneline", "address").out)
