@@ -192,7 +192,9 @@ struct AnnouncerTests {
         #expect(holders.count == 1 && lan.run(for: 10_000) { $0.holders != holders } == 10_000)
         lan.hosts[able].isRunning = true
         lan.hosts[able].isOnLink = true
-        #expect(lan.run(for: 5_000) { $0.holders.isEmpty } == 5_000)
+        #expect(lan.run(for: 5_000) { $0.holders != holders } < 3_500)
+        // Both hosts act on the same record, within one step of each other.
+        lan.run(for: 10)
         #expect(lan.holders == [able] && lan.record?.lease.openPorts == 2)
     }
 
