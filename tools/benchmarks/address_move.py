@@ -61,7 +61,7 @@ def connects() -> bool:
         return client.connect_ex((ADDRESS, 6443)) == 0
 
 
-def move(servers: list[Machine], is_leader: bool) -> tuple[float, float]:
+def move(servers: list[Machine], is_leader: bool, rest: float) -> tuple[float, float]:
     """Returns the seconds without a connection, and those with the address on two hosts."""
     holder: Machine = wait_for("one holder", lambda: sole_holder(servers))
     leader = holder if is_leader else next(one for one in servers if one is not holder)
@@ -78,6 +78,7 @@ def move(servers: list[Machine], is_leader: bool) -> tuple[float, float]:
         gone = removed.get(timeout=30)
     holder.connect(True)
     wait_for("its return", lambda: all(holder.nodes().values()), every=0.5)
+    time.sleep(rest)
     return moved - cut, max(0.0, gone - moved)
 
 
@@ -85,6 +86,8 @@ def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(prog="tools/bench address-move", description=__doc__)
     parser.add_argument("--rounds", type=int, choices=range(1, 101), metavar="N", default=5,
                         help="of each kind")
+    parser.add_argument("--rest", type=int, choices=range(61), metavar="SECONDS", default=4,
+                        help="for a host to recover from its cut; with 0 the faults overlap")
     options = parser.parse_args(arguments)
     runtime = "--runtime", "process"
     with contextlib.closing(Lan()) as lan:
@@ -93,7 +96,7 @@ def main(arguments: list[str]) -> int:
         for server in servers[1:]:
             server.join("server", servers[0], *runtime).ready()
         wait_for("three voters", lambda: len(servers[0].voters()) == 3, every=0.5)
-        rounds = [[move(servers, is_leader) for is_leader in (False, True)]
+        rounds = [[move(servers, is_leader, options.rest) for is_leader in (False, True)]
                   for _ in range(options.rounds)]
     is_met = True
     for role, results in zip(("a follower", "the leader"), zip(*rounds, strict=True), strict=True):
