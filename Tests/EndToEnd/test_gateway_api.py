@@ -832,7 +832,7 @@ class GatewayAPI(unittest.TestCase):
         self.call("DELETE", wide)
         wait_for("the listener goes", lambda: self.answers_tls("calls.test"))
         self.put(ingress("pass", "c"))
-        wait_for("an Ingress without TLS to get its host", lambda: not self.answers_tls("pass.test"))
+        wait_for("an Ingress without TLS to win", lambda: not self.answers_tls("pass.test"))
 
     def answers_tls(self, name):
         try:
