@@ -143,7 +143,7 @@ package struct AddressAllocator: Reconciler {
             "the class \(ServiceAddress.gatewayClass) is only for the Service made for a Gateway")
     }
 
-    /// Whether a Service with an address of the pool has a `loadBalancerIP` that no node has either.
+    /// Whether a Service with a pool's address has a `loadBalancerIP` that no node has either.
     private func hasStrayWish(_ service: Object, _ configMap: Object?) -> Bool {
         guard service.spec["type"] == "LoadBalancer", service.spec["loadBalancerClass"] == nil,
             source.pool(for: service, configMap: configMap) != nil,

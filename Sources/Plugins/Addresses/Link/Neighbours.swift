@@ -35,8 +35,8 @@ package struct Neighbours {
         return nil
     }
 
-    /// Whether this host has the address or a neighbour answers for it. Also true if the host cannot
-    /// ask.
+    /// Whether this host has the address or a neighbour answers for it. Also true if the host
+    /// cannot ask.
     package static func isAnswered(_ address: IPAddress) async -> Bool {
         guard let link = Link.all()?.first(where: { $0.reaches(address) }),
             !link.addresses.contains(address)
