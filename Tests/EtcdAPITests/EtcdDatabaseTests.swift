@@ -100,7 +100,7 @@ struct EtcdDatabaseTests {
         let path = directory.path + "/db"
         let writer = try BoltWriter(path)
         try writer.begin(bucket: bytes("key"))
-        for record in records { 
+        for record in records {
             try writer.add(record.position, record.isEmpty ? [] : record.value)
         }
         try writer.begin(bucket: bytes("lease"))

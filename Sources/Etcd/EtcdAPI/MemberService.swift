@@ -3,6 +3,8 @@ import Documents
 import EtcdMessages
 import HTTP
 import LocalStore
+import NIOCore
+import NIOPosix
 import ReplicaCore
 import Store
 
@@ -96,8 +98,7 @@ struct MemberService: Sendable {
             switch result {
             case .success(let id): answer(request, id, reply)
             case .failure(let error) where error == .learnerNotReady && triesLeft > 0:
-                Task {
-                    try? await Task.sleep(for: .milliseconds(100))
+                MultiThreadedEventLoopGroup.singleton.any().scheduleTask(in: .milliseconds(100)) {
                     change(request, triesLeft: triesLeft - 1, reply)
                 }
             case .failure(let error): reply(GRPCStatus(error))
