@@ -42,7 +42,7 @@ struct RestoredMemberOptions: ParsableArguments {
         for member in options.members {
             var replica = ClusterLayout.Replica(
                 number: layout.replicas.count + 1, memberID: member.id,
-                host: member.peerURL.address, storePort: 0, apiPort: 0)
+                host: member.peerURL.host, storePort: 0, apiPort: 0)
             (replica.name, replica.peerPort) = (member.name, member.peerURL.port)
             layout.replicas.append(replica)
         }
