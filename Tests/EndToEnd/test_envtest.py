@@ -73,7 +73,7 @@ class Environment:
         scratch = tempfile.TemporaryDirectory(prefix="martlet-envtest-")
         add_cleanup(scratch.cleanup)
         self.assets = assets or run(
-            [MARTLET, "envtest-assets", "assets"], cwd=scratch.name).out.strip()
+            [MARTLET, "envtest-assets", "cache/assets"], cwd=scratch.name).out.strip()
         self.start_seconds = 0.0
         self.variables = {**os.environ, **(variables or {})}
         self.keys = Maker(scratch.name + "/keys")

@@ -43,7 +43,8 @@ class Members:
         return self.first + 3 * (number - 1) + 2
 
     def data(self, number):
-        return f"{self.folder}/infra{number}.etcd"
+        """Its parent is missing at first."""
+        return f"{self.folder}/data/infra{number}.etcd"
 
     def place(self, number):
         """Where a member is, of which its cluster says nothing."""

@@ -24,7 +24,7 @@ struct EnvtestAssetsCommand: AsyncParsableCommand {
         try await reportingErrors {
             let (path, program) = (DataDirectory(folder).path, try executablePath())
             let links: [String] = StandIn.allCases.map { "\(path)/\($0.rawValue)" }
-            try Files.ensureDirectory(path, mode: 0o755)
+            try Files.makeDirectories(path, mode: 0o755)
             for link in links { try Self.requireReplaceable(link, by: program) }
             for link in links { try Self.link(link, to: program) }
             if !Files.exists(path + "/kubectl"),

@@ -24,7 +24,10 @@ struct EtcdMember {
 
     /// The layout that is in the folder, with this start's addresses, or that of the flags.
     func layout() throws(CommandError) -> ClusterLayout {
-        try Files.ensureDirectory(directory.path, mode: 0o700)
+        // With its parents, as etcd does.
+        do { try Files.makeDirectories(directory.path) } catch {
+            throw CommandError(wrapping: error)
+        }
         var layout: ClusterLayout
         if directory.hasLayout {
             layout = try directory.readLayout()
