@@ -1,8 +1,10 @@
 /// `docs/etcd-flags.md`, made from the table; a test compares the two.
 public enum EtcdFlagPage {
     public static var text: String {
-        let rows = EtcdFlag.all.map { flag in
-            "| `--\(flag.name)` | \(flag.use.rawValue) | \(flag.note) |\n"
+        let notesAbove: [String] = [""] + EtcdFlag.all.map(\.note)
+        let rows: [String] = zip(EtcdFlag.all, notesAbove).map { flag, above in
+            let note: String = flag.note == above ? "likewise" : flag.note
+            return "| `--\(flag.name)` | \(flag.use.rawValue) | \(note) |\n"
         }
         return head + rows.joined()
     }
