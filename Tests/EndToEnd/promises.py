@@ -19,7 +19,7 @@ from hosts import Lan
 API_PATHS = [
     *(f"/martlet/v1/{name}" for name in
       "apply changes deleted diff export history parse plan revision rewind undo".split()),
-    *(f"/dashboard/{name}" for name in ("", "api/session", "api/provider")),
+    *(f"/dashboard/{name}" for name in ("", "api/session", "api/provider", "api/store")),
     "/.well-known/openid-configuration", "/openid/v1/jwks", "/openapi/v2", "/openapi/v3",
     "/healthz", "/livez", "/readyz", "/metrics", "/metrics/slis", "/version",
 ]
@@ -30,7 +30,7 @@ SUPPORTED = {
     "MartletTesting": r"TestCluster\b",
     "MartletPlugin":
         r"(Plugin\.run|Reconciler|Change|DirtyKeys|ReconcileContext|ClusterView|EventRecord|Object"
-        r"|ObjectReference|OwnerReference|JSON|WallTime|CoreV1\.Pod"
+        r"|ObjectReference|OwnerReference|JSON|WallTime|\w+V\d"
         r"|Plan\.(create|update|delete|require|record|requeue|fail))\b",
 }
 

@@ -31,12 +31,13 @@ class PromiseTests(unittest.TestCase):
 
     def test_the_comparison_allows_only_what_old_programs_cannot_notice(self):
         recorded = {"command m up", "option m up --nodes", "required m up --nodes",
-                    "listens up tcp 127.0.0.1:6443"}
-        grown = {"command m up", "option m up --nodes", "listens up tcp 127.0.0.1:6443",
-                 "flag m up --new", "command m list", "required m list OPERAND"}
-        kinds = COMMAND_KINDS | {"listens"}
+                    "listens up tcp 127.0.0.1:6443", "declares L f: func f()"}
+        grown = recorded - {"required m up --nodes"} | {
+            "flag m up --new", "command m list", "required m list OPERAND", "declares L g: func g()"}
+        kinds = COMMAND_KINDS | {"listens", "declares"}
         self.assertEqual(promises.broken(recorded, grown, kinds), [])
         changed = {"command m up", "required m up --name", "listens up tcp 0.0.0.0:6443"}
         self.assertEqual(promises.broken(recorded, changed, kinds), [
+            "gone: declares L f: func f()",
             "gone: listens up tcp 127.0.0.1:6443", "gone: option m up --nodes",
             "new: listens up tcp 0.0.0.0:6443", "new: required m up --name"])
