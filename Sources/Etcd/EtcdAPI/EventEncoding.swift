@@ -12,10 +12,12 @@ package final class EventEncoding: @unchecked Sendable {
     private static let keptBytesMax = 64 * 1024
 
     private var recent = RecentFew<(events: [Event], bytes: ByteBuffer)>()
+    private let owner: OwningThread = OwningThread()
 
     package init() {}
 
     package func bytes(_ events: [Event]) -> ByteBuffer {
+        owner.assertCurrent()
         if let known = recent.first(where: { $0.events.isSameArray(as: events) }) {
             return known.bytes
         }

@@ -146,6 +146,7 @@ private final class KeepAliveReceiver: GRPCMessageReceiver, @unchecked Sendable 
     }
 
     func receive(_ message: Bytes) {
+        assert(stream.eventLoop.inEventLoop)
         guard !isFinished else { return }
         let request: LeaseRequest
         do throws(DecodingFailure) {
@@ -175,6 +176,7 @@ private final class KeepAliveReceiver: GRPCMessageReceiver, @unchecked Sendable 
         _ result: Result<LeaseStatus, StoreError>, id: Int64, _ header: ResponseHeader,
         _ number: Int
     ) {
+        assert(stream.eventLoop.inEventLoop)
         guard !isFinished else { return }
         answers[offset: number - sent] = result.map(\.grantedTTLSeconds).flatMapError { error in
             // A lease that is gone answers a TTL of 0.
@@ -203,11 +205,15 @@ private final class KeepAliveReceiver: GRPCMessageReceiver, @unchecked Sendable 
     }
 
     func receiveEnd() {
+        assert(stream.eventLoop.inEventLoop)
         isOver = true
         if answers.isEmpty { finish(.ok) }
     }
 
-    func cancelled() { isFinished = true }
+    func cancelled() {
+        assert(stream.eventLoop.inEventLoop)
+        isFinished = true
+    }
 
     private func finish(_ status: GRPCStatus) {
         guard !isFinished else { return }

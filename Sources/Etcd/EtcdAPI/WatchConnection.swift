@@ -19,8 +19,8 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         let watch: any WatchStream
         /// The client has everything up to here: by where the watcher begins, and by its events.
         /// Who is told of less goes back to it.
-        var told: Int64
-        var isPulling = false
+        var told: Int64 { didSet { owner.assertCurrent() } }
+        var isPulling = false { didSet { owner.assertCurrent() } }
         var isBlocked = false
         /// Events since the last time that progress was told unasked.
         var hasSpoken = false
@@ -28,6 +28,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
         /// The answer to an open question for progress waits for this one.
         var isAwaited = false
         private let memory: BudgetShare?
+        private let owner: OwningThread = OwningThread()
 
         init(
             id: Int64, _ request: WatchCreateRequest, _ watch: any WatchStream,
@@ -100,6 +101,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     }
 
     func receive(_ message: Bytes) {
+        assert(stream.eventLoop.inEventLoop)
         guard !isOver else { return }
         // Each has an answer, which a client that takes none would pile up.
         unreadAnswers = stream.isDrained && turns.isEmpty ? 0 : unreadAnswers + 1
@@ -119,6 +121,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     }
 
     private func takeTurns() {
+        assert(stream.eventLoop.inEventLoop)
         while let turn = turns.first, let turn {
             turns.removeFirst()
             turnsTaken += 1
@@ -152,6 +155,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     }
 
     private func stop() {
+        assert(stream.eventLoop.inEventLoop)
         isOver = true
         timer?.cancel()
         laterQuestion?.cancel()
@@ -305,6 +309,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
 
     /// Lets the watchers that have waited longest send as much as all of them might have asked for.
     private func takeBlocked() {
+        assert(stream.eventLoop.inEventLoop)
         var shares = blocked.count * Self.batchBytesMin
         let before = stream.bufferedBytes
         var left = stream.isDrained ? blocked.count : 0
@@ -324,6 +329,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     }
 
     private func deliver(_ watcher: Watcher, _ result: Result<WatchBatch, StoreError>) {
+        assert(stream.eventLoop.inEventLoop)
         watcher.isPulling = false
         guard !isOver, watchers[watcher.id] === watcher else { return }
         switch result {
@@ -389,6 +395,7 @@ final class WatchConnection: GRPCMessageReceiver, @unchecked Sendable {
     ///
     /// - Parameter pause: Until they are asked again, if need be.
     private func askForProgress(_ pause: TimeAmount) {
+        assert(stream.eventLoop.inEventLoop)
         laterQuestion?.cancel()
         // An earlier question that is still open answers this one too.
         guard progress == nil else { return }

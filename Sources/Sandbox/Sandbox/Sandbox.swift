@@ -23,12 +23,15 @@ package final class Sandbox {
     /// Rejects the writes that its owner chooses, as a failing webhook would.
     package final class Veto: ValidatingAdmission, @unchecked Sendable {
         package var rejects: ((AdmissionRequest) -> Bool)?
+        private let use: ExclusiveUse = ExclusiveUse()
 
         package func handles(_ request: AdmissionRequest) -> Bool { rejects != nil }
 
         package func validate(_ request: AdmissionRequest, _ session: AdmissionSession)
             throws(APIError)
         {
+            use.begin()
+            defer { use.end() }
             if rejects?(request) == true { throw .internalError("the write was vetoed") }
         }
     }

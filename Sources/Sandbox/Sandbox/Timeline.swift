@@ -24,6 +24,8 @@ package final class Timeline: @unchecked Sendable {
     package var isHalted: Bool = false
     /// What a right wall clock showed at time zero.
     let origin: WallTime
+    /// Shared by all parts of the sandbox.
+    let use: ExclusiveUse = ExclusiveUse()
     private var entries: Heap<Entry> = []
     private var count: UInt64 = 0
 
@@ -37,6 +39,8 @@ package final class Timeline: @unchecked Sendable {
     package var next: MonotonicTime? { entries.min?.time }
 
     package func at(_ time: MonotonicTime, _ work: @escaping Work) {
+        use.begin()
+        defer { use.end() }
         count += 1
         entries.insert(Entry(time: max(time, now), number: count, work: work))
     }
@@ -71,6 +75,8 @@ package final class HostClock: @unchecked Sendable {
     package init(_ timeline: Timeline) { self.timeline = timeline }
 
     package var wall: WallTime {
+        timeline.use.begin()
+        defer { timeline.use.end() }
         let elapsed = Int64(timeline.now.nanoseconds / 1_000)
         return WallTime(microseconds: timeline.origin.microseconds + elapsed)
             .adding(seconds: errorSeconds)

@@ -1,3 +1,4 @@
+import Basics
 import Glibc
 
 /// A value behind a mutex, with a condition to wait for.
@@ -8,6 +9,8 @@ import Glibc
     /// Behind a pointer, as in `Locked`.
     private let value: UnsafeMutablePointer<Value>
     private var waiters = 0
+    /// For values outside this object that its mutex guards too.
+    let holder: ExclusiveUse = ExclusiveUse()
 
     init(_ value: consuming sending Value) {
         unsafe mutex = .allocate(capacity: 1)
@@ -34,28 +37,40 @@ import Glibc
     func withLock<Result, Failure: Error>(
         _ body: (inout Value) throws(Failure) -> Result
     ) throws(Failure) -> Result {
-        unsafe pthread_mutex_lock(mutex)
-        defer { unsafe pthread_mutex_unlock(mutex) }
+        lock()
+        defer { unlock() }
         return unsafe try body(&value.pointee)
     }
 
     /// Waits until `body` answers something. It is asked again after each `wakeAll`.
     func wait<Result>(_ body: (inout Value) -> Result?) -> Result {
-        unsafe pthread_mutex_lock(mutex)
-        defer { unsafe pthread_mutex_unlock(mutex) }
+        lock()
+        defer { unlock() }
         while true {
             if let result = unsafe body(&value.pointee) { return result }
             waiters += 1
+            holder.end()
             unsafe pthread_cond_wait(condition, mutex)
+            holder.begin()
             waiters -= 1
         }
     }
 
     /// After a change that somebody may wait for, which may be made here.
     func wakeAll(_ change: (inout Value) -> Void = { _ in }) {
-        unsafe pthread_mutex_lock(mutex)
-        defer { unsafe pthread_mutex_unlock(mutex) }
+        lock()
+        defer { unlock() }
         unsafe change(&value.pointee)
         if waiters > 0 { unsafe pthread_cond_broadcast(condition) }
+    }
+
+    private func lock() {
+        unsafe pthread_mutex_lock(mutex)
+        holder.begin()
+    }
+
+    private func unlock() {
+        holder.end()
+        unsafe pthread_mutex_unlock(mutex)
     }
 }

@@ -40,6 +40,8 @@ import Glibc
     private let descriptor: Int32
     /// Belongs to the one writer. nil if nothing is changed in the map.
     private let room: UnsafeMutablePointer<FileRoom>?
+    /// Lasts as long as a write transaction, which must end on the thread that began it.
+    let writing: ExclusiveUse = ExclusiveUse()
 
     /// Opens `path`, a directory that exists, and clears the reader slots of dead processes.
     public init(path: String, options: Options = Options()) throws(LMDBError) {
@@ -144,6 +146,7 @@ import Glibc
         guard let transaction = unsafe transaction else {
             throw LMDBError(code: MDB_PANIC, operation: "begin write")
         }
+        writing.begin()
         let writer = unsafe WriteTransaction(handle: transaction, room, self)
         if let room = unsafe room { unsafe try room.pointee.begin(usedBytes: try usedBytes()) }
         return writer

@@ -3,7 +3,7 @@ import CLMDB
 /// A snapshot of the environment. Any thread may use it, one at a time.
 ///
 /// While it is open, and not reset, pages that it can see are not reused: keep it short.
-@safe public struct ReadTransaction: ~Copyable, @unchecked Sendable {
+@safe public struct ReadTransaction: ~Copyable {
     private let handle: OpaquePointer
     private var isEnded = false
     /// Ending a transaction touches the environment's reader table.

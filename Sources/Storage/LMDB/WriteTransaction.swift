@@ -1,3 +1,4 @@
+import Basics
 import CLMDB
 
 /// The one writer. Belongs to the thread that began it; aborted unless it is committed.
@@ -17,7 +18,9 @@ import CLMDB
     }
 
     deinit {
-        if !isCommitted { unsafe mdb_txn_abort(handle) }
+        guard !isCommitted else { return }
+        environment.writing.end()
+        unsafe mdb_txn_abort(handle)
     }
 
     public var view: TransactionView { unsafe TransactionView(handle: handle) }
@@ -29,6 +32,7 @@ import CLMDB
     public consuming func commit() throws(LMDBError) {
         // LMDB ends the transaction, whatever the result.
         isCommitted = true
+        environment.writing.end()
         try check(unsafe mdb_txn_commit(handle), "commit to \(environment.path)")
     }
 

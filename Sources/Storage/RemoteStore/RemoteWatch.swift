@@ -114,6 +114,7 @@ final class RemoteWatch: WatchStream {
         private weak let watch: RemoteWatch?
         /// The watcher is complete up to here; nil until the server says what "now" is.
         private var revision: Int64?
+        private let owner: OwningThread = OwningThread()
 
         init(_ watch: RemoteWatch, from startRevision: Int64) {
             self.watch = watch
@@ -121,6 +122,7 @@ final class RemoteWatch: WatchStream {
         }
 
         func receive(_ message: Bytes) {
+            owner.assertCurrent()
             guard let watch else { return }
             let response: WatchStreamResponse
             do throws(DecodingFailure) {
@@ -148,6 +150,7 @@ final class RemoteWatch: WatchStream {
         }
 
         func reportProgress() {
+            owner.assertCurrent()
             guard let watch, watch.state.withLock({ $0.ready.isEmpty }) else { return }
             watch.deliver(WatchBatch(events: [], revision: revision ?? 0), bytes: 0)
         }

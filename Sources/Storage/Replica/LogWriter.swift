@@ -19,6 +19,7 @@ final class LogWriter: @unchecked Sendable {
     private var thread: OSThread?
     /// Why the log took nothing more. Written by the log's thread, read after its end.
     private var failure: ReplicaFailure?
+    private let owner: OwningThread = OwningThread()
 
     private enum Work: Sendable {
         case log(LogWork)
@@ -49,6 +50,7 @@ final class LogWriter: @unchecked Sendable {
     }
 
     private func run(_ transport: PeerTransport) {
+        owner.assertCurrent()
         var batch: [Work] = []
         var isStopping = false
         do throws(LogError) {
@@ -94,6 +96,7 @@ final class LogWriter: @unchecked Sendable {
     private func finish(
         _ written: LogBatch, from began: MonotonicTime, _ transport: PeerTransport
     ) throws(LogError) {
+        owner.assertCurrent()
         try log.flush()
         let syncBegan = MonotonicTime.now()
         if try log.sync() {

@@ -70,16 +70,21 @@ import Glibc
 
     /// Whoever is woken needs the mutex: it is given back before.
     private func unlockAndWake(unless canWait: Bool = false) {
+        assert(isLocked)
         let wakes = !canWait && !items.isEmpty && waiters > woken
         if wakes { woken += 1 }
         unsafe pthread_mutex_unlock(mutex)
         if wakes { WakeBatch.wake(self) }
     }
 
+    /// For assertions only. It cannot tell which thread holds the mutex.
+    private var isLocked: Bool { unsafe pthread_mutex_trylock(mutex) == EBUSY }
+
     func wakeUp() { unsafe pthread_cond_signal(condition) }
 
     /// Waits once; false when the time is up.
     private func wait(until deadline: MonotonicTime?) -> Bool {
+        assert(isLocked)
         waiters += 1
         defer {
             waiters -= 1

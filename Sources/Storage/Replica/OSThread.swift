@@ -1,11 +1,11 @@
 import CMartlet
 import Glibc
+import Synchronization
 
 /// A thread of the operating system, for work that blocks: Swift's own threads must not.
-@safe final class OSThread: @unchecked Sendable {
-    // Sendable because the handle is written before the object is shared.
-    private var handle = pthread_t()
-    private var isJoined = false
+@safe final class OSThread: Sendable {
+    private let handle: pthread_t
+    private let isJoined: Atomic<Bool> = Atomic(false)
 
     /// What a thread leaves to others where processors are short; the number is its niceness.
     enum Urgency: CInt {
@@ -35,21 +35,21 @@ import Glibc
         }
     }
 
-    private init() {}
+    private init(_ handle: pthread_t) { self.handle = handle }
 
     /// Nobody will wait for it: else its stack would stay when it has ended.
     deinit {
-        if !isJoined { pthread_detach(handle) }
+        if !isJoined.load(ordering: .relaxed) { pthread_detach(handle) }
     }
 
     /// - Parameter name: at most 15 bytes are shown.
     static func start(
         _ name: String, _ urgency: Urgency = .first, _ body: @escaping @Sendable () -> Void
     ) -> OSThread {
-        let thread = OSThread()
+        var handle = pthread_t()
         let start = unsafe Unmanaged.passRetained(Start(name, urgency, body))
         let result = unsafe pthread_create(
-            &thread.handle, nil,
+            &handle, nil,
             { raw in
                 guard let raw = unsafe raw else { return nil }
                 let start = unsafe Unmanaged<Start>.fromOpaque(raw).takeRetainedValue()
@@ -59,12 +59,12 @@ import Glibc
                 return nil
             }, start.toOpaque())
         precondition(result == 0, "pthread_create: \(result)")
-        return thread
+        return OSThread(handle)
     }
 
     /// Waits for the end of the thread. Once.
     func join() {
         pthread_join(handle, nil)
-        isJoined = true
+        isJoined.store(true, ordering: .relaxed)
     }
 }

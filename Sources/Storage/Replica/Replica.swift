@@ -237,6 +237,7 @@ private final class CoreRunner: @unchecked Sendable {
     private let directory: ReplicaDirectory
     private let inbox: Mailbox<ReplicaInput>
     private let onFailure: @Sendable (ReplicaFailure) -> Void
+    private let owner: OwningThread = OwningThread()
 
     init(
         _ core: ReplicaCore, _ directory: ReplicaDirectory, _ inbox: Mailbox<ReplicaInput>,
@@ -249,6 +250,7 @@ private final class CoreRunner: @unchecked Sendable {
     }
 
     func run() {
+        owner.assertCurrent()
         var batch: [ReplicaInput] = []
         do throws(ReplicaFailure) {
             try core.begin()

@@ -16,8 +16,7 @@ public struct ScrubReport: Sendable {
 /// Damage in the keyspace ends the replica, which then rebuilds itself: the keyspace says so to
 /// the core. Damage in the log ends it too, if something is missing: opening fetches what is lost
 /// from the peers.
-final class ScrubService: @unchecked Sendable {
-    // Sendable because `thread` is written before the object is shared.
+final class ScrubService: Sendable {
     typealias Answer = @Sendable (Result<ScrubReport, StoreError>) -> Void
 
     private enum Request: Sendable {
@@ -30,7 +29,7 @@ final class ScrubService: @unchecked Sendable {
     private let directory: ReplicaDirectory
     private let shared: ReplicaShared
     private let mailbox = Mailbox<Request>(limit: 16)
-    private var thread: OSThread?
+    private let thread: Locked<OSThread?> = Locked(nil)
     /// A pass as fast as it goes ends with its step, that of the log with an entry.
     private let isStopping = Atomic(false)
     private var isStopped: Bool { isStopping.load(ordering: .relaxed) }
@@ -42,13 +41,14 @@ final class ScrubService: @unchecked Sendable {
     }
 
     func start() {
-        thread = OSThread.start("scrub", .background) { self.run() }
+        let started = OSThread.start("scrub", .background) { self.run() }
+        thread.withLock { $0 = started }
     }
 
     func stop() {
         isStopping.store(true, ordering: .relaxed)
         mailbox.sendAlways(.stop)
-        thread?.join()
+        thread.withLock { $0 }?.join()
     }
 
     /// Runs a whole pass as fast as it goes.

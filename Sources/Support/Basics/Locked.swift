@@ -14,7 +14,15 @@ import Glibc
     public init(_ value: consuming sending Value) {
         unsafe mutex = .allocate(capacity: 1)
         unsafe mutex.initialize(to: pthread_mutex_t())
-        let result = unsafe pthread_mutex_init(mutex, nil)
+        #if DEBUG
+            // Such a mutex refuses its own holder instead of hanging.
+            var attributes = pthread_mutexattr_t()
+            unsafe pthread_mutexattr_init(&attributes)
+            unsafe pthread_mutexattr_settype(&attributes, Int32(PTHREAD_MUTEX_ERRORCHECK))
+            let result = unsafe pthread_mutex_init(mutex, &attributes)
+        #else
+            let result = unsafe pthread_mutex_init(mutex, nil)
+        #endif
         precondition(result == 0, "pthread_mutex_init: \(result)")
         unsafe self.value = .allocate(capacity: 1)
         unsafe self.value.initialize(to: value)
@@ -30,7 +38,8 @@ import Glibc
     public func withLock<Result: ~Copyable, Failure: Error>(
         _ body: (inout sending Value) throws(Failure) -> sending Result
     ) throws(Failure) -> sending Result {
-        unsafe pthread_mutex_lock(mutex)
+        let result = unsafe pthread_mutex_lock(mutex)
+        assert(result == 0, "the calling thread holds this lock already")
         defer { unsafe pthread_mutex_unlock(mutex) }
         return unsafe try body(&value.pointee)
     }

@@ -1,3 +1,5 @@
+import Basics
+
 /// Members with an index; what is removed leaves a gap until half of the places are gaps.
 ///
 /// A reference type under copy-on-write: `JSONObject` changes it only while it holds the one
@@ -9,6 +11,7 @@ final class LargeJSONObject: @unchecked Sendable {
     private var places: [JSONObject.Member?]
     /// For lookups only; never iterated.
     private var indexByKey: [ExactString: Int] = [:]
+    private let use: ExclusiveUse = ExclusiveUse()
 
     init(_ members: [JSONObject.Member]) {
         places = members
@@ -31,6 +34,8 @@ final class LargeJSONObject: @unchecked Sendable {
     }
 
     func replace(_ key: String, with value: JSON) {
+        use.begin()
+        defer { use.end() }
         if let index = indexByKey[ExactString(key)] {
             places[index]?.value = value
         } else {
@@ -40,6 +45,8 @@ final class LargeJSONObject: @unchecked Sendable {
     }
 
     func remove(_ key: String) {
+        use.begin()
+        defer { use.end() }
         guard let index = indexByKey.removeValue(forKey: ExactString(key)) else { return }
         places[index] = nil
         if places.count > 2 * (count + Self.threshold) {

@@ -50,6 +50,7 @@ final class LoopMailbox: WorkQueue, Sleeper, @unchecked Sendable {
     }
 
     private func loopDrain() {
+        assert(eventLoop.inEventLoop)
         var items = loopSpare
         loopSpare = []
         waiting.withLock {
@@ -71,6 +72,7 @@ final class LoopMailbox: WorkQueue, Sleeper, @unchecked Sendable {
 
     /// Flushes a connection at the end of this tick.
     func loopFlushLater(_ connection: HTTP2Connection) {
+        assert(eventLoop.inEventLoop)
         loopUnflushed.append(connection)
         guard !loopIsDraining, !loopIsFlushScheduled else { return }
         loopIsFlushScheduled = true
@@ -81,6 +83,7 @@ final class LoopMailbox: WorkQueue, Sleeper, @unchecked Sendable {
     }
 
     private func loopFlush() {
+        assert(eventLoop.inEventLoop)
         // A flush may call senders back, who ask for another one.
         let connections = loopUnflushed
         loopUnflushed = []

@@ -4,9 +4,9 @@ import Glibc
 
 /// Certificates of which any may end a server's chain, as in Go: a root, an intermediate, or the
 /// server's own.
-@safe final class TrustRoots: @unchecked Sendable {
-    // Sendable because BoringSSL locks the store, and only initializers add to it.
-    private let store: UnsafeMutableRawPointer
+@safe final class TrustRoots: Sendable {
+    /// BoringSSL locks it, and only initializers add to it.
+    private nonisolated(unsafe) let store: UnsafeMutableRawPointer
 
     /// Read once. `SSL_CERT_FILE` replaces the usual files, and `SSL_CERT_DIR` the usual folders.
     static let host: TrustRoots = TrustRoots(

@@ -70,16 +70,19 @@ final class DatabaseTransfer: @unchecked Sendable {
     }
 
     func cancel() {
+        assert(stream.eventLoop.inEventLoop)
         isOver = true
         close()
     }
 
     private func close() {
+        assert(stream.eventLoop.inEventLoop)
         if let opened { admin.closeSnapshot(opened.token) }
         opened = nil
     }
 
     private func sendOn() {
+        assert(stream.eventLoop.inEventLoop)
         guard !isOver, let opened else { return }
         while offset < opened.bytes {
             guard stream.isWritable else { return stream.whenWritable { self.sendOn() } }

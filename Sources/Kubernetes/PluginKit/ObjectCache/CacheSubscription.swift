@@ -17,7 +17,7 @@ public final class CacheSubscription: Sendable {
     public init(_ cache: ObjectCache, kinds: [ResourceKind], wakeup: Wakeup = Wakeup()) {
         var sources: [(feed: Feed, inbox: Inbox)] = []
         for feed in kinds.map(cache.feed) where !sources.contains(where: { $0.feed === feed }) {
-            let inbox = Inbox(wakeup: wakeup)
+            let inbox = Inbox(of: feed, wakeup: wakeup)
             let wanted: Set<ResourceKind> = Set(kinds.filter { cache.feed($0) === feed })
             feed.withState { state in
                 state.subscriptions[inbox] = wanted

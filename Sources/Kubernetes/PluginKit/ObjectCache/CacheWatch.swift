@@ -33,7 +33,8 @@ public final class CacheWatch: Sendable {
         range = selector.range
         // The store adds to a start revision, so leave room.
         let position: Int64 = min(revision, Int64.max / 2)
-        inbox = Inbox(wakeup: Wakeup(), bucket: selector.buckets.first, position: position)
+        inbox = Inbox(
+            of: feed, wakeup: Wakeup(), bucket: selector.buckets.first, position: position)
         if revision < 0 { _ = storeStream() }
     }
 

@@ -1,3 +1,5 @@
+import Basics
+
 /// The events that a feed holds for one watch or subscription.
 final class Inbox: @unchecked Sendable, Hashable {
     // Sendable because the feed's lock guards every variable.
@@ -5,17 +7,22 @@ final class Inbox: @unchecked Sendable, Hashable {
     /// A watch receives the events of this index bucket.
     let bucket: (index: ObjectIndex, key: String)
     /// Whether the feed delivers to it.
-    var isAttached: Bool = false
+    var isAttached: Bool = false { didSet { holder.assertBegun() } }
     /// Whether a subscription wakes for commits that change none of its kinds.
-    var followsRevision: Bool = true
+    var followsRevision: Bool = true { didSet { holder.assertBegun() } }
     /// Events up to here were queued or taken.
-    var position: Int64
-    private(set) var byteCount: Int = 0
+    var position: Int64 { didSet { holder.assertBegun() } }
+    private(set) var byteCount: Int = 0 { didSet { holder.assertBegun() } }
     private(set) var events: [CacheEvent] = []
+    private let holder: ExclusiveUse
 
     private static let everything: ObjectIndex = ObjectIndex { _ in [""] }
 
-    init(wakeup: Wakeup, bucket: (index: ObjectIndex, key: String)? = nil, position: Int64 = 0) {
+    init(
+        of feed: Feed, wakeup: Wakeup, bucket: (index: ObjectIndex, key: String)? = nil,
+        position: Int64 = 0
+    ) {
+        holder = feed.holder
         self.wakeup = wakeup
         self.bucket = bucket ?? (Self.everything, "")
         self.position = position
@@ -39,16 +46,19 @@ final class Inbox: @unchecked Sendable, Hashable {
 /// The objects of one kind, and the watches attached to them.
 final class CachedKind: @unchecked Sendable {
     // Sendable because the feed's lock guards every variable.
-    var table: ObjectTable = ObjectTable()
+    var table: ObjectTable = ObjectTable() { didSet { holder.assertBegun() } }
     var isLoaded: Bool = false
     /// No object changed between this revision and the feed's.
     var lastChange: Int64 = 0
     /// The store confirmed that the table was current at this revision.
-    var confirmed: Int64 = 0
+    var confirmed: Int64 = 0 { didSet { holder.assertBegun() } }
     var version: UInt64 = 0
     /// Sweeps left until the kind is dropped, unless it is read or followed.
-    var sweepsLeft: Int = 0
+    var sweepsLeft: Int = 0 { didSet { holder.assertBegun() } }
     private(set) var watches: [ObjectIndex: [String: Set<Inbox>]] = [:]
+    private let holder: ExclusiveUse
+
+    init(holder: ExclusiveUse) { self.holder = holder }
 
     func attach(_ inbox: Inbox) {
         inbox.isAttached = true

@@ -7,6 +7,8 @@ import Store
 final class Feed: Sendable {
     let store: any Store
     let documents: DecodedDocuments
+    /// Begun while `withState` holds the lock, which also guards the inboxes and cached kinds.
+    let holder: ExclusiveUse = ExclusiveUse()
     private let packers: Locked<[ResourceKind: ObjectPacker]> = Locked([:])
     private let range: KeyRange
     private let namesOnly: [ResourceKind]
@@ -26,11 +28,13 @@ final class Feed: Sendable {
         self.limits = limits
         self.log = log
         documents = DecodedDocuments(sweepBytes: limits.sweepBytes)
-        state = Locked(FeedState(limits: limits))
+        state = Locked(FeedState(limits: limits, holder: holder))
     }
 
     func withState<Value: Sendable>(_ body: @Sendable (inout FeedState) -> Value) -> Value {
         let (value, woken): (Value, [Wakeup]) = state.withLock { state in
+            holder.begin()
+            defer { holder.end() }
             let value: Value = body(&state)
             if state.needsTask { state.woken.append(wakeup) }
             defer { (state.woken, state.needsTask) = ([], false) }

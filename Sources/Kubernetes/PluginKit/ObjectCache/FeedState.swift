@@ -24,8 +24,10 @@ struct FeedState: Sendable {
     private var version: UInt64 = 0
     /// A definition that is recreated with another scope gives a prefix a second kind.
     private var prefixes: [BytesKey: [ResourceKind]] = [:]
+    private let holder: ExclusiveUse
 
-    init(limits: ObjectCache.Limits) {
+    init(limits: ObjectCache.Limits, holder: ExclusiveUse) {
+        self.holder = holder
         self.limits = limits
     }
 
@@ -38,7 +40,7 @@ struct FeedState: Sendable {
 
     mutating func request(_ kind: ResourceKind) -> CachedKind {
         if let known: CachedKind = kinds[kind] { return known }
-        let cached = CachedKind()
+        let cached = CachedKind(holder: holder)
         kinds[kind] = cached
         if isDriven {
             (cached.isLoaded, cached.version) = (true, max(1, version))

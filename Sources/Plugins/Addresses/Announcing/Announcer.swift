@@ -106,7 +106,14 @@ package final class Announcer: @unchecked Sendable {
 
     // MARK: On the queue
 
+    private func assertOnQueue() {
+        #if DEBUG
+            dispatchPrecondition(condition: .onQueue(queue))
+        #endif
+    }
+
     private func step() {
+        assertOnQueue()
         guard !isStopped else { return }
         let now: MonotonicTime = .now()
         refused = refused.filter { now < $0.value }
@@ -234,6 +241,7 @@ package final class Announcer: @unchecked Sendable {
     }
 
     private func warn(_ text: String) {
+        assertOnQueue()
         if warnings.count > 1_000 { warnings = [] }
         if warnings.insert(text).inserted { log.warning(text) }
     }

@@ -17,6 +17,7 @@ final class HTTP2Frontend: HTTPHandler, Supervised, @unchecked Sendable {
     }
 
     func start() throws {
+        assert(worker.loop.inEventLoop)
         connection = try HTTP2ServerConnection(
             channel: channel, limits: .ingress, handler: self, log: worker.log)
         worker.add(self)
@@ -29,6 +30,7 @@ final class HTTP2Frontend: HTTPHandler, Supervised, @unchecked Sendable {
     func handle(
         _ head: HTTPRequestHead, _ stream: any HTTPServerStream
     ) -> any HTTPRequestReceiver {
+        assert(worker.loop.inEventLoop)
         idleSeconds = 0
         let downstream = HTTP2Downstream(stream, worker: worker)
         let origin: Origin =
@@ -44,6 +46,7 @@ final class HTTP2Frontend: HTTPHandler, Supervised, @unchecked Sendable {
     }
 
     func tick() {
+        assert(worker.loop.inEventLoop)
         idleSeconds = connection?.openStreams == 0 ? idleSeconds + 1 : 0
         if idleSeconds > Timeouts.idleClient { drain() }
     }
@@ -69,6 +72,7 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     }
 
     func begin(_ request: RequestHead, _ origin: Origin) {
+        assert(worker.loop.inEventLoop)
         worker.add(self)
         exchange = Exchange(request, from: self, at: origin, on: worker)
         exchange?.attempt()
@@ -76,6 +80,7 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     }
 
     func receive(_ bytes: ByteBuffer) {
+        assert(worker.loop.inEventLoop)
         unconsumedBytes += bytes.readableBytes
         exchange?.requestBody(bytes)
         exchange?.flushRequest()
@@ -88,11 +93,13 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     }
 
     func cancelled() {
+        assert(worker.loop.inEventLoop)
         exchange.take()?.cancel()
         worker.remove(self)
     }
 
     func resumeReading() {
+        assert(worker.loop.inEventLoop)
         guard unconsumedBytes > 0, exchange?.wantsRequestBody ?? true else { return }
         stream.consumed(unconsumedBytes)
         unconsumedBytes = 0
@@ -108,6 +115,7 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     }
 
     func sendBody(_ bytes: ByteBuffer) {
+        assert(worker.loop.inEventLoop)
         stream.send(bytes.compacted)
         guard isWritable, !stream.isWritable else { return }
         isWritable = false
@@ -121,6 +129,7 @@ private final class HTTP2Downstream: HTTPRequestReceiver, Downstream, Supervised
     func flush() {}
 
     func endResponse(trailers: HTTPHeaders) {
+        assert(worker.loop.inEventLoop)
         stream.end(trailers: trailers)
         exchange = nil
         resumeReading()

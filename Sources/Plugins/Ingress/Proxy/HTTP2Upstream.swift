@@ -1,3 +1,4 @@
+import Basics
 import HTTP
 import NIOCore
 
@@ -6,6 +7,7 @@ final class HTTP2Upstream: HTTPResponseReceiver, Upstream, @unchecked Sendable {
     // Sendable because it is used on the connection's event loop only.
     private let connection: HTTPClientConnection
     private let isReused: Bool
+    private let owner: OwningThread = OwningThread()
     private var stream: (any HTTPClientStream)?
     private var exchange: Exchange?
     private var hasRequestEnded = false
@@ -18,6 +20,7 @@ final class HTTP2Upstream: HTTPResponseReceiver, Upstream, @unchecked Sendable {
     }
 
     func begin(_ exchange: Exchange) {
+        owner.assertCurrent()
         self.exchange = exchange
         hasRequestEnded = exchange.request.framing == .length(0)
         stream = connection.open(
@@ -25,6 +28,7 @@ final class HTTP2Upstream: HTTPResponseReceiver, Upstream, @unchecked Sendable {
     }
 
     func sendBody(_ bytes: ByteBuffer) {
+        owner.assertCurrent()
         guard let stream else { return }
         stream.send(bytes.compacted)
         guard isWritable, stream.bufferedBytes >= HTTPLimits.streamHighWaterBytes else { return }
@@ -44,11 +48,13 @@ final class HTTP2Upstream: HTTPResponseReceiver, Upstream, @unchecked Sendable {
     func flush() {}
 
     func abort() {
+        owner.assertCurrent()
         exchange = nil
         stream.take()?.cancel()
     }
 
     func resumeReading() {
+        owner.assertCurrent()
         guard unconsumedBytes > 0, exchange?.wantsResponseBody ?? true else { return }
         stream?.consumed(unconsumedBytes)
         unconsumedBytes = 0
@@ -72,6 +78,7 @@ final class HTTP2Upstream: HTTPResponseReceiver, Upstream, @unchecked Sendable {
     }
 
     func receive(_ bytes: ByteBuffer) {
+        owner.assertCurrent()
         unconsumedBytes += bytes.readableBytes
         exchange?.responseBody(bytes)
         exchange?.flushResponse()
@@ -79,12 +86,14 @@ final class HTTP2Upstream: HTTPResponseReceiver, Upstream, @unchecked Sendable {
     }
 
     func receiveEnd(trailers: HTTPHeaders) {
+        owner.assertCurrent()
         let exchange = exchange.take()
         if !hasRequestEnded { abort() }
         exchange?.responseEnded(trailers: trailers)
     }
 
     func failed(_ error: HTTPError) {
+        owner.assertCurrent()
         let lost: Exchange.Failure = isReused && error.code == .closed ? .stale : .lost
         exchange.take()?.upstreamFailed(error.code == .refused ? .refused : lost, error.message)
     }

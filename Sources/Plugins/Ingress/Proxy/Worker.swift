@@ -66,11 +66,13 @@ final class Worker: @unchecked Sendable {
 
     /// Open exchanges keep their backend connections.
     func update(_ router: Router) {
+        assert(loop.inEventLoop)
         routes = Routes(ingresses: router, gateways: routes.gateways)
         cancelDialling()
     }
 
     func update(_ gateways: GatewayRouter) {
+        assert(loop.inEventLoop)
         routes = Routes(ingresses: routes.ingresses, gateways: gateways)
         cancelDialling()
     }
@@ -83,6 +85,7 @@ final class Worker: @unchecked Sendable {
     }
 
     func retire(_ removed: RemovedEndpoints) {
+        assert(loop.inEventLoop)
         for endpoint in pools.keys where removed.contains(endpoint) {
             retiring[endpoint] = Timeouts.removal
         }
@@ -117,6 +120,7 @@ final class Worker: @unchecked Sendable {
     }
 
     func pool(for endpoint: Endpoint) -> EndpointPool {
+        assert(loop.inEventLoop)
         if let pool = pools[endpoint] { return pool }
         let pool = EndpointPool(endpoint, worker: self)
         pools[endpoint] = pool
@@ -125,19 +129,25 @@ final class Worker: @unchecked Sendable {
 
     /// For the `Date` header.
     func dateText() -> String {
+        assert(loop.inEventLoop)
         let now = Int(WallTime.now().seconds)
         if now != date.seconds { date = (now, httpDate(seconds: now)) }
         return date.text
     }
 
-    func add(_ member: any Supervised) { members[ObjectIdentifier(member)] = member }
+    func add(_ member: any Supervised) {
+        assert(loop.inEventLoop)
+        members[ObjectIdentifier(member)] = member
+    }
 
     func remove(_ member: any Supervised) {
+        assert(loop.inEventLoop)
         members[ObjectIdentifier(member)] = nil
         if members.isEmpty { drained.take()?.succeed() }
     }
 
     func tick() {
+        assert(loop.inEventLoop)
         for (endpoint, seconds) in retiring {
             let isOver: Bool = pools[endpoint] == nil || seconds <= 1 && routes.uses(endpoint)
             retiring[endpoint] = isOver ? nil : max(seconds - 1, 0)
@@ -149,6 +159,7 @@ final class Worker: @unchecked Sendable {
 
     /// Lets open requests end for a short time, then closes everything.
     func drain() -> EventLoopFuture<Void> {
+        assert(loop.inEventLoop)
         isDraining = true
         let promise = loop.makePromise(of: Void.self)
         drained = promise

@@ -67,6 +67,8 @@ package final class SandboxStore: @unchecked Sendable {
     // MARK: Commands
 
     func apply(_ command: Command) -> CommandResult {
+        timeline.use.begin()
+        defer { timeline.use.end() }
         let before: Int64 = revision
         let entry = AppliedEntry(index: keyspace.appliedIndex + 1, term: 1, command: command)
         guard let result = try? keyspace.apply([entry]).first else { return .none }

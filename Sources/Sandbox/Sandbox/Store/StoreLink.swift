@@ -60,6 +60,8 @@ package final class StoreLink: Store, @unchecked Sendable {
 
     private func answer<Value>(_ body: () -> Result<Value, StoreError>) -> Result<Value, StoreError>
     {
+        store.timeline.use.begin()
+        defer { store.timeline.use.end() }
         do { try reach() } catch { return .failure(error) }
         return body()
     }
@@ -69,6 +71,8 @@ package final class StoreLink: Store, @unchecked Sendable {
     }
 
     package func commit(_ request: CommitRequest, _ done: @escaping Completion<CommitResponse>) {
+        store.timeline.use.begin()
+        defer { store.timeline.use.end() }
         let losesAnswer: Bool
         do { losesAnswer = try beginCommit() } catch { return done(.failure(error)) }
         guard case .commit(let result) = store.apply(.commit(request)) else {

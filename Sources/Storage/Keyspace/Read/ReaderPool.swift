@@ -9,6 +9,7 @@ final class ReaderPool: Sendable {
         // Sendable because one thread at a time holds it, as MDB_NOTLS allows.
         private(set) var transaction: ReadTransaction
         let file: ObjectIdentifier
+        let use: ExclusiveUse = ExclusiveUse()
 
         init(_ environment: Environment) throws(LMDBError) {
             transaction = try environment.beginRead()
@@ -65,6 +66,7 @@ final class ReaderPool: Sendable {
         _ body: (StateView) throws(KeyspaceError) -> Value
     ) throws(KeyspaceError) -> Value? {
         guard let reader = try take() else { return nil }
+        reader.use.begin()
         defer { put(back: reader) }
         return try noting { () throws(KeyspaceError) in
             try body(unsafe StateView(reader.transaction.view, tables))
@@ -186,6 +188,7 @@ final class ReaderPool: Sendable {
 
     private func put(back reader: Reader) {
         reader.transaction.reset()
+        reader.use.end()
         finish(reader)
     }
 

@@ -13,6 +13,7 @@ final class SnapshotReader: @unchecked Sendable {
     let header: SnapshotHeader
     let stored: StoredState
     let chunks: ChunkedReader
+    private let use: ExclusiveUse = ExclusiveUse()
 
     init(_ path: String) throws(KeyspaceError) {
         chunks = try ChunkedReader(path, SnapshotFormat.kind)
@@ -21,6 +22,8 @@ final class SnapshotReader: @unchecked Sendable {
 
     /// The next chunk's entries; nil at the end, which has been found to be in order.
     func next() throws(KeyspaceError) -> [Entry]? {
+        use.begin()
+        defer { use.end() }
         let start = chunks.offset
         guard let content = try chunks.next() else { return nil }
         do throws(DecodingFailure) {

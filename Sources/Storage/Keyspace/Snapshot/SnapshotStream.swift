@@ -30,6 +30,7 @@ public final class SnapshotStream: @unchecked Sendable {
 
     private var transaction: ReadTransaction
     private let isOver = Locked(false)
+    private let use: ExclusiveUse = ExclusiveUse()
     /// Of a keyspace that may stop meanwhile; nil where another process may write, which would not
     /// wait with a compaction: then all is read in one transaction.
     private let pool: ReaderPool?
@@ -87,6 +88,8 @@ public final class SnapshotStream: @unchecked Sendable {
     /// The next frame, of about 256 KiB at most; nil after the last. An entry that fails its
     /// checksum ends the stream with an error: damage does not spread.
     public func next() throws(KeyspaceError) -> Bytes? {
+        use.begin()
+        defer { use.end() }
         if isDone { return nil }
         let frame = try isOver.withLock { isOver throws(KeyspaceError) in
             if isOver { throw .closed }

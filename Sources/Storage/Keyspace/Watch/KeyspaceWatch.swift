@@ -90,6 +90,11 @@ extension WatchRequest {
 
 /// State of a watcher that only the hub touches, under its lock.
 final class HubGuarded<Value>: @unchecked Sendable {
-    var value: Value
-    init(_ value: Value) { self.value = value }
+    var value: Value { didSet { holder.assertBegun() } }
+    private let holder: ExclusiveUse
+
+    init(_ value: Value, holder: ExclusiveUse) {
+        self.value = value
+        self.holder = holder
+    }
 }

@@ -88,7 +88,8 @@ final class WatchHub: Sendable {
             let isMoved = Mutant.isOn(.futureWatchBeginsNow) && start > inner.head
             let progress = HubGuarded(
                 KeyspaceWatch.Progress(
-                    position: start > 0 && !isMoved ? start : inner.head + 1, ended: ended))
+                    position: start > 0 && !isMoved ? start : inner.head + 1, ended: ended),
+                holder: self.inner.holder)
             guard let permit, ended == nil else {
                 return KeyspaceWatch(request, self, progress, nil)
             }

@@ -16,6 +16,7 @@ final class SnapshotReceiver: @unchecked Sendable {
     private let name: String
     private let intake: SnapshotIntake
     private let notice: @Sendable (String) -> Void
+    private let use: ExclusiveUse = ExclusiveUse()
 
     /// nil if the file cannot be made.
     init?(
@@ -33,6 +34,8 @@ final class SnapshotReceiver: @unchecked Sendable {
 
     /// Takes a frame; not nil after the last.
     func take(_ frame: PeerFrame) throws(PeerProtocolError) -> End? {
+        use.begin()
+        defer { use.end() }
         do {
             switch frame.kind {
             case .snapshotBegin:
@@ -56,12 +59,16 @@ final class SnapshotReceiver: @unchecked Sendable {
 
     /// The stream ended too early.
     func interrupted() {
+        use.begin()
+        defer { use.end() }
         intake.interrupt()
         notice("the snapshot of \(name) is cut off")
     }
 
     /// Checks the whole and prepares a keyspace of it.
     func check(_ end: End) -> Result<(path: String, header: SnapshotHeader), ReplicaFailure> {
+        use.begin()
+        defer { use.end() }
         do throws(ReplicaFailure) {
             return .success(try intake.finish())
         } catch {

@@ -30,7 +30,7 @@ package final class SPDYConnection: Sendable {
 
     private let stream: any DuplexStream
     private let isServer: Bool
-    private let decoder: SPDYHeaderDecoder = SPDYHeaderDecoder()
+    private let decoder: Locked<SPDYHeaderDecoder> = Locked(SPDYHeaderDecoder())
     private let remainder: Locked<Remainder> = Locked(Remainder())
     /// The start of a frame. It is kept here so that a cancelled `receive` can be repeated.
     private let partial: Locked<ByteBuffer> = Locked(ByteBuffer())
@@ -114,7 +114,9 @@ package final class SPDYConnection: Sendable {
         }
         let id: UInt32 = number & 0x7fff_ffff
         if type == .reset { return .reset(id) }
-        let headers: [String: String] = try decoder.decode(payload)
+        let headers: [String: String] = try decoder.withLock { [payload] in
+            try $0.decode(payload)
+        }
         remainder.withLock { $0 = Remainder(id: id, isLast: isLast) }
         if type == .open { return .opened(id, headers: headers) }
         return type == .reply ? .accepted(id) : nil

@@ -3,8 +3,7 @@ import HTTP
 package import NIOCore
 
 /// Decompresses the header blocks of one SPDY connection, which form one zlib stream.
-@safe final class SPDYHeaderDecoder: @unchecked Sendable {
-    // Sendable because only the connection's one reader uses it.
+@safe final class SPDYHeaderDecoder {
     static let blockBytesMax: Int = 16 * 1024
 
     /// The preset dictionary of SPDY/3: these words, each after its length, and then `text`.

@@ -2,7 +2,7 @@ import Glibc
 
 /// The schema's fields, arranged for finding them by the bytes of a key. Its memory is never
 /// changed or freed, so readers need no reference counts.
-@safe struct TranscodingPlan: @unchecked Sendable {
+@safe struct TranscodingPlan: Sendable {
     struct Field {
         /// Where its name starts in `names`.
         let name: Int32
@@ -20,12 +20,12 @@ import Glibc
 
     static let shared: TranscodingPlan = TranscodingPlan()
 
-    private let names: UnsafePointer<UInt8>
+    private nonisolated(unsafe) let names: UnsafePointer<UInt8>
     /// For each field, the length and the first bytes of its name; 0 for an inline one.
-    private let signatures: UnsafePointer<UInt64>
-    private let fields: UnsafePointer<Field>
+    private nonisolated(unsafe) let signatures: UnsafePointer<UInt64>
+    private nonisolated(unsafe) let fields: UnsafePointer<Field>
     /// Nil for a message whose JSON is not an object of its fields.
-    private let messages: UnsafePointer<Message?>
+    private nonisolated(unsafe) let messages: UnsafePointer<Message?>
 
     private init() {
         var names: [UInt8] = []

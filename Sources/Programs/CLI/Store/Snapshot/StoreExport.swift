@@ -83,6 +83,7 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
     private var done = Done()
     private var failure: String?
     private var progress = ProgressBar()
+    private let owner: OwningThread = OwningThread()
     private let stream = Locked<GRPCClientStream?>(nil)
 
     private init(
@@ -104,6 +105,7 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
     }
 
     func receive(_ message: Bytes) {
+        owner.assertCurrent()
         guard failure == nil else { return }
         do {
             let piece = try SnapshotPiece(protobuf: message)
@@ -119,6 +121,7 @@ final class DatabaseDownload: GRPCClientReceiver, @unchecked Sendable {
     }
 
     func finished(_ status: GRPCStatus) {
+        owner.assertCurrent()
         progress.finish()
         if let failure {
             ended(.failure(StoreError(.corrupt, failure)))
