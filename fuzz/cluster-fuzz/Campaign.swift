@@ -136,7 +136,7 @@ extension Campaign.Result {
                 "\(start) are good, but prove too little: \(sum.missing.joined(separator: ", "))")
             return 1
         }
-        let hash: String = String(sum.hash, radix: 16, uppercase: true)
+        let hash = String(sum.hash, radix: 16, uppercase: true)
         Worker.say("\(start): ok, \(total("commits")) commits, trace hash \(hash)")
         return 0
     }

@@ -12,7 +12,7 @@ enum ChosenMutant {
                 let mutant = UInt8(unsafe String(cString: text)).flatMap(Mutant.init)
             else { return }
             unsafe Mutant.active = mutant
-            let line: Bytes = Bytes("\(Mutant.marker): \(mutant)\n".utf8)
+            let line = Bytes("\(Mutant.marker): \(mutant)\n".utf8)
             _ = unsafe write(STDERR_FILENO, line, line.count)
         #endif
     }

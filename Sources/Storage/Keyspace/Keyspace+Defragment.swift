@@ -119,7 +119,7 @@ extension Keyspace {
         for batch in backlog.batches { _ = try apply(batch) }
     }
 
-    /// While nothing is applied.
+    /// No entry may be applied during this call.
     fileprivate func adopt(_ copy: Keyspace) throws(KeyspaceError) {
         let isSame: Bool = copy.state == state && copy.hash == hash
         guard let environment = copy.readers.environment,

@@ -16,7 +16,7 @@ extension Replica {
         }
     }
 
-    /// On the scrubber's thread, which makes it one at a time.
+    /// Runs on the scrubber's thread, so two defragmentations never overlap.
     static func rewrite(_ keyspace: Keyspace, _ settings: ReplicaSettings) -> Result<
         Void, StoreError
     > {

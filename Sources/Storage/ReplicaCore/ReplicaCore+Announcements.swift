@@ -1,7 +1,7 @@
 /// Members tell each other what they can do and what they are busy with. Nothing of it is stored,
 /// and what a member said counts until it says something else or connects anew.
 extension ReplicaCore {
-    /// In case a connection lost one.
+    /// Announcements are repeated, because a broken connection may lose one.
     private static let repeatTicks: UInt64 = 100
 
     var ownAnnouncement: Announcement {
@@ -25,7 +25,7 @@ extension ReplicaCore {
         environment.send([ownAnnouncement.answer], to: peer)
     }
 
-    /// With each tick.
+    /// Called on each tick.
     func announceIfDue() {
         let own: Announcement = ownAnnouncement
         guard own != told || ticks % Self.repeatTicks == 0 else { return }

@@ -10,7 +10,8 @@ extension ReplicaCore {
     /// Replicas on one disk raise their alarms together, and each must hear of the others'.
     private static let patienceMilliseconds: UInt64 = 1_000
     private static let reminderMilliseconds: UInt64 = 5_000
-    /// Of requests that nobody waits for; `AskedRequests` never gets this far.
+    /// The number of requests whose answers nobody waits for. `AskedRequests` never counts this
+    /// high.
     private static let reminderNumber: UInt64 = .max
 
     private func hasSpaceAlarm(_ member: UInt64) -> Bool {

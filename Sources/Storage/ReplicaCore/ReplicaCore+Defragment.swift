@@ -16,7 +16,7 @@ struct FreePageWatch {
 extension ReplicaCore {
     private static let pauseChecks: Int = 120
 
-    /// With each tick.
+    /// Called on each tick.
     func watchFreePages() {
         let interval: UInt64 =
             settings.defragmentCheckMilliseconds / max(1, settings.heartbeatMilliseconds)

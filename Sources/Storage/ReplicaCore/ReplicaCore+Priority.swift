@@ -37,7 +37,8 @@ extension ReplicaCore {
         .max { (priority(of: $0.id), $0.id) < (priority(of: $1.id), $1.id) }
     }
 
-    /// Who takes over from a leader that stops: Raft's choice, unless a better one lacks no more.
+    /// Who takes over from a leader that stops: Raft's choice, unless a member of higher priority
+    /// has at least as much of the log.
     var successor: UInt64? {
         guard let raft, let heir = raft.heir else { return nil }
         guard let best = bestSuccessor(raft), priority(of: best.id) > priority(of: heir),
@@ -46,7 +47,7 @@ extension ReplicaCore {
         return best.id
     }
 
-    /// With each tick.
+    /// Called on each tick.
     func preferLeader() {
         let committed: UInt64 = preference.committed
         preference.committed = raft?.commitIndex ?? 0

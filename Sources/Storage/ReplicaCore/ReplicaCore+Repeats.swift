@@ -31,7 +31,8 @@ extension ReplicaCore {
         waiting.proposed(write, index: entry.index, term: entry.term)
     }
 
-    /// An entry of this term is applied, and everybody is answered whose entry came before it.
+    /// Called when an entry of this term has been applied, and the writes of all earlier entries
+    /// have been answered.
     func repeatWrites(before term: UInt64) {
         let lost: [PendingWrite] =
             waiting.takeProposed(before: term) + asked.takeWrites(before: term)

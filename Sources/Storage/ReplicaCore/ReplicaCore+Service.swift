@@ -49,7 +49,7 @@ extension ReplicaCore {
         keyspace.suspendWatches()
     }
 
-    /// With each tick.
+    /// Called on each tick.
     func watchService() {
         service.silentTicks = isInTouch ? 0 : service.silentTicks + 1
         service.hasHeard = false
@@ -86,7 +86,7 @@ extension ReplicaCore {
         service.resumeIndex = min(service.resumeIndex ?? index, index)
     }
 
-    /// Before anybody is answered, who may go on with a watch at once.
+    /// This comes before any answer, because a client may start a watch as soon as it has one.
     func resumeServiceIfCurrent() {
         guard let index = service.resumeIndex, keyspace.appliedIndex >= index else { return }
         service.resumeIndex = nil

@@ -107,7 +107,7 @@ public struct DiskBudget: Sendable, Hashable {
         let limits: SpaceLimits = limits
         switch request.work {
         case .backup, .temporaryCopy: return holdsReplica ? 2 * limits.reserve : limits.lastBytes
-        // With less, an alarm that came for another reason would stay.
+        // With less free space, a replica could not clear an alarm that something else has caused.
         case .archive, .download, .image: return holdsReplica ? limits.enough : limits.lastBytes
         case .defragment(let reusable):
             let alarm: UInt64 = max(limits.bareMin, limits.reserve.saturatingSubtract(reusable))

@@ -70,11 +70,11 @@ public final class DiskClaim: Sendable {
 
     /// All that was taken has been written.
     public func settle() {
-        // A promise that stays only holds other optional work back.
+        // A failure is harmless: the old entry in the ledger only holds back other optional work.
         state.withLock { state in _ = try? state.ledger?.record(0, as: .promised) }
     }
 
-    /// The files are deleted, or are there to stay. The end of the claim's life does the same.
+    /// The files are deleted, or are there to stay. Dropping the claim has the same effect.
     public func release() {
         state.withLock { $0.ledger = nil }
     }

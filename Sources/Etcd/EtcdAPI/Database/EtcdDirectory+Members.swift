@@ -51,7 +51,8 @@ extension EtcdDirectory {
         }
     }
 
-    /// Of the newest file in `member/snap` that the log knows; the log has every change behind it.
+    /// Reads the newest file in `member/snap` that the log refers to. The log has every later
+    /// change.
     private func newestSnapshot(_ log: EtcdLog) throws -> (UInt64, Set<UInt64>, Set<UInt64>) {
         for name in try Files.entries(path + "/snap").sorted().reversed()
         where name.hasSuffix(".snap") {

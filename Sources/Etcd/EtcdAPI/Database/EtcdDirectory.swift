@@ -10,7 +10,7 @@ import Keyspace
 /// The data directory of a stopped etcd 3.4 to 3.6. Nothing in it is ever changed.
 ///
 /// etcd answers a write before its database has it, so the database alone may lack acknowledged
-/// writes. It is taken only if no entry of the log behind it would change anything.
+/// writes. It is taken only if no later entry of the log would change anything.
 public struct EtcdDirectory: Sendable {
     public struct Member: Sendable, Hashable {
         public var id: UInt64

@@ -2,8 +2,8 @@ import Basics
 import Documents
 import Host
 
-/// What matters of the log in the folder `member/wal` of a stopped etcd. Each record has its length
-/// before it, and a checksum that continues the one of the record before.
+/// The parts that a conversion needs of the log in the folder `member/wal` of a stopped etcd. Each
+/// record has its length before it, and a checksum that continues the one of the record before.
 struct EtcdLog {
     /// `raftpb.Entry`.
     struct Entry: ProtobufDecodable {
@@ -31,7 +31,7 @@ struct EtcdLog {
     private(set) var firstIndex: UInt64 = 1
     private(set) var lastIndex: UInt64 = 0
     private(set) var snapshotIndexes: Set<UInt64> = []
-    /// Every change of members, and every entry behind `applied`, in order.
+    /// Every change of members, and every entry after `applied`, in order.
     private(set) var entries: [Entry] = []
 
     private let applied: UInt64

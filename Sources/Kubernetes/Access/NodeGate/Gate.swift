@@ -10,7 +10,7 @@ public import Store
 /// What the clients of one server's node gate share: the queues of their writes, and the watches
 /// that are the same for all of them.
 public final class Gate: Sendable {
-    /// Nobody waits for a renewal, so many may gather for one commit.
+    /// No user waits for a renewal, so many may gather for one commit.
     private static let renewalPauseMilliseconds: UInt64 = 100
 
     let pipeline: WritePipeline

@@ -14,7 +14,7 @@ extension GateClient {
     enum Visibility {
         case everything
         case boundPods
-        /// Of pods or of Nodes.
+        /// Only the summaries of pods or Nodes.
         case summaries(ResourceKind)
         case ownEvent
         /// The objects whose `spec.nodeName` is the agent's node.
@@ -26,7 +26,7 @@ extension GateClient {
         case nothing
     }
 
-    /// What a network process of release 0.3 had no access to.
+    /// A feature whose objects a network process of release 0.3 could not read.
     enum Feature: Sendable {
         case addressPool, newerGatewayKinds
 

@@ -65,7 +65,7 @@ public final class ClusterAuthorizer: Authorizer {
     }
 
     /// The `rolesVersion` during which the nameless request is allowed with any name. Nil unless
-    /// memory alone shows that.
+    /// the cached roles allow it, without a read of the store or a webhook's answer.
     public func rolesVersion(allowing user: UserInfo, onAnyName request: AccessRequest) -> UInt64? {
         guard let known: Compiled = compiled.withLock({ $0 }), known.version == rolesVersion,
             known.policy.allows(user, onAnyName: request)

@@ -30,7 +30,8 @@ public final class TokenService: Sendable {
     private struct Token: Hashable {
         let text: String
 
-        /// The end of the signature tells tokens apart as well as the whole kilobyte.
+        /// Hashing the end of the signature is enough, and much cheaper than hashing the whole
+        /// token.
         func hash(into hasher: inout Hasher) {
             hasher.combine(text.utf8.suffix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) })
         }
@@ -79,7 +80,8 @@ public final class TokenService: Sendable {
         fileprivate let objects: [ObjectCache.Stamp]
     }
 
-    /// Nil unless memory alone shows that `authenticate` accepts the token for this server.
+    /// Checks the token against the cache, without waiting. Nil if `authenticate` would refuse it
+    /// for this server, or would have to verify its signature or read the store.
     public func standing(_ token: String, now: WallTime) -> Standing? {
         guard let entry: Verified = verified.withLock({ $0[Token(text: token)] }),
             entry.claims.audiences.contains(TokenClaims.issuer)

@@ -35,7 +35,7 @@ package enum PoolSource: Sendable, Hashable {
         let hasRecord: Bool = !ServiceAddress.all(of: service).isEmpty
         switch pool(for: service, configMap: configMap) {
         case nil: return false
-        // A slip in the ConfigMap moves nobody's address.
+        // A mistake in the ConfigMap must not change the address of any Service.
         case .failure: return hasRecord || wish == nil
         case .success(let pool):
             if let wish { return IPAddress(wish).map(pool.contains) == true }

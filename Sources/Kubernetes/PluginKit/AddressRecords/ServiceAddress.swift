@@ -8,13 +8,13 @@ package import Objects
 package struct ServiceAddress: Sendable, Hashable {
     /// The reason of the condition.
     package enum State: String, Sendable {
-        // Without an address.
+        // Reasons for having no address.
         case pending = "Pending"
         case noPool = "NoPool"
         case invalidPool = "InvalidPool"
         case exhausted = "PoolExhausted"
         case notUsable = "AddressNotUsable"
-        // With one.
+        // Reasons that come with an address.
         case assigned = "Assigned"
         case announced = "Announced"
         case local = "Local"
@@ -80,7 +80,7 @@ package struct ServiceAddress: Sendable, Hashable {
 
     /// The name depends on the Gateway's UID, so no Service of the user's has it by chance.
     package static func serviceName(ofGateway name: String, uid: String) -> String {
-        let stem: String = String(name.prefix(44).map { $0 == "." ? "-" : $0 })
+        let stem = String(name.prefix(44).map { $0 == "." ? "-" : $0 })
         return "gateway-\(stem)-" + String(CRC32C.checksum(Bytes(uid.utf8)), radix: 16)
     }
 

@@ -5,7 +5,7 @@ import Host
 /// The network process's answer to one `PodRecord`.
 public struct Clearance: Sendable, Hashable {
     public var uid: String
-    /// That of the record.
+    /// Copied from the record.
     public var token: String
     /// Why the pod must not start. Nil once the kernel has its NetworkPolicy rules.
     public var problem: String?

@@ -67,7 +67,7 @@ final class Policy: Sendable {
 }
 
 final class PolicyBinding: Sendable {
-    /// That of a mutating policy has a subset of these fields.
+    /// The spec of a mutating policy has a subset of these fields.
     typealias Spec = AdmissionRegistrationV1.ValidatingAdmissionPolicyBindingSpec
 
     let name: String

@@ -68,7 +68,8 @@ public final class AdmissionSession {
     ) async throws(APIError) -> [Object] {
         var stored: [Object] =
             try await cachedList(kind, namespace: namespace).objects.compactMap { $0.object }
-        // These stand in the way of others. A policy's parameter must guard its own removal.
+        // Only these two kinds are hidden once removed, because they would reject the other writes.
+        // A policy must still see a parameter that is being removed.
         if !removed.isEmpty, kind == .limitRange || kind == .priorityClass {
             stored.removeAll { removed.contains($0.uid) }
         }

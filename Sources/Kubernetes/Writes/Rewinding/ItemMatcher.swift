@@ -24,7 +24,7 @@ struct ItemMatcher {
         }
     }
 
-    /// False if only their places or their likeness make them versions of one item.
+    /// False if the two were matched only by position or similarity.
     func isSame(_ one: JSON, _ other: JSON) -> Bool {
         if one == other || (one["name"] != nil && one["name"] == other["name"]) { return true }
         return key.map { $0(one) == $0(other) } ?? false

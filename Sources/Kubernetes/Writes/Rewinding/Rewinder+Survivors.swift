@@ -7,7 +7,7 @@ import Objects
 extension Rewinder {
     /// Call it when all other writes are known.
     func keepSurvivors() {
-        // A guess would make the reader search a namespace in vain.
+        // While an answer is only guessed, the caller might search a namespace for nothing.
         guard unanswered.isEmpty else { return }
         var successors: [String: String] = [:]
         var removedAt: [String: Int64] = [:]

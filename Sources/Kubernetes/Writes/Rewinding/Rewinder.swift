@@ -16,7 +16,7 @@ final class Rewinder {
         }
 
         var object: Object
-        /// At which the object was as given.
+        /// The revision at which the object had this state.
         var revision: Int64
         var way: Way
         var identity: Bytes

@@ -30,7 +30,7 @@ package struct Subject: Sendable {
 
     package let name: ObjectName
     package let role: Role
-    /// At which `then` was read.
+    /// The revision at which `then` was read.
     package let revision: Int64
     package var then: Object?
     package var now: Object?

@@ -105,7 +105,7 @@ package struct DriverRegistry: Sendable {
     }
 
     private func follow(_ path: String) async {
-        let name: String = String(path.dropFirst(host.root.count + 1))
+        let name = String(path.dropFirst(host.root.count + 1))
         let registrar = Driver("the plugin at", name: name, endpoint: path, host: host)
         var pause: Int = 200
         var reported: String?

@@ -63,7 +63,7 @@ public final class TarReader {
         (entry.modifiedSeconds, entry.modifiedNanoseconds) =
             try record("mtime").map(time) ?? (try value(TarFormat.modified), 0)
         for (key, value) in records where key.starts(with: TarFormat.attributePrefix) {
-            let name: Bytes = Bytes(key.dropFirst(TarFormat.attributePrefix.count))
+            let name = Bytes(key.dropFirst(TarFormat.attributePrefix.count))
                 .replacing(Bytes("%3D".utf8), with: [0x3d])
                 .replacing(Bytes("%25".utf8), with: [0x25])
             entry.attributes.append(ArchiveEntry.Attribute(name: name, value: value))

@@ -8,7 +8,7 @@ public struct TreeUnpacker {
     /// What this host could not store of one tree.
     public struct Omissions: Sendable, Hashable {
         var count: Int = 1
-        /// The cause of the first.
+        /// Why the first one was refused.
         let example: String
 
         public var text: String {

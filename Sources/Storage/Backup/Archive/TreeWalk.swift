@@ -24,7 +24,7 @@ final class TreeWalk {
     private var remaining: [[Bytes]]?
     private var hasher = Hasher()
 
-    /// Of all steps so far. If two walks give the same, nothing changed between them.
+    /// A hash of all steps so far. If two walks give the same, nothing changed between them.
     var fingerprint: Int { hasher.finalize() }
 
     init(folder: String, name: String, readsAttributes: Bool = true) throws(FileError) {

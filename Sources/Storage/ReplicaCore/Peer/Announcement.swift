@@ -8,7 +8,7 @@ struct Announcement: OptionSet, Sendable, Hashable {
     /// It has heard the same of every member.
     static let takesOrigins: Announcement = Announcement(rawValue: 1 << 1)
 
-    /// Nothing speaks against its leading: its state is good, and it has space and a quorum.
+    /// It is fit to lead: its state is good, and it has space and a quorum.
     static let canLead: Announcement = Announcement(rawValue: 1 << 2)
     static let wantsToDefragment: Announcement = Announcement(rawValue: 1 << 3)
     static let isDefragmenting: Announcement = Announcement(rawValue: 1 << 4)

@@ -2,7 +2,7 @@ public import Basics
 
 /// Fields that are written even when they are zero or empty, as proto2 has it.
 extension ProtobufWriter {
-    /// Goes on behind `bytes`.
+    /// Appends to `bytes`.
     public init(bytes: Bytes, reserving capacity: Int = 0) {
         self.init(reserving: max(capacity, bytes.count))
         writer.write(bytes)

@@ -43,7 +43,7 @@ public struct ProtobufEncoder {
         return out
     }
 
-    /// The same, behind what `out` holds. Returns false, and adds nothing, in place of nil.
+    /// The same, appended to `out`. Returns false, and adds nothing, in place of nil.
     public func append(itemText: Bytes, to out: inout Bytes, memo: inout TranscodingMemo) -> Bool {
         guard let items else { return false }
         return ProtobufTranscoder.append(

@@ -17,7 +17,7 @@ public import Documents
     public let json: JSON
     private let tracksPaths: Bool
     private let path: String
-    /// Not counted, because rules make hundreds of fields for each object.
+    /// Not reference-counted, because rules make hundreds of fields for each object.
     private let unretained: Unmanaged<Report>
     private var report: Report { unsafe unretained.takeUnretainedValue() }
 

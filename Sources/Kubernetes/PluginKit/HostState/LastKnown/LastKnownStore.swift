@@ -17,11 +17,11 @@ public final class LastKnownStore: Store {
         /// Sweeps since a file was last used.
         var idleSweeps: [String: Int] = [:]
         var waiting: [ObjectIdentifier: (name: String, watch: IdleWatch)] = [:]
-        /// What the last list of EndpointSlices was corrected by.
+        /// The pod records with which the last list of EndpointSlices was corrected.
         var records: [String: [PodRecord]]?
     }
 
-    /// Of every list from disk. No store that holds a cluster is this young.
+    /// The revision given to every list from disk. It is lower than that of any real cluster.
     private static let diskRevision: Int64 = 1
     private static let slices: String = ResourceKind.endpointSlice.plural
     private static let away: StoreError = StoreError(.unavailable, "no server answers")
@@ -100,7 +100,7 @@ public final class LastKnownStore: Store {
         let isPlain: Bool = request == RangeRequest(request.range, limit: request.limit)
         let name: String? = isPlain ? RangeCopies.name(of: request.range) : nil
         var failure: StoreError = Self.away
-        // Without a copy there is nothing to gain from not asking.
+        // Without a copy on disk, the server is asked even if it seems to be down.
         if isAway, let name, !copies.has(name) { await probe() }
         if !isAway {
             do throws(StoreError) {

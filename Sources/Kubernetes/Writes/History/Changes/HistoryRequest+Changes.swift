@@ -72,7 +72,7 @@ extension HistoryRequest {
         return items
     }
 
-    /// What the writes of one object come to.
+    /// The net change of all writes to one object.
     private static func summary(_ writes: [ClientWrite]) -> JSON {
         var operation: String = writes.contains(where: \.isDeletion) ? "replaced" : "updated"
         if writes[0].isCreation { operation = "created" }

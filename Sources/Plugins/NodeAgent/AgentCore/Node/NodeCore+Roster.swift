@@ -5,10 +5,10 @@ import PodRules
 /// Pods that come, change and go.
 extension NodeCore {
     /// Takes a pod from the list or the watch.
-    mutating func sight(_ pod: Object) {
+    mutating func observe(_ pod: Object) {
         guard StaticPod.mirrored(by: pod) == nil else { return }
         resumed.remove(pod.uid)
-        switch roster.sight(pod, known: pods[pod.uid]?.lifecycle) {
+        switch roster.observe(pod, known: pods[pod.uid]?.lifecycle) {
         case .deferred: return
         case .listed: pods[pod.uid]?.object.revision = 0
         case .watched: break

@@ -172,7 +172,7 @@ package struct NodeCore: Sendable {
     private mutating func handle(_ input: AgentInput) {
         switch input {
         case .listing: roster.beginList(known: pods.keys)
-        case .pod(let pod): sight(pod)
+        case .pod(let pod): observe(pod)
         case .podGone(let key): podGone(key)
         case .listed(let uids): listed(uids)
         case .staticPods(let all, let isComplete): takeStatic(all, isComplete: isComplete)

@@ -8,7 +8,7 @@ import Views
 /// has been restored. Pure.
 public struct PodRoster: Sendable {
     /// What to do with a pod from the list or the watch.
-    public enum Sighting: Sendable {
+    public enum Handling: Sendable {
         /// It counts if its revision is newer than the known one.
         case watched
         /// It counts whatever its revision is, because a restore turns revisions back.
@@ -63,7 +63,7 @@ public struct PodRoster: Sendable {
     }
 
     /// `known` is the pod's lifecycle, if it has one.
-    public mutating func sight(_ pod: Object, known: PodLifecycle?) -> Sighting {
+    public mutating func observe(_ pod: Object, known: PodLifecycle?) -> Handling {
         let isListed: Bool = unconfirmed.remove(pod.uid) != nil
         if revived[pod.uid] != nil || isListed && known?.isObjectGone == true {
             revived[pod.uid] = pod
