@@ -19,7 +19,7 @@ extension Raft {
         ready.snapshotsToSend = output.snapshotsToSend
         ready.snapshotToInstall = output.snapshotToInstall
         ready.keepsLog = output.keepsLog
-        ready.partings = output.partings
+        ready.leaderLosses = output.leaderLosses
         takePromises(into: &ready)
         output = Output()
         if mayApply {
