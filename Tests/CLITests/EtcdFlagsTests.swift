@@ -81,6 +81,8 @@ import Testing
         ("--max-concurrent-streams -1", "-1 is not within 0 and 4294967295"),
         ("--listen-client-urls 127.0.0.1:1", "127.0.0.1:1 is not http://HOST:PORT"),
         ("--listen-client-urls http://127.0.0.1", "http://127.0.0.1 is not http://HOST:PORT"),
+        ("--listen-peer-urls http://localhost:0", "http://localhost:0 is not http://HOST:PORT"),
+        ("--initial-cluster default=http://localhost:0", "localhost:0 is not NAME=URL"),
         ("--listen-client-urls http://a:70000", "http://a:70000 is not http://HOST:PORT"),
         ("--listen-client-urls http://10.0.0.1:1", "plaintext beyond loopback"),
         ("--listen-metrics-urls http://10.0.0.1:1", "plaintext beyond loopback"),

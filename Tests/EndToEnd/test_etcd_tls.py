@@ -4,7 +4,9 @@ says its holder is."""
 import base64
 import json
 import os
+import re
 import shutil
+import socket
 import ssl
 import subprocess
 import tempfile
@@ -187,6 +189,30 @@ class TLSTests(unittest.TestCase):
         status, answer = member.gateway("/v3/kv/put", put, token)
         self.assertEqual(
             (status, answer["message"]), (400, "etcdserver: revision of auth store is old"))
+
+    def test_a_member_without_peers_needs_no_peer_authority_and_no_fixed_client_port(self):
+        # Later flags win, and an empty value is none.
+        member = Member("--peer-trusted-ca-file=", "--listen-client-urls", "https://127.0.0.1:0",
+                        client_certificates=False)
+        self.addCleanup(member.close)
+        wait_for("it serves", lambda: member.said("ready to serve client requests"))
+        self.assertTrue(member.said("no other member can connect"))
+        with open(member.folder + "/log") as log:
+            member.client_url = "https://" + re.search(r"listens on (\S+)", log.read())[1]
+        member.ctl("put", "key", "value")
+
+        # Not even its own certificate opens the peer port.
+        context = ssl.create_default_context(cafile=member.authority[0])
+        context.load_cert_chain(*member.server)
+        with socket.create_connection(("127.0.0.1", member.peer_port), timeout=10) as plain:
+            with self.assertRaisesRegex(ssl.SSLError, "UNKNOWN_CA"):
+                context.wrap_socket(plain, server_hostname="127.0.0.1").recv(1)
+
+        peer = f"https://127.0.0.1:{member.peer_port}"
+        done = run([*member.process.args, "--data-dir", member.folder + "/other",
+                    "--initial-cluster", f"default={peer},other=https://127.0.0.1:1"], check=False)
+        self.assertNotEqual(done.code, 0)
+        self.assertIn("https needs --peer-trusted-ca-file", done.err)
 
     def test_keys_that_do_not_do_are_said(self):
         folder = tempfile.mkdtemp(prefix="martlet-e2e-")

@@ -43,6 +43,9 @@ struct EtcdDatabaseTests {
         try SnapshotFile.save(store.keyspace.snapshot(clusterID: 1), to: snapshot)
         let path = directory.path + "/db"
         try EtcdDatabase.write(snapshot: snapshot, to: path)
+        var meta: [Bytes: Bytes] = [:]
+        _ = try BoltReader(path).forEach(in: bytes("meta")) { meta[Bytes($0)] = Bytes($1) }
+        #expect(meta[bytes("storageVersion")] == bytes("3.6.0"))
         let status = try await store.status()
         try withNew { keyspace in
             let imported = try EtcdDatabase.read(path, into: keyspace, checksHash: true)

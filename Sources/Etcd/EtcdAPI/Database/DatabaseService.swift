@@ -90,10 +90,11 @@ final class DatabaseTransfer: @unchecked Sendable {
             case .success(let piece) where !piece.isEmpty:
                 offset += UInt64(piece.count)
                 var message = ProtobufWriter(reserving: piece.count + 64)
-                message.write(1, headers.header(revision: opened.revision))
                 message.write(2, opened.bytes - offset)
                 message.write(3, piece)
                 message.write(4, EtcdAPI.etcdVersion)
+                // etcd sends no header. Last, it leaves the start of the gateway's lines as etcd's.
+                message.write(1, headers.header(revision: opened.revision))
                 stream.send(message.bytes)
             case .success: return fail(StoreError(.corrupt, "the snapshot ends early"))
             case .failure(let error): return fail(error)

@@ -58,6 +58,8 @@ public enum EtcdDatabase {
             try writer.add(Bytes("finishedCompactRev".utf8), revision)
             try writer.add(Bytes("scheduledCompactRev".utf8), revision)
         }
+        // The version of the file's schema. Releases before 3.6 do not read this key.
+        try writer.add(Bytes("storageVersion".utf8), Bytes("3.6.0".utf8))
         try writer.add(Bytes("term".utf8), bigEndian(header.term))
     }
 

@@ -219,6 +219,9 @@ struct ServerCommand: AsyncParsableCommand {
         for remark in flags.remarks { log.info(remark) }
         let member = try EtcdMember(flags)
         var options = try member.serverOptions()
+        if member.trustsNoPeer {
+            log.warning("without --peer-trusted-ca-file no other member can connect")
+        }
         options.kubernetes = kubernetes.options
         options.hasReadLeases = readLeases
         voter.apply(to: &options)

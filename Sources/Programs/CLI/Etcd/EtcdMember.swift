@@ -1,6 +1,8 @@
+import Basics
 import EtcdAPI
 import HTTP
 import Host
+import PKI
 import Replica
 import Server
 import Settings
@@ -144,10 +146,23 @@ struct EtcdMember {
         return tls
     }
 
-    private func peerTLS() throws(CommandError) -> ReplicaConfiguration.PeerTLS {
+    private func peerTLS() throws -> ReplicaConfiguration.PeerTLS {
         ReplicaConfiguration.PeerTLS(
-            authorityPEM: try Files.loadText(try needed("peer-trusted-ca-file")),
+            authorityPEM: try peerAuthority(),
             certificate: try certificate("peer-cert-file", "peer-key-file"))
+    }
+
+    /// Whether the peer port has TLS but no authority, so that no peer can connect.
+    var trustsNoPeer: Bool { options.listenPeer.isSecure && path("peer-trusted-ca-file") == nil }
+
+    /// Peers always authenticate, so only a member without peers can do without an authority. It
+    /// gets one that has signed nothing and whose key is discarded.
+    private func peerAuthority() throws -> String {
+        guard trustsNoPeer, flags.list("initial-cluster", default: "").count <= 1,
+            try !directory.hasLayout || directory.readLayout().replicas.count == 1
+        else { return try Files.loadText(try needed("peer-trusted-ca-file")) }
+        return try CertificateAuthority.create(commonName: "no peers", now: .now())
+            .pair.certificatePEM
     }
 
     private func certificate(

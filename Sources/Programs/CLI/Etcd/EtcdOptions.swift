@@ -61,7 +61,7 @@ public struct EtcdOptions: Sendable {
         try flags.requireLoopbackIfPlain(peers, "listen-peer-urls")
         try flags.requireLoopbackIfPlain(listenClients, "listen-client-urls")
         try flags.requireLoopbackIfPlain(listenMetrics, "listen-metrics-urls")
-        for url in listenClients where url.isSecure && url.socketPath == nil {
+        for url in listenClients where url.isSecure && url.port != 0 {
             var plain: EtcdURL = url
             plain.isSecure = false
             guard listenClients.contains(plain) else { continue }

@@ -6,7 +6,13 @@ public struct EtcdURL: Sendable, Hashable {
     /// Of `unix://PATH` or `unixs://PATH`. As in etcd, `unix://HOST:PORT` is a file of that name.
     public var socketPath: String?
 
+    /// Nil unless the text is a URL that can be dialled.
     public init?(_ text: some StringProtocol) {
+        self.init(text, takesAnyPort: false)
+    }
+
+    /// - Parameter takesAnyPort: allows port 0, for which the kernel picks a free one.
+    init?(_ text: some StringProtocol, takesAnyPort: Bool) {
         let text = String(text)
         for scheme in ["unix:", "unixs:"] where text.hasPrefix(scheme) {
             let path = String(text.dropFirst(scheme.count).trimmingPrefix("//"))
@@ -25,7 +31,7 @@ public struct EtcdURL: Sendable, Hashable {
             return nil
         }
         guard let colon = rest.lastIndex(of: ":"), colon > rest.startIndex,
-            let port = UInt16(rest[rest.index(after: colon)...]), port > 0
+            let port = UInt16(rest[rest.index(after: colon)...]), port > 0 || takesAnyPort
         else { return nil }
         host = String(rest[..<colon])
         self.port = Int(port)
@@ -46,9 +52,11 @@ public struct EtcdURL: Sendable, Hashable {
 extension EtcdFlags {
     /// URLs between commas. Plaintext is for loopback.
     public func urls(_ name: String, default fallback: String) throws(Failure) -> [EtcdURL] {
+        // Peers must know each other's ports.
+        let takesAnyPort: Bool = !name.contains("peer")
         var urls: [EtcdURL] = []
         for part in list(name, default: fallback) {
-            guard let url = EtcdURL(part) else {
+            guard let url = EtcdURL(part, takesAnyPort: takesAnyPort) else {
                 throw Failure(
                     description: "\(source(name)): \(part) is not http://HOST:PORT or https://…")
             }

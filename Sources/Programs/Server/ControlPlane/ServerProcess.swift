@@ -220,9 +220,13 @@ package struct ServerProcess {
     ) async throws -> HTTPServer {
         var limits = limits
         limits.concurrentStreamsMax = options.concurrentStreamsMax
-        return try await HTTPServer.start(
+        let server = try await HTTPServer.start(
             host: port.host, port: port.port, unixPath: port.socketPath, tls: port.tls,
             group: group, limits: limits, handler: handler, log: log)
+        if port.port == 0, port.socketPath == nil {
+            log.info("\(replica.name) listens on \(port.host):\(server.port)")
+        }
+        return server
     }
 
     /// From now on an empty directory of this replica has lost data.
