@@ -18,7 +18,7 @@ extension Raft {
     private mutating func missLeader() {
         let missed = leader != 0 ? leader : forgottenLeader
         if missed != 0, mayCampaign {
-            output.leaderLosses.append(.leaderSilent(missed, ticks: electionElapsed))
+            output.partings.append(.leaderSilent(missed, ticks: electionElapsed))
             forgottenLeader = 0
         }
         campaign()
@@ -54,7 +54,7 @@ extension Raft {
         }
         for slot in peers.indices { peers[slot].startCheck() }
         guard !isSupported else { return }
-        output.leaderLosses.append(.majoritySilent)
+        output.partings.append(.majoritySilent)
         becomeFollower(term: term, leader: 0)
     }
 

@@ -19,7 +19,7 @@ extension Raft {
         ready.snapshotsToSend = output.snapshotsToSend
         ready.snapshotToInstall = output.snapshotToInstall
         ready.keepsLog = output.keepsLog
-        ready.leaderLosses = output.leaderLosses
+        ready.partings = output.partings
         takePromises(into: &ready)
         output = Output()
         if mayApply {

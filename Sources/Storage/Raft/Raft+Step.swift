@@ -45,7 +45,7 @@ extension Raft {
 
     private mutating func followTerm(of message: Message, leader: UInt64) {
         if role == .leader, message.from != transferee {
-            output.leaderLosses.append(.newerTerm(message.term, of: message.from))
+            output.partings.append(.newerTerm(message.term, of: message.from))
         }
         becomeFollower(term: message.term, leader: leader)
     }

@@ -45,12 +45,12 @@ extension Raft {
         let ticks = disk.stalledTicks
         guard ticks > 0, let heir else { return }
         if ticks >= configuration.electionTicksMin * 10 {
-            output.leaderLosses.append(.diskStalled(ticks: ticks, heir: nil))
+            output.partings.append(.diskStalled(ticks: ticks, heir: nil))
             becomeFollower(term: term, leader: 0)
         } else if transferee == 0,
             disk.overtakenTicks >= max(handoverTicks, 2 * disk.silentTicksMax)
         {
-            output.leaderLosses.append(.diskStalled(ticks: ticks, heir: heir))
+            output.partings.append(.diskStalled(ticks: ticks, heir: heir))
             _ = transferLeadership(to: heir)
         }
     }

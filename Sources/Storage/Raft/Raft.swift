@@ -171,12 +171,12 @@ struct Output: Sendable {
     var snapshotsToSend: [UInt64] = []
     var snapshotToInstall: SnapshotMeta?
     var keepsLog = false
-    var leaderLosses: [LeaderLoss] = []
+    var partings: [Parting] = []
 
     var isEmpty: Bool {
         messages.isEmpty && messagesAfterPersist.isEmpty && reads.isEmpty
             && abandonedReads.isEmpty && entriesToRead.isEmpty && snapshotsToSend.isEmpty
             && snapshotToInstall == nil
-            && leaderLosses.isEmpty
+            && partings.isEmpty
     }
 }

@@ -40,7 +40,7 @@ public struct Ready: Sendable {
     public var leaderChange: LeaderChange?
     /// Why leaders ceased to lead, as far as this member had a part in it: for whoever looks after
     /// the cluster.
-    public var leaderLosses: [LeaderLoss] = []
+    public var partings: [Parting] = []
 
     init() {}
 
@@ -87,7 +87,7 @@ public struct LeaderChange: Sendable, Hashable {
 }
 
 /// The end of a leadership, seen from one member.
-public enum LeaderLoss: Sendable, Hashable {
+public enum Parting: Sendable, Hashable {
     /// Nothing was heard of that leader for so many ticks: this member stands for election.
     case leaderSilent(UInt64, ticks: Int)
     /// This leader has heard nothing of a majority for two election timeouts.

@@ -33,7 +33,7 @@ extension ReplicaCore {
                         messages: ready.messagesAfterPersist)))
         }
         environment.send(ready.messages)
-        for loss in ready.leaderLosses { explain(loss) }
+        for parting in ready.partings { explain(parting) }
         if let change = ready.leaderChange { leaderChanged(change) }
         if !ready.committed.isEmpty { try apply(ready.committed) }
         if let meta = ready.snapshotToInstall { install(meta, keepsLog: ready.keepsLog) }

@@ -89,7 +89,7 @@ public struct ReplicaDirectory: Sendable {
         try? FileSystem.replace(removal, [])
     }
 
-    /// Records a failed sync for the next start. Errors are ignored: the disk is already failing.
+    /// As well as a failing disk lets it.
     public func noteFailure(_ failure: ReplicaFailure) {
         guard failure.fatalExit == .syncFailed else { return }
         FileSystem.leave(failed, Array("\(failure)\n".utf8))

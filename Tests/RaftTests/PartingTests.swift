@@ -2,15 +2,15 @@ import Raft
 import Testing
 
 /// What members say of a leadership that ends.
-@Suite struct LeaderLossTests {
+@Suite struct PartingTests {
     /// Once, however often it stands for election after it.
     @Test func followersMissTheirLeader() {
         var raft = member()
         raft.step(Message(from: 2, to: 1, term: 1, body: .heartbeat(commit: 0, read: 0)))
-        let leaderLosses = leaderLosses(&raft, ticks: 100)
-        #expect(leaderLosses.count == 1)
-        guard case .leaderSilent(2, let ticks) = leaderLosses.first else {
-            Issue.record("\(leaderLosses)")
+        let partings = partings(&raft, ticks: 100)
+        #expect(partings.count == 1)
+        guard case .leaderSilent(2, let ticks) = partings.first else {
+            Issue.record("\(partings)")
             return
         }
         #expect((10...20).contains(ticks))
@@ -21,16 +21,16 @@ import Testing
         var raft = member()
         raft.step(Message(from: 2, to: 1, term: 1, body: .heartbeat(commit: 0, read: 0)))
         raft.forgetLeader()
-        let leaderLosses = leaderLosses(&raft, ticks: 100)
-        #expect(leaderLosses.count == 1)
-        if case .leaderSilent(2, _) = leaderLosses.first { return }
-        Issue.record("\(leaderLosses)")
+        let partings = partings(&raft, ticks: 100)
+        #expect(partings.count == 1)
+        if case .leaderSilent(2, _) = partings.first { return }
+        Issue.record("\(partings)")
     }
 
     @Test func leadersMissTheirMajority() {
         var raft = leader()
-        #expect(leaderLosses(&raft, ticks: 20) == [])
-        #expect(leaderLosses(&raft, ticks: 100) == [.majoritySilent])
+        #expect(partings(&raft, ticks: 20) == [])
+        #expect(partings(&raft, ticks: 100) == [.majoritySilent])
     }
 
     @Test func leadersThatHandOverSayNothing() {
@@ -41,13 +41,13 @@ import Testing
             Message(
                 from: 3, to: 1, term: 2, body: .vote(lastIndex: 1, lastTerm: 1, isTransfer: true)))
         #expect(raft.role == .follower)
-        #expect(leaderLosses(&raft, ticks: 0) == [])
+        #expect(partings(&raft, ticks: 0) == [])
     }
 
     @Test func leadersHearOfNewerTerms() {
         var raft = leader()
         raft.step(Message(from: 3, to: 1, term: 7, body: .heartbeatResponse(read: 0)))
-        #expect(leaderLosses(&raft, ticks: 0) == [.newerTerm(7, of: 3)])
+        #expect(partings(&raft, ticks: 0) == [.newerTerm(7, of: 3)])
     }
 
     @Test func leadersOnStalledDisksNameTheirHeir() {
@@ -56,7 +56,7 @@ import Testing
         while raft.takeReady() != nil {}
         raft.step(Message(from: 2, to: 1, term: 1, body: .appended(index: 2)))
         raft.step(Message(from: 3, to: 1, term: 1, body: .appended(index: 2)))
-        #expect(leaderLosses(&raft, ticks: 9) == [.diskStalled(ticks: 8, heir: 2)])
+        #expect(partings(&raft, ticks: 9) == [.diskStalled(ticks: 8, heir: 2)])
     }
 
     private func member() -> Raft {
@@ -75,13 +75,13 @@ import Testing
         return raft
     }
 
-    private func leaderLosses(_ raft: inout Raft, ticks: Int) -> [LeaderLoss] {
-        var leaderLosses: [LeaderLoss] = []
-        while let ready = raft.takeReady() { leaderLosses += ready.leaderLosses }
+    private func partings(_ raft: inout Raft, ticks: Int) -> [Parting] {
+        var partings: [Parting] = []
+        while let ready = raft.takeReady() { partings += ready.partings }
         for _ in 0..<ticks {
             raft.tick()
-            while let ready = raft.takeReady() { leaderLosses += ready.leaderLosses }
+            while let ready = raft.takeReady() { partings += ready.partings }
         }
-        return leaderLosses
+        return partings
     }
 }

@@ -2,8 +2,8 @@ import Raft
 
 extension ReplicaCore {
     /// Whoever asks why writes paused for a moment finds the reason in the log.
-    func explain(_ loss: LeaderLoss) {
-        switch loss {
+    func explain(_ parting: Parting) {
+        switch parting {
         case .leaderSilent(let leader, let ticks):
             settings.notice(
                 "the leader, \(name(of: leader)), has been silent for \(duration(ticks)):"
