@@ -43,8 +43,7 @@ class Members:
         return self.first + 3 * (number - 1) + 2
 
     def data(self, number):
-        """Its parent is missing at first."""
-        return f"{self.folder}/data/infra{number}.etcd"
+        return f"{self.folder}/infra{number}.etcd"
 
     def place(self, number):
         """Where a member is, of which its cluster says nothing."""
@@ -205,8 +204,9 @@ class EtcdFlagsTests(unittest.TestCase):
         out = run([MARTLET, "store", "member", "add", "infra4", address, "--endpoints",
                    members.client(2)]).out
         line = re.search(r"^ *martlet server (.*)$", out, re.MULTILINE)[1].split()
+        # As etcd, it makes the missing parents of its directory.
         members.start(4, line + [
-            "--data-dir", members.data(4), "--listen-client-urls", members.client(4),
+            "--data-dir", members.data(4) + "/data", "--listen-client-urls", members.client(4),
             "--advertise-client-urls", members.client(4)])
         self.joined(members, "infra4")
         self.assertEqual(members.ctl("get", "foo", number=4).out, "foo\nbar\n")

@@ -33,7 +33,7 @@ class PromiseTests(unittest.TestCase):
         recorded = {"command m up", "option m up --nodes", "required m up --nodes",
                     "listens up tcp 127.0.0.1:6443", "declares L f: func f()"}
         grown = recorded - {"required m up --nodes"} | {
-            "flag m up --new", "command m list", "required m list OPERAND", "declares L g: func g()"}
+            "flag m up --new", "command m list", "required m list OPERAND", "declares L g: var g"}
         kinds = COMMAND_KINDS | {"listens", "declares"}
         self.assertEqual(promises.broken(recorded, grown, kinds), [])
         changed = {"command m up", "required m up --name", "listens up tcp 0.0.0.0:6443"}
